@@ -3131,7 +3131,9 @@ type RelayedCall struct {
 	KeepMs        int64                  `protobuf:"varint,7,opt,name=keep_ms,json=keepMs,proto3" json:"keep_ms,omitempty"` // it is kept until then even without a connection
 	Merger        *CallChange            `protobuf:"bytes,8,opt,name=merger,proto3" json:"merger,omitempty"`                // the transfer or conference that retired it
 	Sites         []string               `protobuf:"bytes,9,rep,name=sites,proto3" json:"sites,omitempty"`
-	Calling       string                 `protobuf:"bytes,10,opt,name=calling,proto3" json:"calling,omitempty"` // level 12: the calling party of its last event that named one
+	Calling       string                 `protobuf:"bytes,10,opt,name=calling,proto3" json:"calling,omitempty"`                          // level 12: the calling party of its last event that named one
+	Awaited       []*Hearer              `protobuf:"bytes,11,rep,name=awaited,proto3" json:"awaited,omitempty"`                          // level 13: monitored devices that other messages showed in it before their own streams
+	CallerLeft    bool                   `protobuf:"varint,12,opt,name=caller_left,json=callerLeft,proto3" json:"caller_left,omitempty"` // level 13: a stream has carried the calling party's hang-up
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3234,6 +3236,20 @@ func (x *RelayedCall) GetCalling() string {
 		return x.Calling
 	}
 	return ""
+}
+
+func (x *RelayedCall) GetAwaited() []*Hearer {
+	if x != nil {
+		return x.Awaited
+	}
+	return nil
+}
+
+func (x *RelayedCall) GetCallerLeft() bool {
+	if x != nil {
+		return x.CallerLeft
+	}
+	return false
 }
 
 // RelayedPart is what one device's stream has carried of a call.
@@ -9733,7 +9749,7 @@ const file_state_proto_rawDesc = "" +
 	"recordings\x18< \x03(\v2\x1a.holdline.fsm.v1.RecordingR\n" +
 	"recordings\x12\x1a\n" +
 	"\bfollowed\x18B \x01(\bR\bfollowed\x12\x16\n" +
-	"\x06merged\x18\x1f \x01(\bR\x06merged\"\xc6\x02\n" +
+	"\x06merged\x18\x1f \x01(\bR\x06merged\"\x9a\x03\n" +
 	"\vRelayedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12-\n" +
@@ -9745,7 +9761,10 @@ const file_state_proto_rawDesc = "" +
 	"\x06merger\x18\b \x01(\v2\x1b.holdline.fsm.v1.CallChangeR\x06merger\x12\x14\n" +
 	"\x05sites\x18\t \x03(\tR\x05sites\x12\x18\n" +
 	"\acalling\x18\n" +
-	" \x01(\tR\acalling\"\x94\x03\n" +
+	" \x01(\tR\acalling\x121\n" +
+	"\aawaited\x18\v \x03(\v2\x17.holdline.fsm.v1.HearerR\aawaited\x12\x1f\n" +
+	"\vcaller_left\x18\f \x01(\bR\n" +
+	"callerLeft\"\x94\x03\n" +
 	"\vRelayedPart\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\tR\awritten\x126\n" +
@@ -10560,8 +10579,8 @@ var file_state_proto_goTypes = []any{
 	(*Party)(nil),             // 84: holdline.fsm.v1.Party
 	(*CallData)(nil),          // 85: holdline.fsm.v1.CallData
 	(*Recording)(nil),         // 86: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 87: holdline.fsm.v1.ConnectionState
-	(*Hearer)(nil),            // 88: holdline.fsm.v1.Hearer
+	(*Hearer)(nil),            // 87: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 88: holdline.fsm.v1.ConnectionState
 	(EventType)(0),            // 89: holdline.fsm.v1.EventType
 	(*Verbatim)(nil),          // 90: holdline.fsm.v1.Verbatim
 	(*Subscriptions)(nil),     // 91: holdline.fsm.v1.Subscriptions
@@ -10621,151 +10640,152 @@ var file_state_proto_depIdxs = []int32{
 	32,  // 38: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
 	29,  // 39: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
 	58,  // 40: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	87,  // 41: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	88,  // 42: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	89,  // 43: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	82,  // 44: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	87,  // 45: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	89,  // 46: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	32,  // 47: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	33,  // 48: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	85,  // 49: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 50: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 51: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 52: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 53: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 54: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 55: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 56: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 57: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	39,  // 58: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	39,  // 59: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	85,  // 60: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	41,  // 61: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	40,  // 62: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	84,  // 63: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	84,  // 64: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	85,  // 65: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	90,  // 66: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	40,  // 67: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 68: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 69: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	48,  // 70: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 71: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	50,  // 72: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 73: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	52,  // 74: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	51,  // 75: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 76: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 77: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 78: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	23,  // 79: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	27,  // 80: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	35,  // 81: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	36,  // 82: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	37,  // 83: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	42,  // 84: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	43,  // 85: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	44,  // 86: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	46,  // 87: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	55,  // 88: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	54,  // 89: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	45,  // 90: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 91: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 92: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 93: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 94: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	22,  // 95: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	47,  // 96: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	25,  // 97: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 98: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	28,  // 99: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	38,  // 100: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	78,  // 101: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	31,  // 102: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	30,  // 103: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	91,  // 104: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	92,  // 105: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	93,  // 106: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	79,  // 107: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	94,  // 108: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	95,  // 109: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	77,  // 110: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 111: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	58,  // 112: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	61,  // 113: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	62,  // 114: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	96,  // 115: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	63,  // 116: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	65,  // 117: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	70,  // 118: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	71,  // 119: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	72,  // 120: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	73,  // 121: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	74,  // 122: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	76,  // 123: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	64,  // 124: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	56,  // 125: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	57,  // 126: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	97,  // 127: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	58,  // 128: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	75,  // 129: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	89,  // 130: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	90,  // 131: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	58,  // 132: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	61,  // 133: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	98,  // 134: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	90,  // 135: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	89,  // 136: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	87,  // 137: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	88,  // 138: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	84,  // 139: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	84,  // 140: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	84,  // 141: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	84,  // 142: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	84,  // 143: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	84,  // 144: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	60,  // 145: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	85,  // 146: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	84,  // 147: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	84,  // 148: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	84,  // 149: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	99,  // 150: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	32,  // 151: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	100, // 152: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	101, // 153: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	59,  // 154: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	102, // 155: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	84,  // 156: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	84,  // 157: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	84,  // 158: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	87,  // 159: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	89,  // 160: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	103, // 161: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	89,  // 162: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	81,  // 163: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	66,  // 164: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	68,  // 165: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	69,  // 166: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	67,  // 167: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 168: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	37,  // 169: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	40,  // 170: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	104, // 171: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	39,  // 172: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	60,  // 173: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	90,  // 174: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 175: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	44,  // 176: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	84,  // 177: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	90,  // 178: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	87,  // 179: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	87,  // 180: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	181, // [181:181] is the sub-list for method output_type
-	181, // [181:181] is the sub-list for method input_type
-	181, // [181:181] is the sub-list for extension type_name
-	181, // [181:181] is the sub-list for extension extendee
-	0,   // [0:181] is the sub-list for field type_name
+	87,  // 41: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	88,  // 42: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	87,  // 43: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	89,  // 44: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	82,  // 45: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	88,  // 46: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	89,  // 47: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	32,  // 48: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	33,  // 49: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	85,  // 50: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 51: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 52: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 53: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 54: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 55: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 56: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 57: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 58: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	39,  // 59: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	39,  // 60: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	85,  // 61: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	41,  // 62: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	40,  // 63: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	84,  // 64: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	84,  // 65: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	85,  // 66: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	90,  // 67: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	40,  // 68: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 69: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 70: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	48,  // 71: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 72: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	50,  // 73: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 74: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	52,  // 75: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	51,  // 76: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 77: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 78: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 79: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	23,  // 80: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	27,  // 81: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	35,  // 82: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	36,  // 83: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	37,  // 84: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	42,  // 85: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	43,  // 86: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	44,  // 87: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	46,  // 88: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	55,  // 89: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	54,  // 90: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	45,  // 91: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 92: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 93: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 94: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 95: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	22,  // 96: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	47,  // 97: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	25,  // 98: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 99: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	28,  // 100: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	38,  // 101: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	78,  // 102: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	31,  // 103: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	30,  // 104: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	91,  // 105: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	92,  // 106: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	93,  // 107: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	79,  // 108: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	94,  // 109: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	95,  // 110: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	77,  // 111: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 112: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	58,  // 113: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	61,  // 114: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	62,  // 115: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	96,  // 116: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	63,  // 117: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	65,  // 118: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	70,  // 119: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	71,  // 120: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	72,  // 121: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	73,  // 122: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	74,  // 123: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	76,  // 124: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	64,  // 125: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	56,  // 126: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	57,  // 127: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	97,  // 128: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	58,  // 129: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	75,  // 130: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	89,  // 131: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	90,  // 132: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	58,  // 133: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	61,  // 134: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	98,  // 135: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	90,  // 136: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	89,  // 137: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	88,  // 138: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	87,  // 139: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	84,  // 140: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	84,  // 141: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	84,  // 142: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	84,  // 143: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	84,  // 144: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	84,  // 145: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	60,  // 146: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	85,  // 147: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	84,  // 148: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	84,  // 149: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	84,  // 150: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	99,  // 151: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	32,  // 152: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	100, // 153: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	101, // 154: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	59,  // 155: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	102, // 156: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	84,  // 157: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	84,  // 158: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	84,  // 159: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	88,  // 160: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	89,  // 161: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	103, // 162: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	89,  // 163: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	81,  // 164: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	66,  // 165: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	68,  // 166: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	69,  // 167: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	67,  // 168: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 169: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	37,  // 170: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	40,  // 171: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	104, // 172: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	39,  // 173: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	60,  // 174: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	90,  // 175: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 176: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	44,  // 177: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	84,  // 178: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	90,  // 179: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	88,  // 180: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	88,  // 181: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	182, // [182:182] is the sub-list for method output_type
+	182, // [182:182] is the sub-list for method input_type
+	182, // [182:182] is the sub-list for extension type_name
+	182, // [182:182] is the sub-list for extension extendee
+	0,   // [0:182] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }

@@ -2573,6 +2573,28 @@ func (m *RelayedCall) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.CallerLeft {
+		i--
+		if m.CallerLeft {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x60
+	}
+	if len(m.Awaited) > 0 {
+		for iNdEx := len(m.Awaited) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Awaited[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x5a
+		}
+	}
 	if len(m.Calling) > 0 {
 		i -= len(m.Calling)
 		copy(dAtA[i:], m.Calling)
@@ -9833,6 +9855,15 @@ func (m *RelayedCall) SizeVT() (n int) {
 	l = len(m.Calling)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.Awaited) > 0 {
+		for _, e := range m.Awaited {
+			l = e.SizeVT()
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if m.CallerLeft {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n

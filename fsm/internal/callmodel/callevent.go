@@ -13,6 +13,7 @@ func (src *Source) CallEvent(e *fsmpb.CallEvent) Verdict {
 	src.via = src.DeviceID(src.Switch, e.GetVia())
 	if t := e.GetType(); (Originates(t) || reachesCallee(t)) && src.DeviceID(src.Switch, e.Subject.GetDevice()) == src.via {
 		src.inferService(src.via)
+		src.dropDoubt(src.via, e.Subject.GetCall())
 	}
 	if src.leavesUnknownCall(e) { // a snapshot that is under way may still list it
 		src.RequestSnapshots(src.via)
@@ -283,6 +284,9 @@ func (d *draft) addCaller(e *fsmpb.CallEvent, dev string) {
 	caller := e.Calling.Id
 	if caller == dev || state.ConnOf(d.c, caller) != nil || state.ConnIn(d.c.Gone, caller) != nil {
 		return
+	}
+	if d.RanksCalls && state.IsDevice(e.LastRedirection) && state.ConnIn(d.Tombstones.At(d.c.LinkedTo).GetGone(), caller).GetEndHeard() {
+		return // a returning call may name its transferrer as the caller
 	}
 	st := fsmpb.ConnectionState_CONNECTED
 	if d.Level >= state.LevelCallerOriginated && d.Watched(d.c.Switch, caller) {

@@ -135,9 +135,11 @@ func (d *draft) takeCallID(name string) {
 }
 
 func (src *Source) removeCallID(c *fsmpb.Call, name string) {
-	src.calls.Edit(c, func(c *fsmpb.Call) {
-		c.Names = slices.DeleteFunc(slices.Clone(c.Names), func(n *fsmpb.CallName) bool { return n.Link == src.Link.Name && n.Call == name })
-	})
+	src.calls.Edit(c, func(c *fsmpb.Call) { c.Names = withoutCallID(c.Names, src.Link.Name, name) })
+}
+
+func withoutCallID(names []*fsmpb.CallName, link, name string) []*fsmpb.CallName {
+	return slices.DeleteFunc(slices.Clone(names), func(n *fsmpb.CallName) bool { return n.Link == link && n.Call == name })
 }
 
 // unidentifiedCalls lists the devices' unidentified calls by ID.

@@ -123,6 +123,12 @@ func (src *Source) matchCall(e *fsmpb.CallEvent) callMatch {
 	return src.matchUnknown(e)
 }
 
+// ReusesCallID reports whether an event starts another call under the ID of a live one.
+func (src *Source) ReusesCallID(e *fsmpb.CallEvent) bool {
+	e, ok := src.resolveEvent(e)
+	return ok && src.matchCall(e).class == ReusedID
+}
+
 // matchLive classifies an event whose call ID or linkage ID leads to a live call.
 func (src *Source) matchLive(c *fsmpb.Call, e *fsmpb.CallEvent) callMatch {
 	e = src.correctSubject(c, e)
@@ -146,9 +152,12 @@ func (src *Source) matchEnded(b *fsmpb.Tombstone, e *fsmpb.CallEvent) callMatch 
 	dev := src.subjectDevice(nil, e)
 	gone := state.ConnIn(b.Gone, dev)
 	justLeft := src.calls.LeftRecently(gone)
+	if src.calls.notify.Streams.Lags(e.Subject.Call, true) {
+		return callMatch{class: Late, event: e, device: dev, ended: b}
+	}
 	id := findCallID(b.Names, src.Link.Name, e.Subject.Call)
 	outdatedID := id != nil && !src.endedAs(b, id.Call)
-	if outdatedID && !(justLeft && src.matchesEndedCall(b, e)) {
+	if outdatedID && !(justLeft && src.matchesEndedCall(b, e, dev)) {
 		return src.matchUnknown(e) // since the link was claimed, the ID may mean another call
 	}
 	another := src.calledByAnother(b, e, dev) || state.ConnIn(b.Gone, e.Via).GetEndHeard() || src.originatesAnother(b, e, dev)
@@ -258,13 +267,13 @@ func (src *Source) reusesCallID(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) b
 	otherCaller := !c.Merged && differentDevices(e.Calling, c.Calling)
 	announced := otherCaller && linked == 0 && e.Cause == CauseNewCall
 	switch {
-	case len(c.Connections) == 0:
+	case len(c.Connections) == 0 && (!src.RanksCalls || len(c.Gone) == 0): // a response has announced it
 		return false
 	case linked < 0:
 		return true
 	case src.Level >= state.LevelCallIDReuse && announced && !src.calls.HasWatchedParty(c):
 		return true // no monitor could report the old call's end
-	case src.Level >= state.LevelLinkageKeepsCall && linked > 0:
+	case src.Level >= state.LevelLinkageKeepsCall && linked > 0, src.calls.notify.Streams.Lags(e.Subject.Call, false):
 		return false
 	case src.TracksGaps() && !src.observed(c) && src.startsAnotherCall(c, e, dev):
 		return true
@@ -283,13 +292,15 @@ func (src *Source) startsAnotherCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev stri
 	if gone := state.ConnIn(c.Gone, dev); Originates(e.Type) && state.ConnOf(c, dev) == nil {
 		return gone.GetEndHeard() || gone.GetStuck() || gone == nil && !state.IsParty(c.Calling, dev) // otherwise its monitor lags
 	}
-	return src.namesNewCaller(c, e)
+	left := state.ConnIn(c.Gone, e.Calling.GetId()).GetEndHeard() && !src.calls.transferredBy(c, e.Calling)
+	return src.namesNewCaller(c, e) || src.RanksCalls && left && !state.IsDevice(e.LastRedirection)
 }
 
 // matchesEndedCall reports whether an event has an ended call's linkage ID or, lacking one, its caller.
-func (src *Source) matchesEndedCall(b *fsmpb.Tombstone, e *fsmpb.CallEvent) bool {
+func (src *Source) matchesEndedCall(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev string) bool {
 	linked := CompareLinkage(b.Linkage, e.Linkage)
-	return src.Level >= state.LevelLateCopies && (linked > 0 || linked == 0 && state.IsParty(e.Calling, b.Calling))
+	sameCaller := state.IsParty(e.Calling, b.Calling) || src.RanksCalls && Originates(e.Type) && dev == b.Calling
+	return src.Level >= state.LevelLateCopies && (linked > 0 || linked == 0 && sameCaller)
 }
 
 // calledByAnother reports whether an event's caller was no party of the ended call.

@@ -164,6 +164,9 @@ func (j *merger) oldCall(name string) *fsmpb.Call {
 	return j.calls.ByLinkage(j.Switch, name) // some switches use linkage IDs as call IDs
 }
 
+// Listed returns the devices in a merger's connection list.
+func (src *Source) Listed(e *fsmpb.CallEvent) []string { return (&merger{Source: src, e: e}).listed() }
+
 // PartiesFrom returns the devices that a merger lists as coming from the old call with an ID.
 func (src *Source) PartiesFrom(e *fsmpb.CallEvent, name string) (devices []string) {
 	j := &merger{Source: src, e: e}

@@ -29,6 +29,11 @@ type Observers struct {
 		Relaying() bool
 		// ReservedID returns the ID under which clients already know a new call, or 0.
 		ReservedID(src *Source, callID string) uint64
+		// Lags reports whether the present fact's stream has yet to carry the start of the call with an ID,
+		// or, if exit is set, its own exit from that call.
+		Lags(callID string, exit bool) bool
+		// Agrees reports whether a device has a relayed stream that is as a snapshot says.
+		Agrees(src *Source, device string, calls []*fsmpb.SnapshotCall) bool
 		// AgentChanged precedes an agent's record.
 		AgentChanged(sw string, ch *fsmpb.AgentChange)
 		// Unwatched reports that the switch sends no more events for a device.

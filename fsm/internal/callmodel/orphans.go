@@ -66,6 +66,20 @@ func (src *Source) ReleaseCallID(name string) {
 	}
 }
 
+// ForgetCallID takes a switch's call ID that means a new call from the live and ended calls that have it.
+func (src *Source) ForgetCallID(name string) {
+	for {
+		id := src.CallFor(src.Link.Name, name)
+		if c, live := src.Calls.Get(id); live {
+			src.removeCallID(c, name)
+		} else if b, ended := src.Tombstones.Get(id); ended {
+			src.calls.tombstoneTable.Edit(b, func(b *fsmpb.Tombstone) { b.Names = withoutCallID(b.Names, src.Link.Name, name) })
+		} else {
+			return
+		}
+	}
+}
+
 // MergeUnseen ends a call that a device has transferred or conferenced into another during a gap. A snapshot
 // may have ended it already. The named variables of the older call win, as those of a primary call do.
 func (src *Source) MergeUnseen(old *fsmpb.Call, into uint64, controller string, conference bool) {

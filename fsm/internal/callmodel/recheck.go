@@ -38,7 +38,7 @@ func MarkForRecheck(d *fsmpb.Device) {
 // persists notes a difference in an object that the fact with an epoch and ordinal changed last. It
 // reports whether that difference has outlasted any event that the snapshot may have overtaken.
 func (r *resync) persists(object string, epoch, ordinal uint64) bool {
-	doubt := &fsmpb.Doubt{Object: object + state.Sep + state.Decimal(epoch) + state.Sep + state.Decimal(ordinal), SinceMs: r.TimeMS}
+	doubt := &fsmpb.Doubt{Object: doubtKey(object, epoch, ordinal), SinceMs: r.TimeMS}
 	for _, earlier := range r.current().Doubts {
 		if earlier.Object == doubt.Object {
 			doubt = earlier
@@ -49,6 +49,19 @@ func (r *resync) persists(object string, epoch, ordinal uint64) bool {
 	}
 	r.doubts = append(r.doubts, doubt)
 	return false
+}
+
+// dropDoubt forgets that a device's snapshot has listed an unknown call ID, once an event has brought that
+// call. The next snapshot may list another call under the ID.
+func (src *Source) dropDoubt(device, name string) {
+	about := func(doubt *fsmpb.Doubt) bool { return doubt.Object == doubtKey(name, 0, 0) }
+	if d, _ := src.DeviceByID(src.Switch, device); src.RanksCalls && slices.ContainsFunc(d.GetDoubts(), about) {
+		src.devices.Edit(d, func(d *fsmpb.Device) { d.Doubts = slices.DeleteFunc(slices.Clone(d.Doubts), about) })
+	}
+}
+
+func doubtKey(object string, epoch, ordinal uint64) string {
+	return object + state.Sep + state.Decimal(epoch) + state.Sep + state.Decimal(ordinal)
 }
 
 // storeDoubts keeps the snapshot's doubts for the next one, and schedules that.
@@ -83,7 +96,7 @@ func (r *resync) postpone(s *fsmpb.DeviceSnapshot) bool {
 		return false
 	}
 	switch own, others := r.lastingDifferences(s.Calls); {
-	case own:
+	case own && !r.calls.notify.Streams.Agrees(r.Source, r.device, s.Calls):
 		r.BeginGap(r.device)
 		fallthrough
 	case others:

@@ -109,7 +109,7 @@ func (r record) voidAnswer() {
 func (r record) answer(device string) bool {
 	p := r.party(device)
 	switch {
-	case p.GetQueue(), device == r.Calling && r.AnsweredBy == "":
+	case p.GetQueue(), device == r.Calling && r.AnsweredBy == "" && !r.DirectionFinal: // a merger may call a former caller
 		return false
 	case r.kind(device) == fsmpb.DeviceKind_OTHER, r.Outcome == fsmpb.CallRecord_VOICEMAIL && !p.GetDn():
 		r.voicemail()

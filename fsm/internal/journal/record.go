@@ -235,5 +235,10 @@ func (r record) inherit(from *fsmpb.CallRecord, controller string) {
 	r.ConsultedFrom = from.ConsultedFrom
 	if r.Calling == controller && r.Direction == fsmpb.CallRecord_INTERNAL {
 		r.Calling, r.Called, r.CallingName, r.CallingWithheld = from.Called, controller, "", false
+		stays := func(p *fsmpb.CallParty) bool { return p.Left == 0 && p.Device != controller }
+		left := func(p *fsmpb.CallParty) bool { return p.Left != 0 && p.Device == from.Called }
+		if i := slices.IndexFunc(from.Parties, stays); i >= 0 && r.DirectionFinal && slices.ContainsFunc(from.Parties, left) {
+			r.Calling = from.Parties[i].Device
+		}
 	}
 }

@@ -3,9 +3,11 @@ package journal_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 func TestOutboundCallThatIsTransferredWhileRinging(t *testing.T) {
@@ -53,5 +55,25 @@ func TestCallIDOnAnotherLinkIsNotAdded(t *testing.T) {
 	say(r, "A: ConnectionCleared n/A")
 	if c, _ := r.M.View().EndedCall("pbx", 1); !slices.Equal(c.GetSwitchCallIds(), []string{"x"}) {
 		t.Errorf("record %v", c)
+	}
+}
+
+func TestTransferToAFormerPartyOfAConference(t *testing.T) {
+	for name, c := range map[string]struct{ caller, callee, want string }{"its callee": {"A", "B", "C"}, "its caller": {"B", "A", "B"}} {
+		r := subscribed(t)
+		r.Raise(state.MaxLevel)
+		say(r, fmt.Sprintf(`%[1]s: Originated x/%[1]s calling=%[1]s called=%[2]s
+			%[2]s: Delivered x/%[2]s calling=%[1]s called=%[2]s
+			%[2]s: Established x/%[2]s calling=%[1]s called=%[2]s
+			A: Conferenced x/A other=C list=x/A<x/A:connected,x/B<x/B:connected,x/C:connected
+			B: ConnectionCleared x/B
+			A: Held x/A
+			A: Originated y/A calling=A called=B
+			B: Delivered y/B calling=A called=B
+			A: Transferred x/A second=y/A other=B list=y/C<x/C:connected,y/B<y/B:alerting
+			B: Established y/B`, c.caller, c.callee))
+		if got, _ := r.M.View().CallRecord("pbx", 2); got.Calling != c.want || got.AnsweredBy != "B" || !strings.HasSuffix(events(r), "2:answered") {
+			t.Errorf("%s: events %s, record %v", name, events(r), got)
+		}
 	}
 }

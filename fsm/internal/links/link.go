@@ -305,9 +305,12 @@ func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
 	// A client's node cannot know yet whether a claim has left a gap, so its request casts no doubt.
 	routine := t.Level >= state.LevelContinuity && state.SpeaksCSTA(t.Switches.At(c.Switch)) && c.ForClient
 	again := func(d *fsmpb.Device) {
-		if routine {
+		switch {
+		case routine:
 			callmodel.MarkForRecheck(d)
-		} else {
+		case c.Audit && t.Switches.At(c.Switch).RanksCalls: // a relayed stream is repaired only if its difference lasts
+			callmodel.MarkForResync(d)
+		default:
 			callmodel.MarkForResync(d)
 			d.Gap = t.Relayed(c.Switch)
 		}

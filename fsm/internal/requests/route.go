@@ -46,6 +46,9 @@ func (t *Routes) Requested(l *fsmpb.Link, q *fsmpb.RouteRequested) {
 		Id: t.Counters.Route, Switch: l.Switch, Device: t.PartyID(l.Switch, q.Device), SwitchRoute: q.SwitchRoute, Epoch: l.Epoch,
 		Call: t.calls.Resolve(l.Name, q.Call.GetCall()), Calling: t.resolveParty(l.Switch, q.Calling), Current: t.resolveParty(l.Switch, q.Current), ReplyDueMs: t.TimeMS + t.replyTime(q.ReplyTimeoutMs),
 	}
+	if t.Switches.At(l.Switch).GetRanksCalls() && t.Calls.At(r.Call) == nil {
+		r.Call = 0 // an earlier call has had this ID
+	}
 	if proto.Size(q.Data) <= int(t.Settings.CallDataBytes) {
 		r.Data = q.Data
 	} else {

@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"github.com/holdline/holdline/fsm/internal/machine"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 // routing is a stand with a route point and routers on it.
@@ -325,5 +326,18 @@ func TestRouterComingBack(t *testing.T) {
 	r.Wait(30_000)
 	if n := len(slices.Collect(r.M.View().Registrations())); n != 1 {
 		t.Errorf("%d registrations, want the claimed one", n)
+	}
+}
+
+func TestRouteRequestDoesNotNameAnEndedCall(t *testing.T) {
+	r := newRouting(t, 1, "")
+	fsmtest.Data(r.M).Level = state.MaxLevel
+	r.Monitored("1000")
+	for _, typ := range []fsmpb.EventType{fsmpb.EventType_DELIVERED, fsmpb.EventType_CALL_CLEARED} {
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{Type: typ, Via: "1000", Subject: fsmtest.Conn("x/1000")}}})
+	}
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: &fsmpb.RouteRequested{SwitchRoute: "r", Device: "9000", Call: fsmtest.Conn("x/+2")}}})
+	if route, ok := fsmtest.Data(r.M).Routes.Get(1); !ok || route.Call != 0 || fsmtest.Data(r.M).CallFor("l1", "x") == 0 {
+		t.Errorf("the dialogue is %v, want one without the ended call", route)
 	}
 }

@@ -50,6 +50,7 @@ func CopyLink(l *fsmpb.Link) *fsmpb.Link {
 func CopyRelayed(c *fsmpb.RelayedCall) *fsmpb.RelayedCall {
 	return &fsmpb.RelayedCall{
 		Id: c.Id, Switch: c.Switch, Name: c.Name, Model: c.Model, Linkage: c.Linkage, Parts: c.Parts, KeepMs: c.KeepMs, Merger: c.Merger, Sites: c.Sites, Calling: c.Calling,
+		Awaited: c.Awaited, CallerLeft: c.CallerLeft,
 	}
 }
 

@@ -5,6 +5,8 @@
 //
 //	relay.go    the setting, and the path of a fact
 //	binding.go  the clients' call ID for each of the switch's
+//	lives.go    when the switch has reused a call ID
+//	awaited.go  devices whose monitors have yet to report a call
 //	orphans.go  the operations of package tracks, which identifies calls after a gap
 //	stream.go   the connections that each device's stream has reported
 //	repair.go   events that close a gap

@@ -62,3 +62,45 @@ func TestControllersOwnEventDoesNotPassForItsConference(t *testing.T) {
 		t.Errorf("the controller is %v", x.GetState())
 	}
 }
+
+func TestLaggingCallerOfAnEndedCallAfterAFailover(t *testing.T) {
+	for _, relay := range []bool{false, true} {
+		r := newGapRig(t, "")
+		r.Raise(state.MaxLevel)
+		r.SetRelay(relay).Copies(`100: Delivered x/100 calling=200 called=100 local=alerting
+			100: ConnectionCleared x/200 local=alerting
+			100: ConnectionCleared x/100 local=null`)
+		r.hotFailover().Copies(`200: ServiceInitiated x/200 local=initiated
+			200: Originated x/200 calling=200 called=100 local=connected
+			200: Delivered x/100 calling=200 called=100 local=connected`).WantCalls("")
+	}
+}
+
+func TestLateTransferOfAnEndedCallDoesNotKeepItsID(t *testing.T) {
+	r := newGapRig(t, "")
+	r.Raise(state.MaxLevel)
+	r.SetRelay(false).Say(`100: Delivered x/100 calling=+1 called=100 linkage=first
+		100: Established x/100 calling=+1 called=100
+		200: Delivered x/200 calling=+1 called=100 last=100
+		200: ConnectionCleared x/+1
+		200: ConnectionCleared x/200
+		100: Transferred x/100 other=200 list=x/+1
+		300: Queued x/300 calling=+2 called=300 linkage=second`).WantCalls("2 +2=connected 300=queued")
+}
+
+func TestAuditThatOvertakesEventsRepeatsNone(t *testing.T) {
+	for name, c := range map[string]struct{ late, want string }{
+		"the end is on its way": {"100: ConnectionCleared x/100 local=null", "100: connectioncleared 1/100"},
+		"the call is stuck":     {"", "100: connectioncleared* 1/100"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, "")
+			r.Raise(state.MaxLevel)
+			r.Change("100", func(d *fsmpb.Device) { d.Compared = true })
+			r.Copies("100: Delivered x/100 calling=+1 called=100 local=alerting").Seen()
+			r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "100", Audit: true}}})
+			r.Snapshot("100", r.Ordinal).Copies(c.late).Pass(5*state.Second).Snapshot("100", r.Ordinal)
+			r.want(c.want)
+		})
+	}
+}

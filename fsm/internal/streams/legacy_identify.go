@@ -131,7 +131,7 @@ func hasParty(c *fsmpb.RelayedCall, p *fsmpb.RelayedPart, device string) bool {
 
 // foundAgain reports whether a snapshot has given the model a call that only the streams had before a gap.
 func (t *Relay) foundAgain(c *fsmpb.RelayedCall, model *fsmpb.Call) bool {
-	if t.src.RanksCalls || !t.src.TracksGaps() || !state.Ongoing(c) || c.Model != 0 || model == nil {
+	if !t.src.TracksGaps() || !state.Ongoing(c) || c.Model != 0 || model == nil {
 		return false
 	}
 	if linked := callmodel.CompareLinkage(c.Linkage, model.Linkage); linked != 0 {

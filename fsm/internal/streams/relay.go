@@ -82,7 +82,9 @@ func (t *Relay) Receive(f *fsmpb.Fact) (subject string) {
 	t.verbatim, t.via = f.Verbatim, t.DeviceID(t.src.Switch, ViaOf(f))
 	on := t.Relayed(t.src.Switch)
 	t.relaying = on && f.Verbatim != nil
-	if on && !t.src.RanksCalls {
+	if on && t.src.RanksCalls {
+		t.SeparateLives(f)
+	} else if on {
 		t.prepareFor(f)
 	}
 	if e := f.GetCall(); on && e != nil {

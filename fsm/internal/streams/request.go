@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -66,6 +67,10 @@ func (t *Relay) Response(i *fsmpb.Intent, o *fsmpb.Outcome, done *fsmpb.RequestD
 		t.resyncWithin(d, confirmMS)
 	}
 	done.Verbatim = t.Translate(!watched)
+	for _, listed := range o.Reported.GetCalls() {
+		t.awaitListed(listed.GetCall(), t.queried)
+	}
+	t.awaitListed(o.Connection.GetCall(), t.queried)
 }
 
 // addExistingCalls puts the calls that predate a new monitor into its stream, when a client's snapshot
@@ -84,6 +89,16 @@ func (t *Relay) addExistingCalls(d *fsmpb.Device, calls []*fsmpb.SnapshotCall) {
 
 // differs reports whether a snapshot contradicts a device's stream or the model.
 func (t *Relay) differs(d *fsmpb.Device, calls []*fsmpb.SnapshotCall) bool {
+	return t.streamDiffers(d, calls) || len(t.callsOf(d)) != len(d.Calls)
+}
+
+// Agrees implements callmodel.Observers.
+func (t *Relay) Agrees(src *callmodel.Source, device string, calls []*fsmpb.SnapshotCall) bool {
+	d, _ := t.DeviceByID(src.Switch, device)
+	return src.RanksCalls && src.HasCompleteStream(d) && !t.streamDiffers(d, calls)
+}
+
+func (t *Relay) streamDiffers(d *fsmpb.Device, calls []*fsmpb.SnapshotCall) bool {
 	n := 0
 	for _, s := range calls {
 		if s.GetState() == fsmpb.ConnectionState_NULL {
@@ -94,7 +109,7 @@ func (t *Relay) differs(d *fsmpb.Device, calls []*fsmpb.SnapshotCall) bool {
 			return true
 		}
 	}
-	return n != len(t.callsOf(d)) || n != len(d.Calls)
+	return n != len(t.callsOf(d))
 }
 
 // AwaitsNames reports whether a device is in a relayed call that the resync after a failover has

@@ -112,3 +112,13 @@ func TestMergerAfterAGapDoesNotContinueACallWithAnotherLinkageID(t *testing.T) {
 		}
 	}
 }
+
+// The switch numbers calls as they appear on a link, so an older call can get the ID of one that has just ended.
+func TestExitInAGapWithAnotherLinkageIDIsNotOfTheEndedCall(t *testing.T) {
+	r := newGapRig(t, "")
+	r.Raise(state.MaxLevel)
+	r.Copies("100: Originated y/100 calling=100 called=+1 linkage=older local=connected").Failover("100")
+	r.Copies("100: ServiceInitiated x/100 linkage=newer local=initiated\n100: ConnectionCleared x/100 linkage=newer local=null").Seen()
+	r.Copies("100: ConnectionCleared x/+1 linkage=older local=connected")
+	r.want("100: connectioncleared 1/+1")
+}

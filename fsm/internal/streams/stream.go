@@ -171,6 +171,7 @@ func (t *Relay) carryChange(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.Call
 		if !state.Present(p) {
 			p.Others = nil
 		}
+		t.noteParties(c, e, subject, to)
 		if e.Type != fsmpb.EventType_DIVERTED && callmodel.Clears(e.Type) {
 			c.KeepMs = min(c.KeepMs, t.TimeMS+leavingMS)
 		}
@@ -241,8 +242,10 @@ func (t *Relay) controllerOf(e *fsmpb.CallEvent, subject string) string {
 // carryMerger records a transfer or conference in the present stream.
 func (t *Relay) carryMerger(d *fsmpb.Device, e *fsmpb.CallEvent, subject string) {
 	via, controller := t.via, t.controllerOf(e, subject)
-	t.unbindEnded(e.Subject.Call)
-	t.unbindEnded(e.GetSecondaryOld().GetCall())
+	if !t.src.RanksCalls {
+		t.unbindEnded(e.Subject.Call)
+		t.unbindEnded(e.GetSecondaryOld().GetCall())
+	}
 	old := []uint64{t.resolve(e.Subject.Call, nil).Id}
 	if name := e.GetSecondaryOld().GetCall(); state.ValidName(name) && name != e.Subject.Call {
 		old = append(old, t.resolve(name, nil).Id)
@@ -273,6 +276,7 @@ func (t *Relay) carryMerger(d *fsmpb.Device, e *fsmpb.CallEvent, subject string)
 			t.edit(t.RelayedCalls.At(id), func(c *fsmpb.RelayedCall) {
 				p := t.touch(c, &fsmpb.CallEvent{Type: e.Type}, controller)
 				p.State, p.Others, c.Merger, c.KeepMs = fsmpb.ConnectionState_NULL, nil, merger, t.TimeMS+lagMS
+				t.awaitAll(c, append(t.src.PartiesFrom(e, c.Name.GetCall()), controller))
 			})
 		}
 	}
@@ -284,7 +288,8 @@ func (t *Relay) carryMerger(d *fsmpb.Device, e *fsmpb.CallEvent, subject string)
 			p.Others = othersIn(t.Calls.At(c.Model), via)
 			t.addListed(p, e, controller)
 		}
-		if follows {
+		t.awaitAll(c, append(t.src.Listed(e), controller))
+		if t.await(c, t.partyID(e.Other), fsmpb.ConnectionState_ALERTING); follows {
 			t.extendBinding(c)
 		}
 	})

@@ -128,6 +128,9 @@ func voidsCallIDs(src *callmodel.Source, f *fsmpb.Fact) (device string, voids bo
 // admit applies a fact that depends on nothing undecided, and adds any other to those that wait.
 func (t *Tracks) admit(src *callmodel.Source, r *row) {
 	follows := t.WaitsAt(src.Switch, r.Device) || slices.ContainsFunc(r.Calls, func(id string) bool { return t.WaitsUnder(src.Switch, id) })
+	if !follows { // a forgotten ID may be an orphan's on this link
+		t.relay.SeparateLives(r.Fact)
+	}
 	undecided := slices.ContainsFunc(r.Calls, func(id string) bool { return !t.isKnown(src, r, id) })
 	snapshot := r.Fact.GetDeviceSnapshot()
 	failed := snapshot.GetError() != "" && !snapshot.UnknownDevice

@@ -204,6 +204,16 @@ func TestLaggingMonitorStartsItsCallUnderTheSameNumber(t *testing.T) {
 	r.snapshot("A", "z:connected calling=A called=B parties=A:connected,B:alerting").want("A: serviceinitiated 1", "A: originated 1")
 }
 
+func TestLaggingMonitorStartsAnOrphanUnderTheIDOfAnEndedCall(t *testing.T) {
+	r := newRig(t, state.MaxLevel, `Q: Queued z/Q calling=+1 called=Q local=queued
+		Q: Diverted z/Q to=+2 local=null
+		B: Delivered x/B calling=A called=B local=alerting`)
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: &fsmpb.Inheritance{RelayedCalls: []*fsmpb.KnownCall{{Call: 1, Name: "z"}}}}})
+	r.Copies("A: ServiceInitiated z/A local=initiated\nA: Originated z/A calling=A called=B local=connected")
+	r.snapshot("A", "z:connected calling=A called=B parties=A:connected,B:alerting").want("A: serviceinitiated 2", "A: originated 2")
+}
+
 func TestMergerInAGapLinksTheRecords(t *testing.T) {
 	const transferred, conference = " parties=+1:connected,B:connected", " parties=+1:connected,A:connected,B:connected"
 	for name, c := range map[string]struct {

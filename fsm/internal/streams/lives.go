@@ -1,0 +1,202 @@
+package streams
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// A switch may reuse a call ID as soon as every monitor has sent its events. One life of an ID lasts while
+// a stream has a connection in it. A later message under that ID comes from a monitor that lags, or its
+// call has returned from an unmonitored device, or it is about another call. This file decides which,
+// before the model receives the fact. For another call, the model and the streams both forget the ID.
+
+// SeparateLives forgets each call ID that the present fact uses for another call than before.
+func (t *Relay) SeparateLives(f *fsmpb.Fact) {
+	e, o := f.GetCall(), f.GetOutcome()
+	switch t.via = t.DeviceID(t.src.Switch, ViaOf(f)); {
+	case !t.Relayed(t.src.Switch):
+	case callmodel.IsMerger(e.GetType()):
+		if !t.copiesMerger(e) {
+			for _, name := range []string{e.Subject.GetCall(), e.SecondaryOld.GetCall(), callmodel.ResultCallID(e)} {
+				t.forgetUnless(name, func(c *fsmpb.RelayedCall) bool { return t.mergerContinues(c, e, name) })
+			}
+		}
+	case e != nil:
+		t.forgetUnless(e.Subject.GetCall(), func(c *fsmpb.RelayedCall) bool { return t.eventContinues(c, e) })
+	case f.GetRouteRequested() != nil:
+		q := f.GetRouteRequested()
+		t.forgetUnless(q.Call.GetCall(), func(c *fsmpb.RelayedCall) bool {
+			return wasSentOn(c) && t.hasCaller(c, q.Calling) || t.awaits(c, t.partyID(q.Calling))
+		})
+	case f.GetDeviceSnapshot() != nil:
+		s := f.GetDeviceSnapshot()
+		inSpan := func(p *fsmpb.RelayedPart) bool { return p.Epoch == f.Epoch && p.Ordinal > s.Began }
+		t.separateListed(s, func(c *fsmpb.RelayedCall, _ string) bool { return slices.ContainsFunc(c.Parts, inSpan) })
+	case o != nil && t.Intents.At(o.Intent) != nil:
+		t.separateResponse(t.Intents.At(o.Intent), o)
+	}
+}
+
+// separateResponse is SeparateLives for a response, which may precede or follow the events of its request.
+func (t *Relay) separateResponse(i *fsmpb.Intent, o *fsmpb.Outcome) {
+	sinceRequest := func(p *fsmpb.RelayedPart) bool { return p.GetTimeMs() > i.DueMs-t.Settings.IntentMs }
+	t.separateListed(o.Reported, func(c *fsmpb.RelayedCall, device string) bool { return sinceRequest(state.PartIn(c, device)) })
+	t.forgetUnless(o.Connection.GetCall(), func(c *fsmpb.RelayedCall) bool {
+		switch service := i.Request.GetService(); {
+		case slices.Contains(i.Request.GetRelay().GetCalls(), c.Id):
+			return true
+		case service == fsmpb.Service_MAKE_CALL, service == fsmpb.Service_CONSULTATION_CALL:
+			return c.Id > i.LastCall && t.isCaller(c, t.DeviceID(i.Switch, cmp.Or(i.Request.Device, i.Request.First.GetDevice())))
+		}
+		return wasSentOn(c) || slices.ContainsFunc(c.Parts, sinceRequest)
+	})
+}
+
+// forgetUnless forgets a call ID whose life is over, unless the present fact continues that call.
+func (t *Relay) forgetUnless(name string, continues func(*fsmpb.RelayedCall) bool) {
+	c := t.byCallID(name)
+	if !t.current(c) || t.goesOn(c) {
+		return
+	}
+	announced := len(c.Parts) == 0 && (c.Model == 0 || t.Calls.At(c.Model) != nil)
+	if !announced && !continues(c) {
+		t.edit(c, func(c *fsmpb.RelayedCall) { c.Name = nil })
+		t.src.ForgetCallID(name)
+	}
+}
+
+// goesOn reports whether a stream has a connection in a call. One that has had a gap since does not count
+// against a stream that has carried its own exit.
+func (t *Relay) goesOn(c *fsmpb.RelayedCall) bool {
+	p := state.PartIn(c, t.via)
+	return state.Present(p) || state.Ongoing(c) && (p == nil || t.observed(c))
+}
+
+// eventContinues reports whether an event other than a merger is about a call whose life is over.
+func (t *Relay) eventContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
+	mayBeFirst := callmodel.CanStartCall(e.Type) || e.Type == fsmpb.EventType_ESTABLISHED || e.Type == fsmpb.EventType_DIVERTED
+	redirected := state.IsDevice(e.LastRedirection)
+	switch linked := callmodel.CompareLinkage(c.Linkage, e.Linkage); {
+	case linked > 0, t.isAwaitedStart(c, e, linked < 0):
+		return true
+	case !mayBeFirst:
+		return linked == 0 || !t.src.InGap(t.via)
+	case linked < 0, callmodel.Originates(e.Type):
+		return false
+	case state.PartIn(c, t.via) != nil && wasSentOn(c) && t.src.PlainSubjectOf(e) != t.via && t.src.HasNoGap(t.via):
+		return true // the monitor follows a call that has left its device
+	case t.isPending(c) && (redirected || t.hasCaller(c, e.Calling)):
+		return true
+	case c.Merger != nil, c.CallerLeft && !redirected:
+		return false
+	case state.PartIn(c, t.partyID(e.Calling)) != nil: // it has left, but some switches name a transferrer as the caller
+		return redirected && wasSentOn(c)
+	case t.isInTransit(c):
+		return !t.src.ReusesCallID(e)
+	case !redirected && (e.Cause == callmodel.CauseNewCall || e.Cause == "consultation" || e.Type == fsmpb.EventType_FAILED):
+		return false
+	}
+	justEnded := func(p *fsmpb.RelayedPart) bool { return t.TimeMS-p.TimeMs <= t.Settings.TwinMs }
+	mayLag := state.PartIn(c, t.via) == nil && slices.ContainsFunc(c.Parts, justEnded)
+	return t.isCaller(c, t.partyID(e.Calling)) && (!c.CallerLeft || mayLag) || wasSentOn(c) && t.hasCaller(c, e.Calling)
+}
+
+// isAwaitedStart reports whether an event fits the part in which other messages have shown its stream's device.
+func (t *Relay) isAwaitedStart(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, otherLinkage bool) bool {
+	h := t.awaited(c, t.via)
+	if h == nil || h.State == listedState {
+		return h != nil
+	}
+	wasCalled := h.State == fsmpb.ConnectionState_ALERTING || h.State == fsmpb.ConnectionState_QUEUED_STATE || h.State == fsmpb.ConnectionState_FAIL
+	return !otherLinkage && !(wasCalled && callmodel.Originates(e.Type)) && (t.hasCaller(c, e.Calling) || t.isInTransit(c))
+}
+
+// copiesMerger reports whether another stream has carried a merger that the present one has not.
+func (t *Relay) copiesMerger(e *fsmpb.CallEvent) bool {
+	primary, secondary := t.byCallID(e.Subject.GetCall()), t.byCallID(e.SecondaryOld.GetCall())
+	controller := t.controllerOf(e, t.src.SubjectOf(e))
+	return slices.ContainsFunc([]*fsmpb.RelayedCall{primary, secondary}, func(c *fsmpb.RelayedCall) bool {
+		m, p := c.GetMerger(), state.PartIn(c, t.via)
+		same := m.GetType() == e.Type && m.Device == controller && m.Call == primary.GetId() && m.SecondaryCall == secondary.GetId()
+		return same && t.TimeMS < c.KeepMs && (p.GetType() != e.Type || p.Subject != controller)
+	})
+}
+
+// mergerContinues is eventContinues for one call ID in the first copy of a merger.
+func (t *Relay) mergerContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, name string) bool {
+	controller, parties := t.controllerOf(e, t.src.SubjectOf(e)), t.src.PartiesFrom(e, name)
+	awaited := func(device string) bool { return t.awaits(c, device) }
+	switch {
+	case t.isDecided(name, t.via), callmodel.CompareLinkage(c.Linkage, e.Linkage) > 0:
+		return true
+	case t.isPending(c), awaited(t.via), awaited(controller), slices.ContainsFunc(parties, awaited):
+		return true
+	}
+	return wasSentOn(c) && state.PartIn(c, controller) == nil && slices.ContainsFunc(parties, func(p string) bool { return t.isCaller(c, p) })
+}
+
+// separateListed is SeparateLives for the snapshot of a monitored device. stale says that the snapshot
+// may be older than a call's end. A snapshot cannot show that a call has returned, except by its linkage ID.
+func (t *Relay) separateListed(s *fsmpb.DeviceSnapshot, stale func(c *fsmpb.RelayedCall, device string) bool) {
+	device := t.DeviceID(t.src.Switch, s.GetDevice())
+	if !t.Watched(t.src.Switch, device) {
+		return
+	}
+	for _, listed := range s.Calls {
+		t.forgetUnless(listed.GetCall(), func(c *fsmpb.RelayedCall) bool {
+			p := state.PartIn(c, device)
+			awaited := func(h *fsmpb.Hearer) bool { return (h.Device == device || wasSentOn(c)) && t.awaits(c, h.Device) }
+			switch {
+			case listed.State == fsmpb.ConnectionState_NULL, stale(c, device), t.isDecided(listed.Call, device):
+				return true
+			case p != nil && p.Subject != device && !callmodel.Clears(p.Type) && t.isInTransit(c): // its events spell the device differently
+				return true
+			}
+			return t.isPending(c) || slices.ContainsFunc(c.Awaited, awaited) || callmodel.CompareLinkage(c.Linkage, listed.Linkage) > 0
+		})
+	}
+}
+
+// isDecided reports whether package tracks has vouched for a call ID in a message of a device.
+func (t *Relay) isDecided(name, device string) bool { return t.src.InGap(device) && t.modelHas(name) }
+
+func (t *Relay) partyID(p *fsmpb.Party) string {
+	if !state.IsDevice(p) {
+		return ""
+	}
+	return t.DeviceID(t.src.Switch, p.Id)
+}
+
+// hasCaller reports whether a calling party is the call's, or one of the two is not known.
+func (t *Relay) hasCaller(c *fsmpb.RelayedCall, p *fsmpb.Party) bool {
+	return t.callerOf(c) == "" || !state.IsDevice(p) || t.isCaller(c, t.partyID(p))
+}
+
+// isCaller reports whether a device is a call's calling party. A transfer may change the model's before an event names it.
+func (t *Relay) isCaller(c *fsmpb.RelayedCall, device string) bool {
+	return device != "" && (device == c.Calling || state.IsParty(t.Calls.At(c.Model).GetCalling(), device) || device == t.Tombstones.At(c.Model).GetCalling())
+}
+
+// isInTransit reports whether the model expects a call at another device, after a transfer or a diversion.
+func (t *Relay) isInTransit(c *fsmpb.RelayedCall) bool {
+	return len(t.Calls.At(c.Model).GetConnections()) > 0
+}
+
+// callerOf returns a call's calling party. Only the model has it if the call began in a gap.
+func (t *Relay) callerOf(c *fsmpb.RelayedCall) string {
+	return cmp.Or(c.Calling, t.Calls.At(c.Model).GetCalling().GetId(), t.Tombstones.At(c.Model).GetCalling())
+}
+
+// wasSentOn reports whether a call has left all streams by a transfer or a diversion, under its own ID.
+func wasSentOn(c *fsmpb.RelayedCall) bool {
+	return c.Merger == nil && !c.CallerLeft && !slices.ContainsFunc(c.Parts, hasHungUp)
+}
+
+// hasHungUp reports whether a stream's last event of a call cleared its own connection.
+func hasHungUp(p *fsmpb.RelayedPart) bool {
+	return p.GetType() == fsmpb.EventType_CONNECTION_CLEARED && !state.Present(p)
+}
