@@ -31,7 +31,7 @@ func TestReport(t *testing.T) {
 		deny switchsim.Fault
 		more string // settings of the switch
 		want []string
-		held [2]int // associations that made requests, and monitors in all; 0: any
+		held [2]int // associations that were held together, and monitors in all; 0: any
 	}{
 		"generous":        {want: []string{"10 of 10 monitors", "SnapshotDevice yes", "SnapshotCall yes", "linkage IDs yes", "hot standby yes: 3", "relay = true", "edition = 6", `standby = "hot"`}},
 		"BER":             {pbx: berSwitch("", false, ""), want: []string{"10 of 10 monitors", "SnapshotCall yes", "ACSE association", `encoding = "ber"`, `framing = "length"`}},
@@ -80,7 +80,10 @@ func TestReport(t *testing.T) {
 				}
 				done, associations := make(map[string]int), make(map[int]bool)
 				for _, r := range pbx.Requests() {
-					if associations[r.Association] = true; r.Result == "ok" {
+					if done["MonitorStop"] == 0 { // a link that is tried afterwards may close before its first request
+						associations[r.Association] = true
+					}
+					if r.Result == "ok" {
 						done[r.Service]++
 					}
 					harmless := []string{"System", "RequestSystemStatus", "MonitorStart", "MonitorStop", "Snapshot", "Get", "ApplicationSession"}
