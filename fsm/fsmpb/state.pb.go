@@ -3269,6 +3269,8 @@ type RelayedPart struct {
 	AfterGap      bool `protobuf:"varint,10,opt,name=after_gap,json=afterGap,proto3" json:"after_gap,omitempty"` // the stream has had a gap during the call, so its next events may not follow
 	Reconstructed bool `protobuf:"varint,11,opt,name=reconstructed,proto3" json:"reconstructed,omitempty"`       // its state is from a snapshot, and no event has come since
 	Stale         bool `protobuf:"varint,12,opt,name=stale,proto3" json:"stale,omitempty"`                       // a gap has begun since the last event, so the device may have left
+	// Level 13.
+	MovedOn       bool `protobuf:"varint,13,opt,name=moved_on,json=movedOn,proto3" json:"moved_on,omitempty"` // the last event cleared a connection, but was no hang-up of the device
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3383,6 +3385,13 @@ func (x *RelayedPart) GetReconstructed() bool {
 func (x *RelayedPart) GetStale() bool {
 	if x != nil {
 		return x.Stale
+	}
+	return false
+}
+
+func (x *RelayedPart) GetMovedOn() bool {
+	if x != nil {
+		return x.MovedOn
 	}
 	return false
 }
@@ -9764,7 +9773,7 @@ const file_state_proto_rawDesc = "" +
 	" \x01(\tR\acalling\x121\n" +
 	"\aawaited\x18\v \x03(\v2\x17.holdline.fsm.v1.HearerR\aawaited\x12\x1f\n" +
 	"\vcaller_left\x18\f \x01(\bR\n" +
-	"callerLeft\"\x94\x03\n" +
+	"callerLeft\"\xaf\x03\n" +
 	"\vRelayedPart\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\tR\awritten\x126\n" +
@@ -9778,7 +9787,8 @@ const file_state_proto_rawDesc = "" +
 	"\tafter_gap\x18\n" +
 	" \x01(\bR\bafterGap\x12$\n" +
 	"\rreconstructed\x18\v \x01(\bR\rreconstructed\x12\x14\n" +
-	"\x05stale\x18\f \x01(\bR\x05stale\"\xaf\x01\n" +
+	"\x05stale\x18\f \x01(\bR\x05stale\x12\x19\n" +
+	"\bmoved_on\x18\r \x01(\bR\amovedOn\"\xaf\x01\n" +
 	"\vWaitingFact\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12)\n" +
 	"\x04fact\x18\x02 \x01(\v2\x15.holdline.fsm.v1.FactR\x04fact\x12\x16\n" +

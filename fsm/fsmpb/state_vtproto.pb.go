@@ -2705,6 +2705,16 @@ func (m *RelayedPart) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MovedOn {
+		i--
+		if m.MovedOn {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x68
+	}
 	if m.Stale {
 		i--
 		if m.Stale {
@@ -9915,6 +9925,9 @@ func (m *RelayedPart) SizeVT() (n int) {
 		n += 2
 	}
 	if m.Stale {
+		n += 2
+	}
+	if m.MovedOn {
 		n += 2
 	}
 	n += len(m.unknownFields)

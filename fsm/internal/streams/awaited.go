@@ -22,7 +22,7 @@ func (t *Relay) noteParties(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, subject st
 	t.await(c, subject, to)
 	t.await(c, t.partyID(e.Calling), fsmpb.ConnectionState_CONNECTED)
 	t.await(c, t.partyID(e.LastRedirection), fsmpb.ConnectionState_ALERTING)
-	c.CallerLeft = c.CallerLeft || t.src.RanksCalls && e.Type == fsmpb.EventType_CONNECTION_CLEARED && subject == c.Calling
+	c.CallerLeft = c.CallerLeft || t.src.RanksCalls && e.Type == fsmpb.EventType_CONNECTION_CLEARED && subject == c.Calling && !movesCall(e.Cause)
 }
 
 // awaitAll notes the devices that a merger lists in a call, which the caller owns.

@@ -3,6 +3,7 @@ package streams
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
@@ -30,7 +31,7 @@ func (t *Relay) SeparateLives(f *fsmpb.Fact) {
 	case f.GetRouteRequested() != nil:
 		q := f.GetRouteRequested()
 		t.forgetUnless(q.Call.GetCall(), func(c *fsmpb.RelayedCall) bool {
-			return wasSentOn(c) && t.hasCaller(c, q.Calling) || t.awaits(c, t.partyID(q.Calling))
+			return t.returnsWith(c, q.Calling) || t.awaits(c, t.partyID(q.Calling))
 		})
 	case f.GetDeviceSnapshot() != nil:
 		s := f.GetDeviceSnapshot()
@@ -50,10 +51,20 @@ func (t *Relay) separateResponse(i *fsmpb.Intent, o *fsmpb.Outcome) {
 		case slices.Contains(i.Request.GetRelay().GetCalls(), c.Id):
 			return true
 		case service == fsmpb.Service_MAKE_CALL, service == fsmpb.Service_CONSULTATION_CALL:
-			return c.Id > i.LastCall && t.isCaller(c, t.DeviceID(i.Switch, cmp.Or(i.Request.Device, i.Request.First.GetDevice())))
+			return c.Id > i.LastCall && t.mayBeMadeBy(c, i.Request)
 		}
 		return wasSentOn(c) || slices.ContainsFunc(c.Parts, sinceRequest)
 	})
+}
+
+// mayBeMadeBy reports whether a call fits a request for a new one. Events may give the caller's public number.
+func (t *Relay) mayBeMadeBy(c *fsmpb.RelayedCall, q *fsmpb.Request) bool {
+	device := t.DeviceID(c.Switch, cmp.Or(q.Device, q.First.GetDevice()))
+	witness := device
+	if !t.Watched(c.Switch, device) {
+		witness = t.DeviceID(c.Switch, q.Destination)
+	}
+	return t.isCaller(c, device) || state.PartIn(c, witness) != nil && !t.Watched(c.Switch, c.Calling)
 }
 
 // forgetUnless forgets a call ID whose life is over, unless the present fact continues that call.
@@ -79,7 +90,8 @@ func (t *Relay) goesOn(c *fsmpb.RelayedCall) bool {
 // eventContinues reports whether an event other than a merger is about a call whose life is over.
 func (t *Relay) eventContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
 	mayBeFirst := callmodel.CanStartCall(e.Type) || e.Type == fsmpb.EventType_ESTABLISHED || e.Type == fsmpb.EventType_DIVERTED
-	redirected := state.IsDevice(e.LastRedirection)
+	redirected := state.IsDevice(e.LastRedirection) || movesCall(e.Cause)
+	unconnected := e.HasLocal && e.Local == fsmpb.ConnectionState_NULL
 	switch linked := callmodel.CompareLinkage(c.Linkage, e.Linkage); {
 	case linked > 0, t.isAwaitedStart(c, e, linked < 0):
 		return true
@@ -87,7 +99,7 @@ func (t *Relay) eventContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
 		return linked == 0 || !t.src.InGap(t.via)
 	case linked < 0, callmodel.Originates(e.Type):
 		return false
-	case state.PartIn(c, t.via) != nil && wasSentOn(c) && t.src.PlainSubjectOf(e) != t.via && t.src.HasNoGap(t.via):
+	case state.PartIn(c, t.via) != nil && (wasSentOn(c) || unconnected) && t.src.PlainSubjectOf(e) != t.via && t.src.HasNoGap(t.via):
 		return true // the monitor follows a call that has left its device
 	case t.isPending(c) && (redirected || t.hasCaller(c, e.Calling)):
 		return true
@@ -102,7 +114,22 @@ func (t *Relay) eventContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
 	}
 	justEnded := func(p *fsmpb.RelayedPart) bool { return t.TimeMS-p.TimeMs <= t.Settings.TwinMs }
 	mayLag := state.PartIn(c, t.via) == nil && slices.ContainsFunc(c.Parts, justEnded)
-	return t.isCaller(c, t.partyID(e.Calling)) && (!c.CallerLeft || mayLag) || wasSentOn(c) && t.hasCaller(c, e.Calling)
+	if t.isCaller(c, t.partyID(e.Calling)) {
+		return !c.CallerLeft || mayLag
+	}
+	return mayLag && t.callerOf(c) == "" && !state.IsDevice(e.Calling) || t.returnsWith(c, e.Calling)
+}
+
+// returnsWith reports whether a call that was sent on can come back with a calling party. After a transfer,
+// that can be any of its parties.
+func (t *Relay) returnsWith(c *fsmpb.RelayedCall, calling *fsmpb.Party) bool {
+	return wasSentOn(c) && (t.hasCaller(c, calling) || t.wasParty(c, t.partyID(calling)))
+}
+
+// wasParty reports whether the model has had a device in a call.
+func (t *Relay) wasParty(c *fsmpb.RelayedCall, device string) bool {
+	model := t.Calls.At(c.Model)
+	return cmp.Or(state.ConnIn(model.GetConnections(), device), state.ConnIn(model.GetGone(), device), state.ConnIn(t.Tombstones.At(c.Model).GetGone(), device)) != nil
 }
 
 // isAwaitedStart reports whether an event fits the part in which other messages have shown its stream's device.
@@ -136,11 +163,14 @@ func (t *Relay) mergerContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, name s
 	case t.isPending(c), awaited(t.via), awaited(controller), slices.ContainsFunc(parties, awaited):
 		return true
 	}
-	return wasSentOn(c) && state.PartIn(c, controller) == nil && slices.ContainsFunc(parties, func(p string) bool { return t.isCaller(c, p) })
+	wasParty := func(device string) bool { return t.isCaller(c, device) || t.wasParty(c, device) }
+	isNumber := func(device string) bool { return strings.Trim(device, "+0123456789") == "" } // a list may name a trunk instead
+	fits := t.callerOf(c) == "" || wasParty(controller) || slices.ContainsFunc(parties, wasParty) || !slices.ContainsFunc(parties, isNumber)
+	return fits && wasSentOn(c) && state.PartIn(c, controller) == nil
 }
 
 // separateListed is SeparateLives for the snapshot of a monitored device. stale says that the snapshot
-// may be older than a call's end. A snapshot cannot show that a call has returned, except by its linkage ID.
+// may be older than a call's end.
 func (t *Relay) separateListed(s *fsmpb.DeviceSnapshot, stale func(c *fsmpb.RelayedCall, device string) bool) {
 	device := t.DeviceID(t.src.Switch, s.GetDevice())
 	if !t.Watched(t.src.Switch, device) {
@@ -154,6 +184,8 @@ func (t *Relay) separateListed(s *fsmpb.DeviceSnapshot, stale func(c *fsmpb.Rela
 			case listed.State == fsmpb.ConnectionState_NULL, stale(c, device), t.isDecided(listed.Call, device):
 				return true
 			case p != nil && p.Subject != device && !callmodel.Clears(p.Type) && t.isInTransit(c): // its events spell the device differently
+				return true
+			case p == nil && t.isInTransit(c) && t.returnsWith(c, listed.Far) && callmodel.CompareLinkage(c.Linkage, listed.Linkage) == 0:
 				return true
 			}
 			return t.isPending(c) || slices.ContainsFunc(c.Awaited, awaited) || callmodel.CompareLinkage(c.Linkage, listed.Linkage) > 0
@@ -193,10 +225,21 @@ func (t *Relay) callerOf(c *fsmpb.RelayedCall) string {
 
 // wasSentOn reports whether a call has left all streams by a transfer or a diversion, under its own ID.
 func wasSentOn(c *fsmpb.RelayedCall) bool {
-	return c.Merger == nil && !c.CallerLeft && !slices.ContainsFunc(c.Parts, hasHungUp)
+	ended := func(p *fsmpb.RelayedPart) bool { return hasHungUp(p) || p.Type == fsmpb.EventType_CALL_CLEARED }
+	return c.Merger == nil && !c.CallerLeft && !slices.ContainsFunc(c.Parts, ended)
 }
 
 // hasHungUp reports whether a stream's last event of a call cleared its own connection.
 func hasHungUp(p *fsmpb.RelayedPart) bool {
-	return p.GetType() == fsmpb.EventType_CONNECTION_CLEARED && !state.Present(p)
+	return p.GetType() == fsmpb.EventType_CONNECTION_CLEARED && !state.Present(p) && !p.MovedOn
+}
+
+// movesCall reports whether an event's cause says that a call goes from one device to another.
+func movesCall(cause string) bool {
+	switch cause {
+	case "callPickup", "park", "recall", "distributed", "overflow", "redirected", "transfer", "singleStepTransfer",
+		"callNotAnswered", "callForward", "callForwardImmediate", "callForwardBusy", "callForwardNoAnswer":
+		return true
+	}
+	return false
 }

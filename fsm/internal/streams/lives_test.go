@@ -134,7 +134,11 @@ func (r *lagRun) query(device string) {
 	calls, reported := r.sw.callsAt(device), &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true}
 	for _, c := range calls {
 		e := r.Parse(fmt.Sprintf("%s: Held %s/%[1]s local=%[3]s", device, c.id, c.state[device]))
-		reported.Calls = append(reported.Calls, &fsmpb.SnapshotCall{Call: c.id, State: e.Local})
+		listed := &fsmpb.SnapshotCall{Call: c.id, State: e.Local}
+		if i := slices.IndexFunc(c.parties, func(p string) bool { return p != device }); i >= 0 {
+			listed.Far = fsmtest.Party(c.parties[i])
+		}
+		reported.Calls = append(reported.Calls, listed)
 	}
 	q := &fsmpb.Request{Service: fsmpb.Service_RELAYED, Device: device, Relay: &fsmpb.Relay{Name: "SnapshotDevice", Query: true}}
 	r.respond(q, &fsmpb.Outcome{Reported: reported}, calls...)

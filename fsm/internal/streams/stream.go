@@ -20,7 +20,7 @@ func editPart(c *fsmpb.RelayedCall, device string) *fsmpb.RelayedPart {
 	if i := slices.IndexFunc(parts, func(o *fsmpb.RelayedPart) bool { return o.Device == device }); i >= 0 {
 		o := parts[i]
 		p.Written, p.State, p.Others, p.Epoch, p.Ordinal, p.TimeMs, p.Type, p.Subject = o.Written, o.State, o.Others, o.Epoch, o.Ordinal, o.TimeMs, o.Type, o.Subject
-		p.AfterGap, p.Reconstructed, p.Stale = o.AfterGap, o.Reconstructed, o.Stale
+		p.AfterGap, p.Reconstructed, p.Stale, p.MovedOn = o.AfterGap, o.Reconstructed, o.Stale, o.MovedOn
 		parts = slices.Delete(parts, i, i+1)
 	} else if i := slices.IndexFunc(parts, func(o *fsmpb.RelayedPart) bool { return !state.Present(o) }); i >= 0 && len(parts) >= state.MaxParties+state.MaxGone {
 		parts = slices.Delete(parts, i, i+1)
@@ -180,7 +180,9 @@ func (t *Relay) carryChange(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.Call
 
 // touch notes an event as the last one of the present stream in a call, which the caller owns.
 func (t *Relay) touch(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, subject string) *fsmpb.RelayedPart {
-	p := editPart(c, t.via)
+	before, p := state.PartIn(c, t.via), editPart(c, t.via)
+	follows := before != nil && !state.Present(before) && !hasHungUp(before)
+	p.MovedOn = t.src.RanksCalls && e.Type == fsmpb.EventType_CONNECTION_CLEARED && (follows || movesCall(e.Cause))
 	p.Epoch, p.Ordinal, p.TimeMs, p.Type, p.Subject = t.src.Epoch, t.src.Ordinal, t.TimeMS, e.Type, subject
 	p.Reconstructed, p.Stale = false, false
 	if len(e.Linkage) <= state.MaxName {
