@@ -222,7 +222,8 @@ func (c *control) check(want *expectation) {
 	for i, o := range c.observed {
 		if o.connection != nil {
 			address, number := o.connection()
-			if want != nil && number != o.number && w.promise(want).NoNotice && want.spares(o.node) {
+			// A client may leave when it is told that the switch is disabled, as after a lost path to BroadWorks.
+			if want != nil && number != o.number && w.promise(want).NoNotice && want.spares(o.node) && !w.lostPathToBroadWorks(want) {
 				w.fail("%s lost its connection to a node that was unharmed", o.name)
 			}
 			o.node, _, _ = net.SplitHostPort(address)
