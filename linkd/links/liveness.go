@@ -75,20 +75,25 @@ func (v *vitals) mute() bool {
 	return !v.asked.IsZero() && time.Since(v.asked) >= limit
 }
 
-// probe requests the switch's status, unless a request is outstanding.
+// probe puts the link in doubt until it receives something. It requests the switch's status, unless a
+// request is outstanding.
 func (l *link) probe() {
 	began := time.Now()
 	l.mu.Lock()
 	conn, v := l.conn, l.vitals
-	if conn == nil || !v.proof.Traits().Probed || v.probing {
+	if conn == nil || !v.proof.Traits().Probed {
 		l.mu.Unlock()
 		return
 	}
 	if v.activity(); v.asked.IsZero() {
 		v.asked = began
 	}
+	outstanding := v.probing
 	v.probing = true
 	l.mu.Unlock()
+	if outstanding {
+		return
+	}
 	l.askStatus(conn, func(answered bool) {
 		took := time.Since(began)
 		l.m.wg.Go(func() { // a driver's callback must not wait for the link's lock
@@ -128,10 +133,23 @@ func (l *link) compare(others placement.Activity) {
 	l.mu.Unlock()
 	switch {
 	case dead:
-		l.m.wg.Go(func() { l.close(conn, errPathDead) })
+		l.m.wg.Go(func() { l.abandon(conn) })
 	case probe:
 		l.probe()
 	}
+}
+
+// abandon closes a connection whose path is dead. An orderly close would wait for the switch's response.
+func (l *link) abandon(conn driver.Conn) {
+	l.mu.Lock()
+	if l.conn == conn {
+		l.fault = errPathDead
+	}
+	l.mu.Unlock()
+	if c, ok := conn.(interface{ End(error) }); ok {
+		c.End(driver.ErrClosed)
+	}
+	conn.Close()
 }
 
 func streak(n int, goesOn bool) int {

@@ -126,6 +126,14 @@ func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
 	}
 }
 
+// A BER association ends with a release request, for whose response a dead path must not wait.
+func TestSilentLinkIsLeftWithoutARelease(t *testing.T) {
+	r := mustHold(t, Options{Seed: 1, Protocol: BER, Strict: true, Relay: true, Episodes: []Episode{{{LinkMute, 0, 0, 10000, 0}}}})
+	if gap := r.LongestGap[LinkMute]; gap > 2200*time.Millisecond {
+		t.Errorf("events paused for %s", gap)
+	}
+}
+
 // The oracle requires messagesLost for any loss without a quorum.
 func TestOnlyGapsAreReported(t *testing.T) {
 	r := mustHold(t, Options{Seed: 1, Strict: true, Episodes: []Episode{{{Crash, 0, 0, 500, 0}}, {{Transfer, 1, 0, 100, 0}}, {{Outage, 0, 0, 5000, 0}}}})
