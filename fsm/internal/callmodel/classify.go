@@ -297,10 +297,13 @@ func (src *Source) startsAnotherCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev stri
 }
 
 // matchesEndedCall reports whether an event has an ended call's linkage ID or, lacking one, its caller.
+// An arrival at a device that a snapshot has since found without the call is a redial.
 func (src *Source) matchesEndedCall(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev string) bool {
 	linked := CompareLinkage(b.Linkage, e.Linkage)
 	sameCaller := state.IsParty(e.Calling, b.Calling) || src.RanksCalls && Originates(e.Type) && dev == b.Calling
-	return src.Level >= state.LevelLateCopies && (linked > 0 || linked == 0 && sameCaller)
+	arrives := e.Via == dev && (e.Type == fsmpb.EventType_DELIVERED || e.Type == fsmpb.EventType_QUEUED)
+	redial := src.RanksCalls && arrives && state.ConnIn(b.Gone, dev).GetStuck()
+	return src.Level >= state.LevelLateCopies && (linked > 0 || linked == 0 && sameCaller && !redial)
 }
 
 // calledByAnother reports whether an event's caller was no party of the ended call.

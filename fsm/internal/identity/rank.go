@@ -25,6 +25,7 @@ type score struct {
 	witnessed bool
 	keptID    bool // on the same link
 	likeness  int  // the parties in common, counted twice if their state is unchanged
+	answered  int  // those that are connected or hold on both sides
 	equalID   bool // on any link
 }
 
@@ -39,7 +40,7 @@ func (s score) compare(o score) int {
 		return -1
 	}
 	return cmp.Or(cmp.Compare(s.rank, o.rank), prefer(s.witnessed, o.witnessed), prefer(s.keptID, o.keptID),
-		cmp.Compare(s.likeness, o.likeness), prefer(s.equalID, o.equalID))
+		cmp.Compare(s.likeness, o.likeness), cmp.Compare(s.answered, o.answered), prefer(s.equalID, o.equalID))
 }
 
 // relate ranks one pair.
@@ -55,11 +56,14 @@ func relate(o *Orphan, t *Track) score {
 			if s.likeness++; was.State == now.State && now.State != fsmpb.ConnectionState_STATE_UNKNOWN {
 				s.likeness++
 			}
+			if hasAnswered(was) && hasAnswered(now) {
+				s.answered++
+			}
 		}
 	}
 	s.witnessed = shared > 1 || sameEnds(o, t) || sameFarEnd(o, t, shared)
 	if !t.Final { // without a snapshot, a resemblance is too little to choose between rivals
-		s.likeness, s.equalID = 0, false
+		s.likeness, s.answered, s.equalID = 0, 0, false
 	}
 	nothingToCompare := t.OnlyExits || !o.namesFarEnd() || !t.namesFarEnd()
 	switch {
@@ -116,6 +120,10 @@ func canFollow(was, now fsmpb.ConnectionState) bool {
 		return now == was || now == fsmpb.ConnectionState_STATE_UNKNOWN
 	}
 	return true
+}
+
+func hasAnswered(p Party) bool {
+	return p.State == fsmpb.ConnectionState_CONNECTED || p.State == fsmpb.ConnectionState_HOLD
 }
 
 // sameEnds reports whether two calls have one identified caller, and no other call of that caller is

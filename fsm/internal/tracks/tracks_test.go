@@ -98,6 +98,27 @@ func TestDivertedRevivesNoEndedCall(t *testing.T) {
 	r.want("B: delivered 2", "A: connectioncleared* 1").WantCalls("2 +1=connected B=alerting")
 }
 
+func TestRedialAfterTheResyncIsANewCall(t *testing.T) {
+	for _, relay := range []bool{false, true} {
+		r := newRig(t, state.MaxLevel, talking)
+		r.SetRelay(relay).Claim(r.Link)
+		r.snapshot("A").snapshot("B").snapshot("Q").WantCalls("")
+		r.Copies(ringing).WantCalls("2 +1=connected A=alerting")
+	}
+}
+
+func TestHeldCallContinuesTheConnectedOneOfTwoWithItsParties(t *testing.T) {
+	r := afterGap(t, `A: Originated x/A calling=A called=B local=connected
+		A: Delivered x/B calling=A called=B local=connected
+		B: Delivered x/B calling=A called=B local=alerting
+		A: Delivered y/A calling=+1 called=A local=alerting
+		B: Delivered z/B calling=+1 called=B local=alerting
+		B: Transferred y/+1 second=z/+1 other=B list=z/A<y/A,z/B<z/B local=alerting
+		A: Transferred y/+1 second=z/+1 other=B list=z/A<y/A,z/B<z/B local=alerting`)
+	const held = " calling=A called=B parties=A:hold,B:alerting"
+	r.snapshot("A", "z:hold"+held).snapshot("B", "z:alerting"+held).snapshot("Q").WantCalls("1 A=hold B=alerting")
+}
+
 func TestOnlyAnEqualIDContinuesACallIfSnapshotsNameNoParties(t *testing.T) {
 	afterGap(t, ringing).snapshot("A", "x:alerting").want()
 	afterGap(t, ringing).snapshot("A", "y:alerting").want("A: connectioncleared* 1", "A: delivered* 2")
