@@ -149,7 +149,7 @@ simulate: ## FAULTS (10000) seeded faults in a simulated cluster, from SEED (1) 
 	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestRandomFaults -count 1 -timeout 0 -v
 
 check-identity: ## every history of up to SCOPE (2,2,1) moves before, in and after a gap, on 17 kinds of switch
-	IDENTITY_SCOPE=$(or $(SCOPE),2,2,1) go test ./fsm/internal/tracks -run TestEveryShortHistory -count 1 -timeout 0 -v
+	IDENTITY_SCOPE=$${SCOPE:-2,2,1} go test ./fsm/internal/tracks -run TestEveryShortHistory -count 1 -timeout 0 -v
 
 simulate-failovers: ## FAULTS (10000) single faults on each protocol, compared with a control node: hours
 	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestFailoverChangesNothing -count 1 -timeout 0 -v
