@@ -217,7 +217,7 @@ func (a *Application) merged(m Message) string {
 	}
 	parts[controller] = connected // it was in both calls, and had one on hold
 	var into uint32
-	now := map[string]State{}
+	now, stateless := map[string]State{}, false // stateless: only a snapshot has the state of a listed party
 	for _, f := range m.Floating {
 		switch f.Tag {
 		case tagPartyCall:
@@ -233,21 +233,20 @@ func (a *Application) merged(m Message) string {
 			}
 			if known || whole {
 				now[f.text()] = s
+			} else {
+				stateless = true
 			}
 		}
 	}
 	if into == 0 { // the other parties' events have overtaken it, and none is left
 		return controller
 	}
-	for _, id := range ids {
+	// The result can also be a new call, or a consultation that began in a gap.
+	for _, id := range slices.AppendSeq(slices.Clip(ids), maps.Keys(a.calls)) {
 		if c := a.calls[id]; c != nil && id.call == into {
-			c.parts, c.whole = now, whole
-			return controller
-		}
-	}
-	for id, c := range a.calls { // a new call, or a consultation that began in a gap
-		if id.call == into {
-			c.parts, c.whole = now, whole
+			if c.parts, c.whole = now, whole; stateless {
+				a.look(id, c.peripheral)
+			}
 			return controller
 		}
 	}

@@ -3,6 +3,7 @@ package ciscoapp
 import (
 	"encoding/binary"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -182,5 +183,22 @@ func TestDataOfCalls(t *testing.T) {
 	after := a.Data()["9"]
 	if len(before) != 2 || before[13] != "gold" || len(after) != 2 || after[14] != "silver" || a.Report().FaultN > 0 {
 		t.Errorf("%v, then %v, faults %q", before, after, a.Report().Faults)
+	}
+}
+
+type discardingConn struct{ net.Conn }
+
+func (discardingConn) Write(p []byte) (int, error) { return len(p), nil }
+
+func TestPartyWithoutAStateCausesASnapshot(t *testing.T) {
+	for story, want := range map[string]int{
+		"begin 7,established 7 1001,conferenced 7 0 1001 1001 1002":                    2,
+		"begin 7,established 7 1001,established 7 1002,conferenced 7 0 1001 1001 1002": 1,
+	} {
+		a := application()
+		a.conn = discardingConn{}
+		if hear(a, story); len(a.waiting) != want {
+			t.Errorf("%s: %d snapshot requests, want %d", story, len(a.waiting), want)
+		}
 	}
 }
