@@ -328,6 +328,13 @@ func Brief(rec *fsmpb.Record) string {
 //	name:state far=... calling=... called=... linkage=... parties=dev/connection:state,...
 func (r *Rig) Snapshot(device string, began uint64, calls ...string) *Rig {
 	r.Helper()
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: r.ParseSnapshot(device, began, calls...)}})
+	return r
+}
+
+// ParseSnapshot returns the snapshot that Snapshot would apply.
+func (r *Rig) ParseSnapshot(device string, began uint64, calls ...string) *fsmpb.DeviceSnapshot {
+	r.Helper()
 	s := &fsmpb.DeviceSnapshot{Device: device, Began: began, CallsKnown: true}
 	for _, c := range calls {
 		f := strings.Fields(c)
@@ -361,8 +368,7 @@ func (r *Rig) Snapshot(device string, began uint64, calls ...string) *Rig {
 		}
 		s.Calls = append(s.Calls, k)
 	}
-	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: s}})
-	return r
+	return s
 }
 
 // verified tells whether a device is verified.

@@ -42,7 +42,7 @@ func isAbout(e *fsmpb.CallEvent, id string) bool {
 
 // add takes the evidence of a row that has the track's ID. It reports false if the row is about a later call.
 func (k *track) add(src *callmodel.Source, r *row) bool {
-	e, s, route := r.Fact.GetCall(), r.Fact.GetDeviceSnapshot(), r.Fact.GetRouteRequested()
+	e, s, route := r.Fact.GetCall(), listing(r.Fact), r.Fact.GetRouteRequested()
 	switch {
 	case k.endedAt != 0:
 		return s != nil && s.Began < k.endedAt

@@ -134,7 +134,7 @@ func (t *Tracks) admit(src *callmodel.Source, r *row) {
 	undecided := slices.ContainsFunc(r.Calls, func(id string) bool { return !t.isKnown(src, r, id) })
 	snapshot := r.Fact.GetDeviceSnapshot()
 	failed := snapshot.GetError() != "" && !snapshot.UnknownDevice
-	r.forced = r.Device == "" || failed // the switch or a client waits for a fact without a device
+	r.forced = failed || r.Fact.GetRouteRequested() != nil // the switch allows little time for a route
 	switch {
 	case follows && snapshot == nil && !r.forced && t.WaitingFacts.Len() < maxWaiting:
 		if undecided { // the pass that releases its predecessors will judge it
@@ -195,7 +195,7 @@ func (t *Tracks) modelFollows(src *callmodel.Source, r *row, call uint64) bool {
 	}
 	justLeft := func(x *fsmpb.Connection) bool {
 		own := x.Device == r.Device || callmodel.IsMerger(r.Fact.GetCall().GetType()) && ended.GetInto() != 0
-		return (own || x.EndHeard && r.Fact.GetDeviceSnapshot() != nil) && t.overlaps(r, x.Epoch, x.Ordinal, x.SinceMs)
+		return (own || x.EndHeard && listing(r.Fact) != nil) && t.overlaps(r, x.Epoch, x.Ordinal, x.SinceMs)
 	}
 	announced := c != nil && len(c.Connections)+len(c.Gone) == 0
 	return announced || slices.ContainsFunc(c.GetConnections(), observes) || slices.ContainsFunc(c.GetGone(), justLeft) || slices.ContainsFunc(ended.GetGone(), justLeft)
@@ -213,7 +213,7 @@ func (t *Tracks) followedStream(src *callmodel.Source, r *row, c *fsmpb.RelayedC
 // overlaps reports whether a fact may be older than an exit that has been applied: it is a snapshot that
 // was requested before it, or an event within the copy window.
 func (t *Tracks) overlaps(r *row, epoch, ordinal uint64, timeMS int64) bool {
-	if s := r.Fact.GetDeviceSnapshot(); s != nil {
+	if s := listing(r.Fact); s != nil {
 		return epoch == r.Fact.Epoch && ordinal > s.Began
 	}
 	return epoch == r.Fact.Epoch && t.TimeMS-timeMS <= t.Settings.TwinMs
@@ -232,12 +232,20 @@ func Awaited(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
 	}
 }
 
+// listing returns the link's snapshot in a fact, or the response to a client's SnapshotDevice; otherwise nil.
+func listing(f *fsmpb.Fact) *fsmpb.DeviceSnapshot {
+	if s := f.GetOutcome().GetReported(); s.GetCallsKnown() {
+		return s
+	}
+	return f.GetDeviceSnapshot()
+}
+
 // describe finds a fact's device and call IDs.
 func describe(src *callmodel.Source, f *fsmpb.Fact) *row {
 	e, o := f.GetCall(), f.GetOutcome()
 	w := &fsmpb.WaitingFact{
 		Switch: src.Switch, Fact: f, DueMs: src.TimeMS + waitMS,
-		Device: src.DeviceID(src.Switch, cmp.Or(streams.ViaOf(f), f.GetDeviceSnapshot().GetDevice())),
+		Device: src.DeviceID(src.Switch, cmp.Or(streams.ViaOf(f), listing(f).GetDevice())),
 	}
 	add := func(ids ...string) {
 		for _, id := range ids {
@@ -250,7 +258,7 @@ func describe(src *callmodel.Source, f *fsmpb.Fact) *row {
 	for _, i := range slices.Concat(e.GetConnections(), o.GetConnections()) {
 		add(i.GetNewConnection().GetCall(), i.GetOldConnection().GetCall())
 	}
-	for _, s := range f.GetDeviceSnapshot().GetCalls() {
+	for _, s := range listing(f).GetCalls() {
 		if s.GetState() != fsmpb.ConnectionState_NULL {
 			add(s.Call)
 		}
