@@ -315,7 +315,7 @@ func (h *History) bendFact(f *fsmpb.Fact, l *fsmpb.Link) {
 }
 
 // pick chooses one of a table's objects.
-func pick[V state.Message](h *History, t state.Table[uint64, V]) (none V) {
+func pick[V state.Row](h *History, t state.Table[uint64, V]) (none V) {
 	if t.Len() == 0 {
 		return none
 	}

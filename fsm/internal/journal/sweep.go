@@ -9,7 +9,7 @@ import (
 
 // row is an entry or an ended call.
 type row interface {
-	state.Message
+	state.Row
 	GetSwitch() string
 	GetNumber() uint64
 }

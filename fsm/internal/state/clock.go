@@ -57,7 +57,7 @@ func (t *Txn) AdvanceClock(c *fsmpb.AdvanceClock) Result {
 }
 
 // postpone adds ms to one due time of every object in a table. Zero means none, and stays.
-func postpone[K string | uint64, V Message](objects *Table[K, V], ms int64, due func(V) *int64) {
+func postpone[K string | uint64, V Row](objects *Table[K, V], ms int64, due func(V) *int64) {
 	for _, v := range slices.Collect(Values(objects.All())) {
 		if *due(v) != 0 {
 			writerOf(objects).Edit(v, func(v V) { *due(v) += ms })

@@ -1,7 +1,9 @@
 package state
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"google.golang.org/protobuf/proto"
@@ -86,9 +88,7 @@ type Data struct {
 	pendingMonitors Tree[string, uint64]   // switch and xref → xref of a pending monitor
 	SignOnsByOwner  Tree[string, struct{}] // SignOn.By and SignOnKey
 	DevicesBySite   Tree[string, struct{}] // site and DeviceKey of its signed-on DNs
-	bindings        Tree[string, uint64]   // link and the switch's call ID → relayed call
-	secondBindings  Tree[string, uint64]   // the same, for those with CallName.Second
-	callIDChanges   uint64                 // counts changes of callIDs and bindings on this node: see lookup
+	callIDChanges   uint64                 // counts changes of callIDs on this node: see lookup
 	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
 	waitingOn       Tree[string, struct{}] // switch, a device or call ID of a waiting fact, and its WaitingKey
 	endedByID       Tree[uint64, uint64]   // call ID → EndedCall.Number
@@ -102,7 +102,10 @@ type Data struct {
 	LastProbe       uint64                 // the newest Session.Asked
 	traits          Tree[string, uint64]   // trait and call ID → call ID
 
-	recent *recentDevices // nil in a view, which goroutines share
+	// Only Apply reads these. They are nil in a view, which goroutines share.
+	recent         *recentDevices
+	bindings       bindings
+	secondBindings bindings // of those with CallName.Second
 }
 
 // BaseLevel is the feature level of a new cluster.
@@ -114,7 +117,8 @@ func (s *Data) init() {
 		Level:    BaseLevel,
 		Settings: DefaultSettings(),
 		Counters: new(fsmpb.Counters),
-		recent:   new(recentDevices),
+
+		recent: new(recentDevices), bindings: make(bindings), secondBindings: make(bindings),
 
 		Switches:      newTable((*fsmpb.Switch).GetName, s.switchChanged),
 		Links:         newTable((*fsmpb.Link).GetName, nil),
@@ -157,6 +161,7 @@ func (s *Data) init() {
 // stored is what views, Raft snapshots and the state hash need of a table.
 type stored interface {
 	freeze()
+	detach()
 	adopt(from any)
 	share(kind byte) tableSum
 	write(w *snapshotWriter, kind byte)
@@ -185,9 +190,9 @@ type index interface {
 }
 
 // indexes lists all indexes.
-func (s *Data) indexes() [29]index {
+func (s *Data) indexes() [27]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
-		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.secondBindings, &s.streams, &s.waitingOn, &s.expiredOrder,
+		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.streams, &s.waitingOn, &s.expiredOrder,
 		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits}
 }
 
@@ -207,6 +212,9 @@ func CompareDerived(a, b *Data) error {
 		if !x.equal(others[i]) {
 			return fmt.Errorf("index %d of Data.indexes differs", i)
 		}
+	}
+	if !maps.Equal(a.bindings, b.bindings) || !maps.Equal(a.secondBindings, b.secondBindings) {
+		return errors.New("bindings differ")
 	}
 	totals := func(s *Data) string {
 		return fmt.Sprintf("%d DNs, %d objects with a site, %d of %d records in %d bytes up to %s", s.provisioned, s.Sited, s.Feed.count, s.Feed.seq, s.Feed.bytes, s.Feed.last)

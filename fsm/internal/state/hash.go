@@ -64,53 +64,38 @@ type tableSum interface {
 }
 
 // tableShare is one table's share of the sum.
-type tableShare[K keyType, V Message] struct {
-	kind  byte
-	table *Table[K, V]
-	each  map[K]uint64
-	wait  []K // changed before the last turn
-	buf   []byte
+type tableShare[K keyType, V Row] struct {
+	kind byte
+	rows *liveRows[K, V]
+	wait []K // changed before the last turn
+	buf  []byte
 }
 
 func (t storedTable[K, V]) share(kind byte) tableSum {
-	return &tableShare[K, V]{kind: kind, table: t.table, each: make(map[K]uint64, t.table.Len())}
+	return &tableShare[K, V]{kind: kind, rows: t.table.live}
 }
 
-// turn ranges over a map, whose order does not affect a sum.
 func (s *tableShare[K, V]) turn() {
-	if len(s.table.dirty) == 0 {
-		return
-	}
-	for k := range s.table.dirty {
-		s.wait = append(s.wait, k)
-	}
-	if len(s.table.dirty) <= maxCleared {
-		clear(s.table.dirty)
-	} else { // clearing a map that was once large stays slow
-		s.table.dirty = make(map[K]struct{})
-	}
+	s.wait, s.rows.changed = append(s.wait, s.rows.changed...), nil
+	s.rows.turn++
 }
-
-// maxCleared is the largest set that is cleared instead of replaced.
-const maxCleared = 4096
 
 func (s *tableShare[K, V]) waiting() int { return len(s.wait) }
 
 func (s *tableShare[K, V]) add(total uint64, n int) uint64 {
+	var deleted V
 	for _, k := range s.wait[:n] {
-		if _, again := s.table.dirty[k]; again {
-			continue // the next turn queues it again
+		switch row := s.rows.byKey[k]; {
+		case row.turn == s.rows.turn: // the next turn queues it again
+		case row.object == deleted:
+			total -= row.hash
+			delete(s.rows.byKey, k)
+		default:
+			s.buf = AppendEncoded(s.buf[:0], row.object)
+			h := hashOf(s.kind, s.buf)
+			total, row.hash = total-row.hash+h, h
+			s.rows.byKey[k] = row
 		}
-		total -= s.each[k]
-		v, ok := s.table.Get(k)
-		if !ok {
-			delete(s.each, k)
-			continue
-		}
-		s.buf = AppendEncoded(s.buf[:0], v)
-		h := hashOf(s.kind, s.buf)
-		s.each[k] = h
-		total += h
 	}
 	if s.wait = s.wait[n:]; len(s.wait) == 0 {
 		s.wait = nil

@@ -1,7 +1,5 @@
 package state
 
-import "github.com/holdline/holdline/fsm/fsmpb"
-
 // lookup remembers the last search for a switch's call ID. The model and the relay each look up an
 // event's call several times, and an index search costs a key and a walk through a large tree.
 type lookup struct {
@@ -41,9 +39,4 @@ func (t *Txn) callOnOtherLink(link, call string) (id uint64) {
 		}
 	}
 	return id
-}
-
-// BindingFor returns the relayed call that a switch's call ID was last bound to on a link, or nil.
-func (t *Txn) BindingFor(link, call string) *fsmpb.RelayedCall {
-	return t.RelayedCalls.At(t.lastBinding.get(link, call, t.callIDChanges, func() uint64 { return t.bindings.At(boundKey(link, call)) }))
 }

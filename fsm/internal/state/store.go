@@ -37,7 +37,7 @@ func NewStore() *Store {
 }
 
 // Trial returns a private copy of a state on which configuration changes can be tried. It has no
-// feed. Trial must not run twice at once on one Data.
+// feed, hash or bindings. Trial must not run twice at once on one Data.
 func Trial(s *Data) *Store {
 	st := NewStore()
 	c := &st.data
@@ -70,7 +70,10 @@ func (st *Store) View() *View {
 		x.freeze()
 	}
 	c := new(st.data)
-	c.Counters, c.recent = proto.CloneOf(c.Counters), nil
+	c.Counters, c.recent, c.bindings, c.secondBindings = proto.CloneOf(c.Counters), nil, nil, nil
+	for _, t := range c.tables() {
+		t.detach()
+	}
 	return &View{c}
 }
 
@@ -191,6 +194,6 @@ func (st *Store) Writers() Writers {
 	}
 }
 
-func writerOf[K keyType, V Message](t *Table[K, V]) Writer[K, V] {
+func writerOf[K keyType, V Row](t *Table[K, V]) Writer[K, V] {
 	return Writer[K, V]{t, proto.CloneOf[V]}
 }

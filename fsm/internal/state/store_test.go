@@ -32,7 +32,15 @@ func restored(t *testing.T, st *Store) *Store {
 // Little is left to hash when the hash is due, and short-lived calls are never encoded for it.
 func TestHashKeepsUp(t *testing.T) {
 	st := NewStore()
-	table, calls := st.Writers().Calls, st.sums.parts[tableCall].(*tableShare[uint64, *fsmpb.Call])
+	table := st.Writers().Calls
+	hashed := func() (n int) {
+		for _, row := range st.data.Calls.live.byKey {
+			if row.hash != 0 {
+				n++
+			}
+		}
+		return n
+	}
 	waiting := func() (n int) {
 		for _, p := range st.sums.parts {
 			n += p.waiting()
@@ -47,8 +55,8 @@ func TestHashKeepsUp(t *testing.T) {
 				table.Put(&fsmpb.Call{Id: id, Switch: "pbx"})
 				table.Delete(id - 4)
 			})
-			if at := st.txn.Entries % HashEvery; at < HashEvery*3/4 && len(calls.each) > 10 {
-				t.Fatalf("after %d entries %d calls are in the sum", at, len(calls.each))
+			if at := st.txn.Entries % HashEvery; at < HashEvery*3/4 && hashed() > 10 {
+				t.Fatalf("after %d entries %d calls are in the sum", at, hashed())
 			}
 			most = max(most, waiting())
 		}

@@ -7,21 +7,31 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-func boundKey(link, name string) string { return link + Sep + name }
+// bindings finds a relayed call by its link and the switch's call ID.
+type bindings map[binding]uint64
 
-// SecondBindingFor returns the relayed call with a second binding to a switch's call ID, or nil.
-func (s *Data) SecondBindingFor(link, call string) *fsmpb.RelayedCall {
-	if s.secondBindings.Len() == 0 { // the usual case needs no key
-		return nil
-	}
-	return s.RelayedCalls.At(s.secondBindings.At(boundKey(link, call)))
+type binding struct{ link, call string }
+
+func bindingOf(n *fsmpb.CallName) binding { return binding{n.Link, n.Call} }
+
+// BindingFor returns the relayed call that a switch's call ID was last bound to on a link, or nil.
+func (t *Txn) BindingFor(link, call string) *fsmpb.RelayedCall {
+	return t.RelayedCalls.At(t.bindings[binding{link, call}])
 }
 
-func (s *Data) bindingsOf(n *fsmpb.CallName) *Tree[string, uint64] {
-	if n.Second {
-		return &s.secondBindings
+// SecondBindingFor returns the relayed call with a second binding to a switch's call ID, or nil.
+func (t *Txn) SecondBindingFor(link, call string) *fsmpb.RelayedCall {
+	if id, ok := t.secondBindings[binding{link, call}]; ok {
+		return t.RelayedCalls.At(id)
 	}
-	return &s.bindings
+	return nil
+}
+
+func (s *Data) bindingsOf(n *fsmpb.CallName) bindings {
+	if n.Second {
+		return s.secondBindings
+	}
+	return s.bindings
 }
 
 func streamKey(c *fsmpb.RelayedCall, device string) string {
@@ -30,12 +40,11 @@ func streamKey(c *fsmpb.RelayedCall, device string) string {
 
 func (s *Data) relayedChanged(old, c *fsmpb.RelayedCall) {
 	if was, is := old.GetName(), c.GetName(); was != is {
-		s.callIDChanges++
-		if was != nil && s.bindingsOf(was).At(boundKey(was.Link, was.Call)) == old.Id {
-			s.bindingsOf(was).delete(boundKey(was.Link, was.Call))
+		if was != nil && s.bindingsOf(was)[bindingOf(was)] == old.Id {
+			delete(s.bindingsOf(was), bindingOf(was))
 		}
 		if is != nil {
-			s.bindingsOf(is).put(boundKey(is.Link, is.Call), c.Id)
+			s.bindingsOf(is)[bindingOf(is)] = c.Id
 		}
 	}
 	for _, p := range old.GetParts() {

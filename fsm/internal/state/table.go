@@ -9,20 +9,50 @@ import (
 )
 
 // Table is an ordered map of immutable objects. A copy takes constant time and is unaffected by
-// later changes. The original tracks the keys that changed since they were last hashed.
-type Table[K keyType, V Message] struct {
+// later changes.
+type Table[K keyType, V Row] struct {
 	rows    tree
 	key     func(V) K
 	changed func(old, now V) // maintains the indexes; either argument may be nil
-	dirty   map[K]struct{}   // unused in a view
+	live    *liveRows[K, V]  // nil in a copy
 }
 
-func newTable[K keyType, V Message](key func(V) K, changed func(old, now V)) Table[K, V] {
-	return Table[K, V]{key: key, changed: changed, dirty: make(map[K]struct{})}
+// liveRows repeats a table in a hash map, for lookups with fewer cache misses than the tree has, and for
+// the state hash.
+type liveRows[K keyType, V Row] struct {
+	byKey   map[K]liveRow[V]
+	changed []K    // since the hash's last turn
+	turn    uint64 // counts those turns, from 1
+}
+
+type liveRow[V Row] struct {
+	object V      // nil once it is deleted
+	hash   uint64 // its present part in the state hash
+	turn   uint64 // in which it last changed
+}
+
+func (l *liveRows[K, V]) set(k K, v V) {
+	if l == nil {
+		return
+	}
+	row := l.byKey[k]
+	if row.turn != l.turn {
+		l.changed = append(l.changed, k)
+	}
+	l.byKey[k] = liveRow[V]{v, row.hash, l.turn}
+}
+
+func newTable[K keyType, V Row](key func(V) K, changed func(old, now V)) Table[K, V] {
+	return Table[K, V]{key: key, changed: changed, live: &liveRows[K, V]{byKey: make(map[K]liveRow[V]), turn: 1}}
 }
 
 // Get returns the object with a key, if there is one.
 func (t *Table[K, V]) Get(k K) (V, bool) {
+	if t.live != nil {
+		var none V
+		v := t.live.byKey[k].object
+		return v, v != none
+	}
 	row, _ := treeGet(&t.rows, k)
 	v, ok := row.(V)
 	return v, ok
@@ -67,7 +97,7 @@ func (t *Table[K, V]) LastUpTo(last K) (v V) {
 }
 
 // RowsUnder yields the objects whose keys begin with a prefix, in key order.
-func RowsUnder[V Message](t *Table[string, V], prefix string) iter.Seq2[string, V] {
+func RowsUnder[V Row](t *Table[string, V], prefix string) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		t.rows.walkText(prefix, ascending, func(k string, row any) bool { return strings.HasPrefix(k, prefix) && yield(k, row.(V)) })
 	}
@@ -76,7 +106,7 @@ func RowsUnder[V Message](t *Table[string, V], prefix string) iter.Seq2[string, 
 func (t *Table[K, V]) put(v V) {
 	k := t.key(v)
 	row, _ := treeSet(&t.rows, k, v)
-	t.dirty[k] = struct{}{}
+	t.live.set(k, v)
 	if t.changed != nil {
 		old, _ := row.(V)
 		t.changed(old, v)
@@ -88,20 +118,25 @@ func (t *Table[K, V]) delete(k K) {
 	if !ok {
 		return
 	}
-	t.dirty[k] = struct{}{}
+	var none V
+	t.live.set(k, none)
 	if t.changed != nil {
-		var none V
 		t.changed(row.(V), none)
 	}
 }
 
 // storedTable implements stored. As methods of Table, these would be compiled in every layer.
-type storedTable[K keyType, V Message] struct{ table *Table[K, V] }
+type storedTable[K keyType, V Row] struct{ table *Table[K, V] }
 
-func storedOf[K keyType, V Message](t *Table[K, V]) stored { return storedTable[K, V]{t} }
+func storedOf[K keyType, V Row](t *Table[K, V]) stored { return storedTable[K, V]{t} }
 
 // adopt replaces the objects by a copy of another table's.
-func (t storedTable[K, V]) adopt(from any) { t.table.rows = from.(storedTable[K, V]).table.rows.copy() }
+func (t storedTable[K, V]) adopt(from any) {
+	t.table.rows, t.table.live = from.(storedTable[K, V]).table.rows.copy(), nil
+}
+
+// detach makes a copy of the table's struct independent of the original.
+func (t storedTable[K, V]) detach() { t.table.live = nil }
 
 func (t storedTable[K, V]) freeze() { t.table.rows.freeze() }
 
@@ -115,7 +150,7 @@ func (t storedTable[K, V]) load(m proto.Message) bool {
 }
 
 // Writer is the right to change one table. Everything else can only read it.
-type Writer[K keyType, V Message] struct {
+type Writer[K keyType, V Row] struct {
 	table *Table[K, V]
 	clone func(V) V
 }
@@ -189,6 +224,12 @@ func Under[V any](x *Tree[string, V], prefix string) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		x.m.walkText(prefix, ascending, func(k string, v any) bool { return strings.HasPrefix(k, prefix) && yield(k, v.(V)) })
 	}
+}
+
+// Row is the type of a table's objects.
+type Row interface {
+	comparable
+	Message
 }
 
 // Message is a message of fsmpb. Its generated encoder is several times faster than a deterministic
