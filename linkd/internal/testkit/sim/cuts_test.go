@@ -128,9 +128,17 @@ func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
 
 // A BER association ends with a release request, for whose response a dead path must not wait.
 func TestSilentLinkIsLeftWithoutARelease(t *testing.T) {
-	r := mustHold(t, Options{Seed: 1, Protocol: BER, Strict: true, Relay: true, Episodes: []Episode{{{LinkMute, 0, 0, 10000, 0}}}})
-	if gap := r.LongestGap[LinkMute]; gap > 2200*time.Millisecond {
-		t.Errorf("events paused for %s", gap)
+	for name, o := range map[string]Options{"BER": {Protocol: BER}, "explicit": {Settings: `association = "explicit"`}} {
+		t.Run(name, func(t *testing.T) {
+			o.Strict, o.Relay, o.Episodes = true, true, []Episode{{{LinkMute, 0, 0, 10000, 0}}}
+			var gap time.Duration
+			for o.Seed = 1; gap == 0 && o.Seed <= 30; o.Seed++ { // the silent link may be the spare
+				gap = mustHold(t, o).LongestGap[LinkMute]
+			}
+			if gap == 0 || gap > 2200*time.Millisecond {
+				t.Errorf("events paused for %s, want a pause of up to 2.2 s", gap)
+			}
+		})
 	}
 }
 
