@@ -21,6 +21,7 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 	case fsmpb.DeadlineKind_UNCLAIMED_MONITORS:
 		t.Sessions.EndUnclaimed(id)
 	case fsmpb.DeadlineKind_INTENT:
+		t.Tracks.ReleaseResponse(id)
 		t.Intents.Expire(id)
 	case fsmpb.DeadlineKind_ROUTE:
 		t.Routes.Expire(id)

@@ -1,6 +1,7 @@
 package tracks
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -123,11 +124,15 @@ func (t *Tracks) store(sw string, rows []*row) {
 			t.tables.Waiting.Edit(r.WaitingFact, func(w *fsmpb.WaitingFact) { w.Awaited = awaited })
 		}
 	}
-	for oldest := range t.Waiting(sw) {
-		t.SetDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw, oldest.DueMs)
-		return
+	var due int64
+	for w := range t.Waiting(sw) {
+		due = min(cmp.Or(due, w.DueMs), w.DueMs)
 	}
-	t.ClearDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw)
+	if due != 0 {
+		t.SetDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw, due)
+	} else {
+		t.ClearDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw)
+	}
 }
 
 // gather makes a track of each call ID that is unknown in its first row. A later life of the ID is left

@@ -11,7 +11,11 @@ import (
 
 // request has a client send a request, and returns a function that applies the switch's response.
 func (r rig) request(name, device string) (respond func(o *fsmpb.Outcome, callID string)) {
-	intent := r.Client()(&fsmpb.Request{Service: fsmpb.Service_RELAYED, Device: device, Relay: &fsmpb.Relay{Name: name}})
+	q := &fsmpb.Request{Service: fsmpb.Service_RELAYED, Device: device, Relay: &fsmpb.Relay{Name: name}}
+	if name == "MakeCall" {
+		q.Service, q.Destination = fsmpb.Service_MAKE_CALL, "+3"
+	}
+	intent := r.Client()(q)
 	return func(o *fsmpb.Outcome, callID string) {
 		o.Intent, o.Result = intent, fsmpb.OutcomeResult_DONE
 		r.Fact(&fsmpb.Fact{Verbatim: &fsmpb.Verbatim{Calls: []string{callID}}, Body: &fsmpb.Fact_Outcome{Outcome: o}})
@@ -68,10 +72,54 @@ func TestClientsSnapshotIdentifiesTheCallOfARefusedDevice(t *testing.T) {
 	}
 }
 
-func TestResponseWithANewCallIDDoesNotWait(t *testing.T) {
+func TestEqualIDInAClientsSnapshotContinuesNoCall(t *testing.T) {
+	for _, refused := range []bool{false, true} {
+		r := newRig(t, state.MaxLevel, ringing+" linkage=L")
+		if r.Failover("B", "Q"); !refused {
+			r.Failover(devices...)
+		}
+		r.Change("A", func(d *fsmpb.Device) { d.Refused = refused })
+		r.request("SnapshotDevice", "A")(&fsmpb.Outcome{Reported: r.ParseSnapshot("A", r.Ordinal, "x:connected")}, "x")
+		r.Pass(state.Second)
+		r.wantResponse(2)
+	}
+}
+
+func TestResponseWaitsLessThanAnEarlierEvent(t *testing.T) {
 	r := newRig(t, state.MaxLevel, talking)
-	respond := r.request("MakeCall", "A")
+	respond := r.request("SnapshotDevice", "A")
 	r.loseEvents()
-	respond(&fsmpb.Outcome{Connection: fsmtest.Conn("y/A")}, "y")
+	r.Copies("B: Held z/B local=hold")
+	respond(&fsmpb.Outcome{Reported: r.ParseSnapshot("A", 0, "x:connected far=+1")}, "x")
+	r.Pass(state.Second)
+	r.wantResponse(1)
+	r.wantAwaited("B")
+}
+
+func TestRequestWhoseResponseWaitsDoesNotExpire(t *testing.T) {
+	r := newRig(t, state.MaxLevel, talking)
+	respond := r.request("SnapshotDevice", "A")
+	r.Pass(r.M.View().Settings().IntentMs - 100)
+	r.loseEvents()
+	respond(&fsmpb.Outcome{Reported: r.ParseSnapshot("A", 0, "x:connected far=+1")}, "x")
+	r.wantResponse()
+	r.Pass(100)
+	r.wantResponse(1)
+}
+
+func TestNewCallUnderAnOrphansIDDoesNotWait(t *testing.T) {
+	r := newRig(t, state.MaxLevel, talking)
+	respond := r.request("MakeCall", "B")
+	r.loseEvents()
+	respond(&fsmpb.Outcome{Connection: fsmtest.Conn("x/B")}, "x")
 	r.wantResponse(2)
+}
+
+func TestMessageWithoutADeviceDoesNotWait(t *testing.T) {
+	r := newRig(t, state.MaxLevel, talking)
+	r.loseEvents()
+	r.Fact(&fsmpb.Fact{Verbatim: &fsmpb.Verbatim{Calls: []string{"x"}}, Body: &fsmpb.Fact_FromSwitch{FromSwitch: new(fsmpb.SwitchMessage)}})
+	if !slices.ContainsFunc(r.Seen(), func(rec *fsmpb.Record) bool { return rec.GetFromSwitch() != nil }) {
+		t.Error("the message waits, so the next one of its dialogue can overtake it")
+	}
 }

@@ -19,7 +19,7 @@ type track struct {
 	devices []string // whose snapshots would list it
 	present []string // the monitors that have yet to carry its end
 	endedAt uint64   // the ordinal of the fact that ended it, or merged it with another call
-	listed  bool     // a snapshot has it
+	listed  bool     // a snapshot of the link has it
 	forced  bool
 
 	inGap   bool // one of its devices has a gap
@@ -47,8 +47,15 @@ func (k *track) add(src *callmodel.Source, r *row) bool {
 	case k.endedAt != 0:
 		return s != nil && s.Began < k.endedAt
 	case s != nil:
-		if i := slices.IndexFunc(s.Calls, func(c *fsmpb.SnapshotCall) bool { return c.GetCall() == k.ID }); i >= 0 {
+		// A client's snapshot can lack details that the switch has, so an equal ID in it is too little.
+		complete := r.Fact.GetOutcome() == nil
+		switch i := slices.IndexFunc(s.Calls, func(c *fsmpb.SnapshotCall) bool { return c.GetCall() == k.ID }); {
+		case i < 0:
+		case complete || s.Calls[i].Linkage != "" || state.IsDevice(s.Calls[i].Far):
+			k.listed = k.listed || complete
 			k.addListing(src, r.Device, s.Calls[i])
+		default:
+			k.devices = withName(k.devices, r.Device)
 		}
 	case route.GetCall().GetCall() == k.ID:
 		k.addEnds(src, route.Calling, state.DeviceParty(route.Device))
@@ -123,7 +130,7 @@ func callerName(src *callmodel.Source, p *fsmpb.Party) string {
 
 // addListing takes a call in a device's snapshot.
 func (k *track) addListing(src *callmodel.Source, device string, s *fsmpb.SnapshotCall) {
-	k.listed, k.OnlyExits = true, false
+	k.OnlyExits = false
 	k.addMonitor(src, device, false)
 	k.addParty(src, device, s.Connection, s.State)
 	k.addEnds(src, s.Calling, s.Called)

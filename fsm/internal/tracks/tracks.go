@@ -14,8 +14,9 @@ import (
 
 // The limits of the wait for snapshots. Beyond them, the evidence so far decides.
 const (
-	waitMS     = 5 * state.Second
-	maxWaiting = 512 // facts of one switch
+	waitMS         = 5 * state.Second
+	responseWaitMS = state.Second // a T-Server waits only 5 s for a response
+	maxWaiting     = 512          // facts of one switch
 )
 
 // Tables are the tables that this package changes. Of a switch it changes only RanksCalls.
@@ -133,10 +134,9 @@ func (t *Tracks) admit(src *callmodel.Source, r *row) {
 	}
 	undecided := slices.ContainsFunc(r.Calls, func(id string) bool { return !t.isKnown(src, r, id) })
 	snapshot := r.Fact.GetDeviceSnapshot()
-	failed := snapshot.GetError() != "" && !snapshot.UnknownDevice
-	r.forced = failed || r.Fact.GetRouteRequested() != nil // the switch allows little time for a route
+	r.forced = !t.canWait(r)
 	switch {
-	case follows && snapshot == nil && !r.forced && t.WaitingFacts.Len() < maxWaiting:
+	case follows && streams.ViaOf(r.Fact) != "" && !r.forced && t.WaitingFacts.Len() < maxWaiting:
 		if undecided { // the pass that releases its predecessors will judge it
 			r.Awaited = []string{r.Device}
 		}
@@ -148,8 +148,26 @@ func (t *Tracks) admit(src *callmodel.Source, r *row) {
 	}
 }
 
-// Expire handles the deadline of a switch's oldest waiting fact.
+// canWait reports whether a fact may wait for snapshots. Routing requests and other messages without a
+// device have time limits and an order of their own.
+func (t *Tracks) canWait(r *row) bool {
+	if o := r.Fact.GetOutcome(); o != nil { // the ID of a call that a request has made is new
+		service := t.Intents.At(o.Intent).GetRequest().GetService()
+		return service != fsmpb.Service_MAKE_CALL && service != fsmpb.Service_CONSULTATION_CALL
+	}
+	s := r.Fact.GetDeviceSnapshot()
+	return r.Device != "" && (s.GetError() == "" || s.UnknownDevice)
+}
+
+// Expire handles the earliest deadline of a switch's waiting facts.
 func (t *Tracks) Expire(sw string) { t.runInternal(sw, nil) }
+
+// ReleaseResponse applies the response to an intent, if it waits. The intent would otherwise expire unanswered.
+func (t *Tracks) ReleaseResponse(intent uint64) {
+	if i, ok := t.Intents.Get(intent); ok && t.WaitingFacts.Len() > 0 {
+		t.runInternal(i.Switch, func(r *row) bool { return r.Fact.GetOutcome().GetIntent() == intent })
+	}
+}
 
 // Flush decides all waiting facts of a switch, before its epoch ends.
 func (t *Tracks) Flush(sw string) { t.runInternal(sw, func(*row) bool { return true }) }
@@ -233,6 +251,7 @@ func Awaited(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
 }
 
 // listing returns the link's snapshot in a fact, or the response to a client's SnapshotDevice; otherwise nil.
+// Both are evidence, but only the link's has all details and repairs a gap.
 func listing(f *fsmpb.Fact) *fsmpb.DeviceSnapshot {
 	if s := f.GetOutcome().GetReported(); s.GetCallsKnown() {
 		return s
@@ -246,6 +265,9 @@ func describe(src *callmodel.Source, f *fsmpb.Fact) *row {
 	w := &fsmpb.WaitingFact{
 		Switch: src.Switch, Fact: f, DueMs: src.TimeMS + waitMS,
 		Device: src.DeviceID(src.Switch, cmp.Or(streams.ViaOf(f), listing(f).GetDevice())),
+	}
+	if o != nil {
+		w.DueMs = src.TimeMS + responseWaitMS
 	}
 	add := func(ids ...string) {
 		for _, id := range ids {
