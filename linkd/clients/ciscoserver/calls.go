@@ -21,6 +21,13 @@ import (
 // part is the part in a call that a monitor's client has.
 type part struct{ monitor, call uint64 }
 
+// begun is what BEGIN_CALL has said of a call.
+type begun struct {
+	call    uint64
+	device  string // by which the client knows the call
+	context *fsm.Call
+}
+
 // peripheralType is what applications take a switch for: most were made for Cisco's own agents.
 const peripheralType = 17
 
@@ -88,8 +95,8 @@ func madeName(call uint64) string { return "call" + strconv.FormatUint(uint64(nu
 
 // part gives the device by which the client knows a call; false: it has no part in it.
 func (s *scene) part(call uint64) (device string, known bool) {
-	device, known = s.c.calls[part{s.monitor.Xref, call}]
-	return device, known
+	b, known := s.c.calls[part{s.monitor.Xref, call}]
+	return b.device, known
 }
 
 // call tells a call's event.
@@ -193,9 +200,9 @@ func (s *scene) joined(k *fsmpb.CallChange, local fsmpb.ConnectionState) {
 // begin tells the client that it has a part in a call. k is the event that brings it; nil: it is alive.
 func (s *scene) begin(call uint64, k *fsmpb.CallChange) {
 	device := s.name(call, k)
-	s.c.calls[part{s.monitor.Xref, call}] = device
 	v := s.c.View()
 	now := s.met(call, k)
+	s.c.calls[part{s.monitor.Xref, call}] = begun{call, device, now}
 	fields, named := contextFields(now)
 	s.send(ged188.MaskBeginCall, ged188.TypeBeginCallEvent, &ged188.BeginCall{
 		MonitorID: s.monitorID(), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, Named: named, CallType: s.c.callType(v, now),
@@ -206,8 +213,12 @@ func (s *scene) begin(call uint64, k *fsmpb.CallChange) {
 // met returns a call as it was at k, the event in which the client meets it. The state is ahead of
 // that event after a failover, and may no longer have the call.
 func (s *scene) met(call uint64, k *fsmpb.CallChange) *fsm.Call {
+	retired := k != nil && call != cmp.Or(k.ResultCall, k.Call)
+	if retired && s.wants.ended.call == call { // a phone can leave a call just before it is conferenced
+		return s.wants.ended.context
+	}
 	now, then := s.now(call, k), k.GetContext()
-	if then == nil || call != cmp.Or(k.ResultCall, k.Call) {
+	if then == nil || retired {
 		return now
 	}
 	at := &fsm.Call{Calling: then.Calling, Called: then.Called, Data: fsm.MergeData(k.Data, &fsmpb.CallData{UserData: then.UserData})}
@@ -264,6 +275,7 @@ func (s *scene) end(call uint64) {
 	if device, known := s.part(call); known {
 		head := s.head(call)
 		s.send(ged188.MaskEndCall, ged188.TypeEndCallEvent, &head, connection(device))
+		s.wants.ended = s.c.calls[part{s.monitor.Xref, call}]
 		delete(s.c.calls, part{s.monitor.Xref, call})
 	}
 }

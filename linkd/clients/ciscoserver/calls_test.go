@@ -253,3 +253,22 @@ func TestStampede(t *testing.T) {
 		}
 	})
 }
+
+func TestConferenceRestatesAConsultationThatTheControllerHasLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001", "1002")
+		a := follower(t, cl, clients.Options{}).dial(24)
+		a.openReq(ged188.ServiceClientEvents, nil, instrumentOf("1001"))
+		a.next()
+		cl.ring("a")
+		cl.talk("a")
+		cl.consult()
+		cl.callOf("b", fsmpb.EventType_CONNECTION_CLEARED, "1001", fsmpb.ConnectionState_NULL, "1001", "1002")
+		a.hear()
+		cl.join(fsmpb.EventType_CONFERENCED, "a", "1000", "1001")
+		m := a.next()
+		if got, want := line(m)+" from "+m.Text(ged188.TagANI)+" to "+m.Text(ged188.TagDNIS), "BEGIN_CALL 2 1001 from 1001 to 1002"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}

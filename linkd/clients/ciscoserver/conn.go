@@ -34,7 +34,7 @@ type conn struct {
 	online     bool                 // what the client was told of the switch
 	own        uint64               // the session's monitor; 0: it has none
 	monitors   map[uint64]*monitor  // by cross reference ID
-	calls      map[part]string      // that the client has to do with, and the devices by which it knows them
+	calls      map[part]begun       // that the client has to do with
 	over       map[uint64]*fsm.Call // that were over before the client heard of them
 	used       map[uint32]bool      // InvokeIDs of this connection, as long as old answers may come
 }
@@ -53,7 +53,7 @@ const (
 func newConn(k *clients.Conn, o *Options) *conn {
 	k.Unasking, k.Session.Late = true, true // only clients send heartbeats
 	k.Resets, k.ReplayMargin = true, o.ReplayMargin
-	return &conn{Conn: k, reader: reader{k: k}, o: o, monitors: make(map[uint64]*monitor), calls: make(map[part]string), used: make(map[uint32]bool)}
+	return &conn{Conn: k, reader: reader{k: k}, o: o, monitors: make(map[uint64]*monitor), calls: make(map[part]begun), used: make(map[uint32]bool)}
 }
 
 // reader reads the client's messages.

@@ -15,6 +15,7 @@ type monitor struct {
 	calls, agents uint32          // masks
 	current       bool            // everything that is alive was told
 	postponed     map[uint64]bool // but for these calls, whose events were still deferred
+	ended         begun           // the call of the last END_CALL
 
 	// While the monitor catches up:
 	answers  map[connectionOf]*fsmpb.Position // see progress
@@ -36,7 +37,7 @@ func (c *conn) started(xref uint64, calls, agents uint32) {
 // forget drops a monitor that is over, and what it told.
 func (c *conn) forget(xref uint64) {
 	delete(c.monitors, xref)
-	maps.DeleteFunc(c.calls, func(p part, _ string) bool { return p.monitor == xref })
+	maps.DeleteFunc(c.calls, func(p part, _ begun) bool { return p.monitor == xref })
 }
 
 // xrefOf finds a monitor by its number.
