@@ -282,7 +282,7 @@ func (d *draft) joinCaller(e *fsmpb.CallEvent, dev string) {
 // addCaller adds an event's calling party to the call.
 func (d *draft) addCaller(e *fsmpb.CallEvent, dev string) {
 	caller := e.Calling.Id
-	if caller == dev || state.ConnOf(d.c, caller) != nil || state.ConnIn(d.c.Gone, caller) != nil {
+	if caller == dev || state.ConnOf(d.c, caller) != nil || state.ConnIn(d.c.Gone, caller) != nil || d.hasLeftFollowed(caller) {
 		return
 	}
 	if d.RanksCalls && state.IsDevice(e.LastRedirection) && state.ConnIn(d.Tombstones.At(d.c.LinkedTo).GetGone(), caller).GetEndHeard() {

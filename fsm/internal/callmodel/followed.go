@@ -100,6 +100,12 @@ func (src *Source) reveal(c *fsmpb.Call, e *fsmpb.CallEvent) {
 	d.put()
 }
 
+// hasLeftFollowed reports whether the driver no longer has a party in a call that it follows. The model
+// forgets former parties while the call is unmonitored.
+func (d *draft) hasLeftFollowed(party string) bool {
+	return d.c.Followed && d.course != nil && !slices.ContainsFunc(d.course.Parties, func(h *fsmpb.Hearer) bool { return h.Device == party })
+}
+
 // hide takes the place of retire for a call whose end clients have received, while its driver follows it.
 func (d *draft) hide() {
 	was := d.c

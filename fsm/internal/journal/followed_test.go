@@ -110,6 +110,14 @@ func TestFollowedCallHasOneRecordThroughItsTimeAtNoDN(t *testing.T) {
 	}
 }
 
+func TestCallerWhoHasLeftDoesNotReturnWithTheCall(t *testing.T) {
+	r := newSoftswitch(t)
+	r.event("Originated x/55", "55:connected")
+	r.event("ConnectionCleared x/55", "55:null", "66:connected")
+	r.event("A: Delivered x/A", "66:connected", "A:alerting")
+	r.WantCalls("1 A=alerting")
+}
+
 func TestDriversListDecidesTheCallsAtNoDN(t *testing.T) {
 	for name, c := range map[string]struct {
 		outage int64
