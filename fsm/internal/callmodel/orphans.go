@@ -14,6 +14,12 @@ func (src *Source) IsCurrentID(c *fsmpb.Call, name string) bool {
 	return findCallID(c.GetNames(), src.Link.Name, name).GetEpoch() == src.NameEpoch()
 }
 
+// IsObserved reports whether a monitor without a gap is in the call with a switch's call ID.
+func (src *Source) IsObserved(name string) bool {
+	c, live := src.Calls.Get(src.CallFor(src.Link.Name, name))
+	return live && src.observed(c)
+}
+
 // IsContinuous reports whether a device's monitor has carried the start of all its calls.
 func (src *Source) IsContinuous(device string) bool {
 	d, ok := src.DeviceByID(src.Switch, device)

@@ -152,8 +152,7 @@ func (p *pass) gather(rows []*row) {
 		for _, id := range r.Calls {
 			k, seen := byID[id]
 			if !seen && !p.isKnown(p.src, r, id) {
-				p.src.VoidCallID(id)
-				p.relay.VoidCallID(p.src, id)
+				p.void(id)
 				k = newTrack(id, r.forced)
 				p.tracks = append(p.tracks, k)
 			}
@@ -162,6 +161,12 @@ func (p *pass) gather(rows []*row) {
 			}
 		}
 	}
+}
+
+// void makes an orphan of the call that has an ID.
+func (p *pass) void(id string) {
+	p.src.VoidCallID(id)
+	p.relay.VoidCallID(p.src, id)
 }
 
 // isOutdated reports whether a row is a snapshot that may predate lost or dropped events of its device.
@@ -284,6 +289,11 @@ func (p *pass) applyRow(r *row) {
 	if slices.ContainsFunc(r.tracks, doubtful) && src.InGap(r.Device) {
 		p.Counters.Ambiguous++
 		src.RequestSnapshots(r.Device)
+		for _, id := range r.Calls { // a merger may have ended a known call, too
+			if !src.IsObserved(id) {
+				p.void(id)
+			}
+		}
 		return
 	}
 	for _, k := range r.tracks {

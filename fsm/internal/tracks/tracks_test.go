@@ -148,6 +148,16 @@ func TestEventThatCannotWaitStartsNoCallAgain(t *testing.T) {
 	}
 }
 
+func TestDroppedTransferVoidsTheIDOfItsKnownCall(t *testing.T) {
+	r := afterGap(t, talking)
+	r.Copies(`A: ServiceInitiated y/A local=initiated
+		A: Originated y/A calling=A called=B local=connected
+		A: Transferred z/A second=y/A local=null
+		A: Delivered y/A calling=+2 called=A local=alerting`)
+	r.snapshot("A", "y:alerting calling=+2 called=A parties=+2:connected,A:alerting")
+	r.want("A: serviceinitiated 2", "A: originated 2", "A: delivered 3", "A: connectioncleared* 1", "A: connectioncleared* 2")
+}
+
 func TestDeadlineDecidesByTheWaitingEvents(t *testing.T) {
 	r := afterGap(t, ringing)
 	r.Copies("A: Established y/A calling=+1 called=A local=connected").Pass(5 * state.Second)
