@@ -38,6 +38,7 @@ func (src *Source) PlainSubjectOf(e *fsmpb.CallEvent) string {
 func (src *Source) Continue(call uint64, name string, devices []string) {
 	c, ok := src.Calls.Get(call)
 	if !ok {
+		src.continueEnded(call, name)
 		return
 	}
 	d := src.edit(c)
@@ -50,6 +51,17 @@ func (src *Source) Continue(call uint64, name string, devices []string) {
 		}
 	}
 	d.put()
+}
+
+// continueEnded gives a tombstone the ID under which a lagging monitor will send the call's events.
+func (src *Source) continueEnded(call uint64, name string) {
+	if src.Tombstones.At(call) == nil {
+		return
+	}
+	src.ForgetCallID(name)
+	src.calls.tombstoneTable.Edit(src.Tombstones.At(call), func(b *fsmpb.Tombstone) {
+		b.Names, b.Epoch = []*fsmpb.CallName{{Link: src.Link.Name, Call: name, Epoch: src.NameEpoch()}}, src.Epoch
+	})
 }
 
 // VoidCallID notes that a switch's call ID may no longer mean the live or ended call that has it.

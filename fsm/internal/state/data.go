@@ -90,6 +90,7 @@ type Data struct {
 	DevicesBySite   Tree[string, struct{}] // site and DeviceKey of its signed-on DNs
 	callIDChanges   uint64                 // counts changes of callIDs on this node: see lookup
 	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
+	unreached       Tree[string, uint64]   // the same, for the devices that an ended call awaits
 	waitingOn       Tree[string, struct{}] // switch, a device or call ID of a waiting fact, and its WaitingKey
 	endedByID       Tree[uint64, uint64]   // call ID → EndedCall.Number
 	suspended       Tree[string, uint64]   // DeviceKey of a party, and call ID → call ID of a suspended record
@@ -190,9 +191,9 @@ type index interface {
 }
 
 // indexes lists all indexes.
-func (s *Data) indexes() [27]index {
+func (s *Data) indexes() [28]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
-		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.streams, &s.waitingOn, &s.expiredOrder,
+		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.streams, &s.unreached, &s.waitingOn, &s.expiredOrder,
 		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits}
 }
 

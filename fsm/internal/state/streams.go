@@ -57,6 +57,32 @@ func (s *Data) relayedChanged(old, c *fsmpb.RelayedCall) {
 			s.streams.put(streamKey(c, p.Device), c.Id)
 		}
 	}
+	for _, device := range unreached(old) {
+		s.unreached.delete(streamKey(old, device))
+	}
+	for _, device := range unreached(c) {
+		s.unreached.put(streamKey(c, device), c.Id)
+	}
+}
+
+// unreached lists the awaited devices of a call that has ended on all other streams.
+func unreached(c *fsmpb.RelayedCall) (devices []string) {
+	for _, h := range c.GetAwaited() {
+		if PartIn(c, h.Device) == nil && !Ongoing(c) {
+			devices = append(devices, h.Device)
+		}
+	}
+	return devices
+}
+
+// EndedWithout lists the relayed calls that have ended while they awaited a device's stream.
+func (s *Data) EndedWithout(sw, device string) (calls []*fsmpb.RelayedCall) {
+	if s.unreached.Len() > 0 { // the usual case needs no key
+		for _, id := range Under(&s.unreached, DeviceKey(sw, device)+Sep) {
+			calls = append(calls, s.RelayedCalls.At(id))
+		}
+	}
+	return calls
 }
 
 func PartIn(c *fsmpb.RelayedCall, device string) *fsmpb.RelayedPart {

@@ -1,6 +1,8 @@
 package streams
 
 import (
+	"slices"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 )
@@ -29,6 +31,16 @@ func (t *Relay) Carrying(model *fsmpb.Call) *fsmpb.RelayedCall {
 		return nil
 	}
 	return c
+}
+
+// Overdue lists the ended calls without a valid ID whose events a lagging monitor has yet to send. A busy
+// device may receive none.
+func (t *Relay) Overdue(src *callmodel.Source, device string) []*fsmpb.RelayedCall {
+	t.SetSource(src)
+	return slices.DeleteFunc(t.EndedWithout(src.Switch, device), func(c *fsmpb.RelayedCall) bool {
+		h := t.awaited(c, device)
+		return h == nil || h.State == fsmpb.ConnectionState_FAIL || c.Name.GetEpoch() == 0 || t.current(c)
+	})
 }
 
 // Observed reports whether a stream would have carried the end of a call.

@@ -64,6 +64,9 @@ func (p *pass) orphansAt(device string) []*identity.Orphan {
 	for c := range p.Stream(p.src.Switch, device) {
 		add(p.orphanOf(p.Calls.At(c.Model), c))
 	}
+	for _, c := range p.relay.Overdue(p.src, device) {
+		add(p.orphanOf(p.Calls.At(c.Model), c))
+	}
 	d, _ := p.DeviceByID(p.src.Switch, device)
 	for _, number := range d.GetCalls() {
 		add(p.orphanOf(p.Calls.At(number), nil))
@@ -165,6 +168,18 @@ func (p *pass) describeStream(o *orphan, c *fsmpb.RelayedCall) {
 	for _, part := range c.Parts {
 		if state.Present(part) {
 			p.describePart(&o.Orphan, part)
+		}
+	}
+	if !state.Ongoing(c) { // only a lagging monitor has it, for which nobody has left yet
+		var names []string
+		for _, part := range c.Parts {
+			names = withName(names, part.Device)
+		}
+		for _, h := range c.Awaited {
+			names = withName(names, h.Device)
+		}
+		for _, name := range names {
+			o.Parties = append(o.Parties, identity.Party{Name: name, State: unknownState, DN: true})
 		}
 	}
 	p.describeID(o, c.Name)

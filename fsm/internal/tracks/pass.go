@@ -208,7 +208,7 @@ func (p *pass) decide() {
 		case len(k.awaited) > 0:
 		case v.Orphan != nil:
 			o := p.orphans[v.Orphan.Call]
-			p.src.Continue(o.model.GetId(), k.ID, k.devices)
+			p.src.Continue(cmp.Or(o.model.GetId(), o.stream.GetModel()), k.ID, k.devices)
 			p.relay.Continue(p.src, o.stream, k.ID)
 		case len(v.Mergers) > 0:
 			p.src.StartEmptyCall(k.ID)

@@ -100,7 +100,7 @@ func (t *Tracks) startsCall(src *callmodel.Source, d *fsmpb.Device, e *fsmpb.Cal
 	hasOrphan := func(calls []uint64) bool {
 		return slices.ContainsFunc(calls, func(id uint64) bool { return !src.HasCurrentID(t.Calls.At(id)) })
 	}
-	if !callmodel.CanStartCall(e.Type) || e.Subject.GetDevice() != d.Id || hasOrphan(d.Calls) {
+	if !callmodel.CanStartCall(e.Type) || e.Subject.GetDevice() != d.Id || hasOrphan(d.Calls) || len(t.relay.Overdue(src, d.Id)) > 0 {
 		return false
 	}
 	caller := &fsmpb.Party{Kind: fsmpb.Party_DEVICE, Id: nameOf(src, e.Calling)}

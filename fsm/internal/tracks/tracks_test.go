@@ -235,6 +235,41 @@ func TestLaggingMonitorStartsItsCallUnderTheSameNumber(t *testing.T) {
 	r.snapshot("A", "z:connected calling=A called=B parties=A:connected,B:alerting").want("A: serviceinitiated 1", "A: originated 1")
 }
 
+func TestLaggingMonitorKeepsTheNumberOfAnEndedCall(t *testing.T) {
+	const (
+		atCaller = `A: ServiceInitiated x/A local=initiated
+			A: Originated x/A calling=A called=B local=connected
+			A: Delivered x/B calling=A called=B local=connected
+			A: ConnectionCleared x/A local=null`
+		atCallee = `B: Delivered x/B calling=A called=B local=alerting
+			B: ConnectionCleared x/A local=alerting
+			B: ConnectionCleared x/B local=null`
+	)
+	for _, c := range []struct {
+		name, before, after string
+		want                uint64
+	}{
+		{"caller", atCallee, atCaller, 1},
+		{"callee", atCaller + "\nA: CallCleared x/", atCallee, 1},
+		{"callee under another ID", atCaller + "\nA: CallCleared x/", strings.ReplaceAll(atCallee, "x/", "y/"), 1},
+		{"another caller", atCaller + "\nA: CallCleared x/", strings.ReplaceAll(strings.ReplaceAll(atCallee, "=A", "=+2"), "/A", "/+2"), 2},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newRig(t, state.MaxLevel, c.before)
+			r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
+			r.snapshot("A").snapshot("B").Seen()
+			var got []uint64
+			for _, rec := range r.Copies(c.after).Seen() {
+				got = append(got, rec.GetRelayed().GetVerbatim().GetIds()...)
+			}
+			if want := slices.Repeat([]uint64{c.want}, strings.Count(c.after, ":")); !slices.Equal(got, want) {
+				t.Errorf("the events have the IDs %v, want %v", got, want)
+			}
+			r.WantCalls("")
+		})
+	}
+}
+
 func TestLaggingMonitorStartsAnOrphanUnderTheIDOfAnEndedCall(t *testing.T) {
 	r := newRig(t, state.MaxLevel, `Q: Queued z/Q calling=+1 called=Q local=queued
 		Q: Diverted z/Q to=+2 local=null
