@@ -119,10 +119,17 @@ func (j *Judge) compare(r *review, got []receipt, p Promise) (at time.Time, prob
 	return at, ""
 }
 
+// transit is how long an event may take from the switch to the client.
+const transit = 500 * time.Millisecond
+
+// followsRepair is overtaken for a device that was repaired long before messagesLost, which awaits all devices.
+func (j *Judge) followsRepair(at, repaired time.Time, p Promise) bool {
+	return p.Lag > 0 && len(j.notices) > j.checkedNotices && at.Sub(repaired) < p.Lag+transit
+}
+
 // overtaken reports whether a repair's snapshot may have been ahead of an event. An event that starts a
 // connection's replay may be as old as the last one of the connection before.
 func (j *Judge) overtaken(at time.Time, p Promise) bool {
-	const transit = 500 * time.Millisecond
 	earliest := at
 	if i := slices.IndexFunc(j.spans, func(s span) bool { return s.first.Equal(at) }); i > 0 {
 		earliest = j.spans[i-1].last
@@ -165,15 +172,19 @@ func (j *Judge) compareCounts(r *review, got []receipt, p Promise) (at time.Time
 
 // follow applies the received events to the view, and checks their order and their calls.
 func (j *Judge) follow(r *review, fresh []receipt, p Promise) {
+	var repaired time.Time // of the last reconstructed event
 	for _, e := range fresh {
 		sent := r.matches[e.message]
+		if sent == nil {
+			repaired = e.at
+		}
 		if j.fidelity != Relayed && e.name == "ConnectionCleared" && e.notices < len(j.notices) {
 			sent = nil // a repair clears calls in any order, and only the IDs differ
 		}
 		if problem := j.identities.identify(r.paired, e.message, sent); problem != "" {
 			r.fail(e.at, "%s, in %s at %s", problem, e.message, j.clock(e.at))
 		}
-		if p.Restates && e.leading && e.connection > j.checkedConnection || j.overtaken(e.at, p) {
+		if p.Restates && e.leading && e.connection > j.checkedConnection || j.overtaken(e.at, p) || sent != nil && j.followsRepair(e.at, repaired, p) {
 			r.view.restate(e.message)
 			continue
 		}
