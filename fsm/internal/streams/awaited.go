@@ -76,7 +76,10 @@ func (t *Relay) Lags(name string, exit bool) bool {
 	c := t.byCallID(name)
 	p := state.PartIn(c, t.via)
 	behind := p.GetState() == fsmpb.ConnectionState_INITIATED || exit && state.Present(p)
-	return t.current(c) && (behind && t.src.HasNoGap(t.via) || t.awaits(c, t.via))
+	if !t.current(c) || c.Model != t.CallFor(t.src.Link.Name, name) { // the model has the ID for an earlier call
+		return false
+	}
+	return behind && t.src.HasNoGap(t.via) || t.awaits(c, t.via)
 }
 
 func (t *Relay) awaits(c *fsmpb.RelayedCall, device string) bool { return t.awaited(c, device) != nil }

@@ -123,3 +123,11 @@ func TestMessageWithoutADeviceDoesNotWait(t *testing.T) {
 		t.Error("the message waits, so the next one of its dialogue can overtake it")
 	}
 }
+
+func TestCallThatAResponseAnnouncesIsNotOneFromBeforeTheGap(t *testing.T) {
+	r := newRig(t, state.MaxLevel, "B: Delivered x/B calling=+2 called=B local=alerting")
+	r.Claim(r.Link)
+	r.snapshot("A").snapshot("B").snapshot("Q")
+	r.request("SnapshotDevice", "A")(&fsmpb.Outcome{Reported: r.ParseSnapshot("A", r.Ordinal, "x:alerting far=+1")}, "x")
+	r.Copies(ringing).WantCalls("2 +1=connected A=alerting")
+}
