@@ -91,7 +91,7 @@ func (b *book) established(c *call, ev *model.Event) {
 	from := x.dialler
 	b.become(x, "Up")
 	b.dialEnds(x, "ANSWER")
-	b.cancelApp(x, 26) // answered elsewhere
+	b.cancelApp(x, 26)                                      // answered elsewhere
 	if queue := c.queue; queue != "" && c.other(x) != nil { // otherwise x itself waits in the queue
 		b.leaveQueue(c)
 		if d := b.m.Own(x.device, model.Station); d != nil && d.Agent() != nil && d.Agent().In(queue) != nil {
