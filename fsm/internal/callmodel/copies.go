@@ -77,6 +77,17 @@ func (d *draft) skipEarlierTransitions(device string) {
 	d.c.Recent = recent
 }
 
+// skipOwnConference records that a gap may have taken a controller's copy of its conference. Its next
+// events would otherwise pass for older ones.
+func (d *draft) skipOwnConference(device string) {
+	for i, tr := range d.c.Recent {
+		if tr.Type == fsmpb.EventType_CONFERENCED && tr.Device == device {
+			d.c.Recent = slices.Clone(d.c.Recent)
+			d.c.Recent[i] = withSeen(tr, device)
+		}
+	}
+}
+
 func withSeen(tr *fsmpb.Transition, device string) *fsmpb.Transition {
 	if slices.Contains(tr.Seen, device) || len(tr.Seen) > state.MaxParties {
 		return tr

@@ -198,6 +198,9 @@ func (r *resync) reconcile(d *draft, s *snapshotCall) {
 		c.Calling = s.Calling // the ID now belongs to another call
 		updateParty(&c.Called, s.Called)
 	}
+	if r.RanksCalls && r.InGap(r.device) {
+		d.skipOwnConference(r.device)
+	}
 	completeParty(&c.Calling, s.Calling)
 	d.noteWithheld(r.device, s.Calling, s.Withheld)
 	completeParty(&c.Called, s.Called)

@@ -158,6 +158,15 @@ func TestDroppedTransferVoidsTheIDOfItsKnownCall(t *testing.T) {
 	r.want("A: serviceinitiated 2", "A: originated 2", "A: delivered 3", "A: connectioncleared* 1", "A: connectioncleared* 2")
 }
 
+func TestHoldFollowsAConferenceWhoseCopyTheGapTook(t *testing.T) {
+	r := newRig(t, state.MaxLevel, consulted)
+	r.SetRelay(false)
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "A"}}})
+	r.Say("B: Conferenced x/A second=y/A other=B list=x/+1<x/+1,x/A<x/A,x/B<y/B local=connected")
+	r.snapshot("A", "x:connected "+customer+"connected,B:connected")
+	r.Say("A: Held x/A local=hold").WantCalls("1 +1=connected A=hold B=connected")
+}
+
 func TestDeadlineDecidesByTheWaitingEvents(t *testing.T) {
 	r := afterGap(t, ringing)
 	r.Copies("A: Established y/A calling=+1 called=A local=connected").Pass(5 * state.Second)
