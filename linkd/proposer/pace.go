@@ -13,7 +13,7 @@ const (
 	pace     = 4 * time.Millisecond  // from one entry to the next, at least
 	slowPace = 20 * time.Millisecond // at most
 	enough   = 24                    // commands that outweigh the cost of their entry
-	busyPart = 12                    // smaller entries are in flight for a twelfth of the time
+	busyPart = 5                     // smaller entries are in flight for a fifth of the time
 	unpaced  = 8                     // entries in a row that go at once: a takeover, a call's copies
 )
 

@@ -39,7 +39,7 @@ func TestPace(t *testing.T) {
 		},
 		"small entries are the rarer the more they cost": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
 			for _, c := range []struct{ commit, gap time.Duration }{
-				{time.Millisecond, 12 * time.Millisecond}, {1500 * time.Microsecond, 18 * time.Millisecond}, {10 * time.Millisecond, slowPace},
+				{time.Millisecond, 5 * time.Millisecond}, {3 * time.Millisecond, 15 * time.Millisecond}, {10 * time.Millisecond, slowPace},
 			} {
 				time.Sleep(time.Second)
 				r.slower = c.commit - time.Millisecond
@@ -65,7 +65,7 @@ func TestPace(t *testing.T) {
 					time.Sleep(100 * time.Microsecond)
 				}
 			}
-			if took := time.Since(began); took > 100*time.Millisecond+2*slowPace {
+			if took := time.Since(began); took > 120*time.Millisecond {
 				t.Errorf("100 events in turn took %v, want about 1 ms each", took)
 			}
 		},
