@@ -27,7 +27,7 @@ func ReadEntry(index uint64, data []byte) (*fsmpb.Entry, error) {
 	return e, nil
 }
 
-// readEntry is proto.Unmarshal for an entry. Call events are nearly all of a log, so it decodes
+// readEntry is proto.Unmarshal for an entry. Call and agent events are nearly all of a log, so it decodes
 // those itself, in half the time and with half the allocations. Anything unusual falls back to
 // proto.Unmarshal.
 func readEntry(data []byte) (*fsmpb.Entry, error) {
@@ -62,6 +62,13 @@ const (
 
 // field consumes the first field of b, and returns its tag and its varint or bytes.
 func (r *reader) field(b []byte) (tag, n uint64, of, rest []byte) {
+	if len(b) >= 2 && b[0]|b[1] < 0x80 { // nearly every tag and value or length is one byte
+		if tag, n = uint64(b[0]), uint64(b[1]); tag&7 == number {
+			return tag, n, nil, b[2:]
+		} else if tag&7 == octets && int(n) <= len(b)-2 {
+			return tag, 0, b[2 : 2+n], b[2+n:]
+		}
+	}
 	tag, size := protowire.ConsumeVarint(b)
 	if size > 0 {
 		b = b[size:]
@@ -105,7 +112,7 @@ func (r *reader) entry(b []byte) *fsmpb.Entry {
 
 func (r *reader) command(b []byte) *fsmpb.Command {
 	if tag, _, of, rest := r.field(b); tag == 1<<3|octets && len(rest) == 0 {
-		if c := r.callFact(of); !r.odd {
+		if c := r.eventFact(of); !r.odd {
 			return c
 		}
 	}
@@ -114,19 +121,16 @@ func (r *reader) command(b []byte) *fsmpb.Command {
 	return c
 }
 
-// callFact allocates a command with a call event at once. The state keeps only what it points to.
-type callFact struct {
+// factCommand allocates a command with its fact at once. The state keeps only what they point to.
+type factCommand struct {
 	command fsmpb.Command
 	kind    fsmpb.Command_Fact
 	fact    fsmpb.Fact
-	body    fsmpb.Fact_Call
-	event   fsmpb.CallEvent
-	subject fsmpb.SwitchConn
 }
 
-func (r *reader) callFact(b []byte) *fsmpb.Command {
-	x := new(callFact)
-	x.command.Kind, x.kind.Fact, x.fact.Body = &x.kind, &x.fact, &x.body
+func (r *reader) eventFact(b []byte) *fsmpb.Command {
+	x := new(factCommand)
+	x.command.Kind, x.kind.Fact = &x.kind, &x.fact
 	f := &x.fact
 	for len(b) > 0 && !r.odd {
 		var tag, n uint64
@@ -143,9 +147,11 @@ func (r *reader) callFact(b []byte) *fsmpb.Command {
 		case 8<<3 | number:
 			f.ReceivedMs = int64(n)
 		case 10<<3 | octets:
-			r.expect(x.body.Call == nil)
-			x.body.Call = &x.event
-			r.event(of, x)
+			r.expect(f.Body == nil)
+			f.Body = r.callEvent(of)
+		case 11<<3 | octets:
+			r.expect(f.Body == nil)
+			f.Body = r.agentEvent(of)
 		case 30<<3 | octets:
 			f.Event = r.text(of)
 		case 31<<3 | number:
@@ -167,12 +173,47 @@ func (r *reader) callFact(b []byte) *fsmpb.Command {
 			r.odd = true
 		}
 	}
-	r.expect(x.body.Call != nil)
 	return &x.command
 }
 
-func (r *reader) event(b []byte, x *callFact) {
+func (r *reader) agentEvent(b []byte) *fsmpb.Fact_Agent {
+	e := new(fsmpb.AgentEvent)
+	for len(b) > 0 && !r.odd {
+		var tag, n uint64
+		var of []byte
+		switch tag, n, of, b = r.field(b); tag {
+		case 1<<3 | number:
+			e.Type = fsmpb.EventType(n)
+		case 2<<3 | octets:
+			e.Via = r.text(of)
+		case 3<<3 | octets:
+			e.Device = r.text(of)
+		case 4<<3 | octets:
+			e.AgentId = r.text(of)
+		case 5<<3 | octets:
+			e.Group = r.text(of)
+		case 6<<3 | octets:
+			e.Cause = r.text(of)
+		case 7<<3 | number:
+			e.Pending = fsmpb.AgentState(n)
+		default:
+			r.odd = true
+		}
+	}
+	return &fsmpb.Fact_Agent{Agent: e}
+}
+
+// callBody allocates a call event with its subject at once.
+type callBody struct {
+	body    fsmpb.Fact_Call
+	event   fsmpb.CallEvent
+	subject fsmpb.SwitchConn
+}
+
+func (r *reader) callEvent(b []byte) *fsmpb.Fact_Call {
+	x := new(callBody)
 	e := &x.event
+	x.body.Call = e
 	for len(b) > 0 && !r.odd {
 		var tag, n uint64
 		var of []byte
@@ -214,6 +255,7 @@ func (r *reader) event(b []byte, x *callFact) {
 			r.odd = true
 		}
 	}
+	return &x.body
 }
 
 func (r *reader) verbatim(b []byte) *fsmpb.Verbatim {

@@ -53,7 +53,11 @@ func oddEntries(t testing.TB) (plain []byte, odd [][]byte) {
 		Local: fsmpb.ConnectionState_ALERTING, HasLocal: true, Cause: "normal", LastRedirection: &fsmpb.Party{},
 		Data: &fsmpb.CallData{Correlator: []byte{0xff}, UserData: []byte("u"), AccountCode: []byte("a")}, DataPresent: true, Linkage: "c1"}
 	plain, err := proto.Marshal(&fsmpb.Entry{TimeMs: 1000, WallMs: 3000, Level: 2, Commands: []*fsmpb.Command{{Kind: &fsmpb.Command_Fact{Fact: &fsmpb.Fact{Link: "one",
-		Epoch: 1 << 40, Ordinal: 300, TextSum: 1 << 31, ReceivedMs: 900, Body: &fsmpb.Fact_Call{Call: event}, Event: "e", Part: 2, Target: "1000", Subscription: "s", Sequence: 1 << 30, Restarted: true, Last: true}}}}})
+		Epoch: 1 << 40, Ordinal: 300, TextSum: 1 << 31, ReceivedMs: 900, Body: &fsmpb.Fact_Call{Call: event}, Event: "e", Part: 2, Target: "1000", Subscription: "s", Sequence: 1 << 30, Restarted: true, Last: true}}},
+		{Kind: &fsmpb.Command_Fact{Fact: &fsmpb.Fact{Link: "one", Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{
+			Type: fsmpb.EventType_AGENT_BUSY_EVENT, Via: "1000", Device: "1001", AgentId: "a", Group: "g", Cause: "c", Pending: fsmpb.AgentState_AGENT_READY,
+		}}}}},
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,6 +77,7 @@ func oddEntries(t testing.TB) (plain []byte, odd [][]byte) {
 		append(bytes.Clone(plain), plain...),
 		entry(append(protowire.AppendBytes(protowire.AppendTag(nil, 10, protowire.BytesType), body), 0x52, 0x02, 0x08, 0x06)), // two bodies, merged
 		entry(append(protowire.AppendBytes(protowire.AppendTag(nil, 10, protowire.BytesType), body), 0x82, 0x01, 0x00)),       // a status after it
+		entry(append(protowire.AppendBytes(protowire.AppendTag(nil, 10, protowire.BytesType), body), 0x5a, 0x00)),             // an agent event after it
 		withEvent(0x12, 0x01, 0xff),                   // no UTF-8
 		withEvent(0x12, 0x01, 0xff, 0x12, 0x01, 0xff), // twice
 		withEvent(0x22, 0x02, 0x12, 0x00),             // a party twice

@@ -8,6 +8,6 @@ var DecodeEntry = readEntry
 func DecodeCallFact(command []byte) (c *fsmpb.Command, odd bool) {
 	var r reader
 	_, _, fact, _ := r.field(command)
-	c = r.callFact(fact)
+	c = r.eventFact(fact)
 	return c, r.odd
 }
