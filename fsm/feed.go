@@ -59,6 +59,18 @@ func (i FeedItem) ReplyTo() uint64 { return state.FeedItem(i).ReplyTo() }
 // Unsynced reports whether the record is of a party that was not synchronised.
 func (i FeedItem) Unsynced() bool { return state.FeedItem(i).Unsynced() }
 
+// ModelOnly is the record's field of that name.
+func (i FeedItem) ModelOnly() bool { return state.FeedItem(i).ModelOnly() }
+
+// Broadcast reports whether the record may concern every client of its switch, whatever its subjects.
+func (i FeedItem) Broadcast() bool { return state.FeedItem(i).Broadcast() }
+
+// Subjects lists what the record concerns. The list must not be changed.
+func (i FeedItem) Subjects() []Subject { return state.FeedItem(i).Subjects() }
+
+// MayConcern reports whether the record may concern any of some subjects. It decodes nothing.
+func (i FeedItem) MayConcern(subjects []Subject) bool { return state.FeedItem(i).MayConcern(subjects) }
+
 // Record decodes the record, which must not be changed.
 func (i FeedItem) Record() *fsmpb.Record { return state.FeedItem(i).Record() }
 

@@ -45,7 +45,7 @@ func (l *Listener) termsOf(v *fsm.State) terms {
 
 // parking is one stay of a connection with the dispatcher.
 type parking struct {
-	subjects []subjectOf
+	subjects []fsm.Subject
 	woken    chan struct{}
 	cursor   // where the connection reads on; the dispatcher's lock guards it
 }
@@ -56,30 +56,33 @@ type dispatcher struct {
 	mu sync.Mutex
 	cursor
 	terms  terms
-	last   map[subjectOf]fsm.Position // nil: the dispatcher is stopped
-	all    fsm.Position               // the last record that may concern every connection
-	woke   time.Time                  // when all were last woken
-	used   bool                       // a connection has parked since then
+	last   map[fsm.Subject]fsm.Position // nil: the dispatcher is stopped
+	all    fsm.Position                 // the last record that may concern every connection
+	woke   time.Time                    // when all were last woken
+	used   bool                         // a connection has parked since then
 	parked map[*parking]bool
-	by     map[subjectOf][]*parking
+	by     map[fsm.Subject][]*parking
 }
 
 func newDispatcher() *dispatcher {
-	return &dispatcher{first: make(chan struct{}, 1), parked: make(map[*parking]bool), by: make(map[subjectOf][]*parking)}
+	return &dispatcher{first: make(chan struct{}, 1), parked: make(map[*parking]bool), by: make(map[fsm.Subject][]*parking)}
 }
 
 // subjects lists what concerns a connection; nil if it has to read every record.
-func (c *Conn) subjects() []subjectOf {
+func (c *Conn) subjects() []fsm.Subject {
 	s := &c.Session
-	if !s.met || len(s.monitors.byXref) > maxParkedMonitors {
+	if len(s.monitors.byXref) > maxParkedMonitors {
 		return nil
 	}
-	list := []subjectOf{{session: s.ID}}
+	list := append(make([]fsm.Subject, 0, 2+len(s.monitors.byXref)), fsm.SessionSubject(s.ID))
+	if !s.met {
+		list = append(list, fsm.ConnectionSubject(c.nonce))
+	}
 	for _, m := range s.monitors.byXref {
 		if m.typ != fsmpb.MonitorType_DEVICE_TYPE || m.Device == "" {
 			return nil
 		}
-		list = append(list, subjectOf{device: m.Device})
+		list = append(list, fsm.DeviceSubject(c.l.place.Switch, m.Device))
 	}
 	return list
 }
@@ -101,15 +104,15 @@ func (c *Conn) skip() bool {
 
 // clear reports whether no record that the dispatcher has read after a position concerns the
 // subjects. The caller holds mu.
-func (d *dispatcher) clear(after fsm.Position, subjects []subjectOf) bool {
-	return d.last != nil && !after.Before(d.all) && !slices.ContainsFunc(subjects, func(s subjectOf) bool { return after.Before(d.last[s]) })
+func (d *dispatcher) clear(after fsm.Position, subjects []fsm.Subject) bool {
+	return d.last != nil && !after.Before(d.all) && !slices.ContainsFunc(subjects, func(s fsm.Subject) bool { return after.Before(d.last[s]) })
 }
 
 // awaitFeed returns a channel that is closed when the connection has to read the feed again:
 // changed, unless it parks. seen are the terms from before its last pass.
 func (c *Conn) awaitFeed(changed <-chan struct{}, seen terms) <-chan struct{} {
 	s, subjects := &c.Session, c.subjects()
-	if subjects == nil || s.owes || len(s.queue)+len(s.pending)+len(c.due)+len(c.held) > 0 || c.gap != nil || c.fetching || c.paused() {
+	if subjects == nil || s.state == unattached || s.owes || s.queued() || len(s.pending)+len(c.due)+len(c.held) > 0 || c.gap != nil || c.fetching || c.paused() {
 		return changed
 	}
 	p := &parking{subjects: subjects, woken: make(chan struct{}), cursor: cursor{c.at, c.seq}}
@@ -135,7 +138,7 @@ func (d *dispatcher) park(p *parking, seen terms) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.last == nil {
-		d.cursor, d.all, d.terms, d.woke, d.last = p.cursor, p.at, seen, time.Now(), make(map[subjectOf]fsm.Position)
+		d.cursor, d.all, d.terms, d.woke, d.last = p.cursor, p.at, seen, time.Now(), make(map[fsm.Subject]fsm.Position)
 		signal(d.first)
 	}
 	if !d.clear(p.at, p.subjects) || seen != d.terms {
@@ -172,7 +175,7 @@ func (d *dispatcher) wakeAll() {
 }
 
 // wakeFor notes that the record at a position concerns a subject.
-func (d *dispatcher) wakeFor(s subjectOf, at fsm.Position) {
+func (d *dispatcher) wakeFor(s fsm.Subject, at fsm.Position) {
 	d.last[s] = at
 	for len(d.by[s]) > 0 {
 		d.wake(d.by[s][0])
@@ -206,10 +209,13 @@ func (d *dispatcher) pass(l *Listener) bool {
 	stop := l.termsOf(v) != d.terms || len(d.last) > maxSubjects || v.Feed().Scan(d.at, func(i fsm.FeedItem) bool {
 		switch {
 		case !i.Of(l.place.Switch):
-		case i.ReplyTo() != 0:
-			d.wakeFor(subjectOf{session: i.ReplyTo()}, i.At())
+		case i.Broadcast():
+			d.all = i.At()
+			d.wakeAll()
 		default:
-			d.wakeConcerned(i.Record(), i.At())
+			for _, s := range i.Subjects() {
+				d.wakeFor(s, i.At())
+			}
 		}
 		d.cursor = cursor{i.At(), d.seq + 1}
 		return true
@@ -221,39 +227,4 @@ func (d *dispatcher) pass(l *Listener) bool {
 		d.woke, d.used = time.Now(), false
 	}
 	return d.last != nil
-}
-
-// wakeConcerned wakes the connections for which Conn.record may do something with a record that
-// is not a reply.
-func (d *dispatcher) wakeConcerned(r *fsm.Record, at fsm.Position) {
-	switch k := r.Kind.(type) {
-	case *fsmpb.Record_Call:
-		for _, h := range k.Call.Heard {
-			d.wakeFor(subjectOf{device: h.Device}, at)
-		}
-	case *fsmpb.Record_Agent:
-		d.wakeFor(subjectOf{device: k.Agent.Device}, at)
-	case *fsmpb.Record_Feature:
-		d.wakeFor(subjectOf{device: k.Feature.Device}, at)
-	case *fsmpb.Record_Private:
-		d.wakeFor(subjectOf{device: k.Private.Via}, at)
-	case *fsmpb.Record_Relayed:
-		d.wakeFor(subjectOf{device: k.Relayed.Device}, at)
-	case *fsmpb.Record_MonitorEnded:
-		d.wakeFor(subjectOf{session: k.MonitorEnded.Session}, at)
-	case *fsmpb.Record_Session:
-		d.wakeFor(subjectOf{session: k.Session.Session}, at)
-	case *fsmpb.Record_Route:
-		d.wakeFor(subjectOf{session: k.Route.Session}, at)
-	case *fsmpb.Record_RouteOver:
-		d.wakeFor(subjectOf{session: k.RouteOver.Session}, at)
-	case *fsmpb.Record_Unsynced, *fsmpb.Record_Renamed, *fsmpb.Record_UnseenMerger:
-	default:
-		if device := r.GetStatus().GetDevice(); device != "" {
-			d.wakeFor(subjectOf{device: device}, at)
-			return
-		}
-		d.all = at
-		d.wakeAll()
-	}
 }

@@ -67,7 +67,7 @@ func TestDispatcherWakesOnlyTheConcerned(t *testing.T) {
 		}
 		for i := range 100 {
 			c := &Conn{l: l, out: new(outbox)}
-			c.Session.met, c.Session.ID, c.Session.monitors = true, uint64(i+1), newMonitors()
+			c.Session.state, c.Session.met, c.Session.ID, c.Session.monitors = attached, true, uint64(i+1), newMonitors()
 			c.Session.monitors.put(&Monitor{Xref: 1, Device: fmt.Sprint(i)})
 			conns = append(conns, c)
 		}

@@ -33,12 +33,13 @@ func (c *Conn) pump() {
 			c.mark(c.at)
 		}
 		c.skip()
-		v, skipped := c.View(), false
+		v, skipped, subjects := c.View(), false, c.subjects()
 		err := v.Feed().Scan(c.at, func(i fsm.FeedItem) bool {
 			var r *fsm.Record
 			if c.mayConcern(i) {
-				c.turn.next()
-				r = i.Record()
+				if c.turn.next(); c.needs(i, subjects) {
+					r = i.Record()
+				}
 			}
 			if r != nil && c.awaitsSecret(r) {
 				return false
@@ -53,6 +54,7 @@ func (c *Conn) pump() {
 				return false
 			}
 			c.mark(c.at)
+			subjects = c.subjects()
 			skipped = len(c.Out) > before && c.skip()
 			if len(c.Out) >= flushAt {
 				c.Flush()
@@ -79,6 +81,15 @@ func (c *Conn) pump() {
 // puts thousands of those into the feed, just when other clients attach.
 func (c *Conn) mayConcern(i fsm.FeedItem) bool {
 	return i.Of(c.l.place.Switch) && (i.ReplyTo() == 0 || i.ReplyTo() == c.Session.ID)
+}
+
+// needs reports whether the connection has to decode a record. Those that lag would otherwise spend the
+// node's CPU time on other clients' records, and so lag further. subjects is the result of Conn.subjects.
+func (c *Conn) needs(i fsm.FeedItem, subjects []fsm.Subject) bool {
+	if i.ModelOnly() && c.relayer != nil && c.Session.monitors.unbounded == 0 {
+		return false
+	}
+	return subjects == nil || i.MayConcern(subjects)
 }
 
 // lag counts the unread records that may concern the client, or returns 0 if they cannot have

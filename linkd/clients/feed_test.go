@@ -58,7 +58,7 @@ func TestRepliesToOtherSessionsAreNotDecoded(t *testing.T) {
 		},
 		"the index of gaps": func() {
 			x := new(Gaps)
-			found, err := x.of(feed, subjectOf{session: session}, from, feed.Last())
+			found, err := x.of(feed, fsm.SessionSubject(session), from, feed.Last())
 			if x.forget.Stop(); err != nil || len(found) != replies {
 				t.Errorf("the index has %d replies (%v), want %d", len(found), err, replies)
 			}
@@ -66,6 +66,41 @@ func TestRepliesToOtherSessionsAreNotDecoded(t *testing.T) {
 	} {
 		if allocations := testing.AllocsPerRun(1, read); allocations > replies/20 {
 			t.Errorf("%s allocated %.0f times for %d replies to another session", name, allocations, replies)
+		}
+	}
+}
+
+// A thousand desktops that lag after a failover must not each decode the events of all the others.
+func TestEventsOfOtherDevicesAreNotDecoded(t *testing.T) {
+	const events = 20_000 // most of them are kept only in encoded form
+	f := newFeatures(t, 0)
+	from := f.feed().Last()
+	f.happen(events / 2)
+	feed := f.feed()
+	l := &Listener{place: Place{Switch: "pbx"}, d: Deps{Replica: stillReplica{m: f.machine}}, dispatcher: newDispatcher()}
+	catchUp := func(c *Conn) {
+		c.l, c.out, c.at = l, new(outbox), from
+		if c.pump(); c.at != feed.Last() {
+			t.Errorf("the connection stopped at %v, want %v", c.at, feed.Last())
+		}
+	}
+	for name, read := range map[string]func(){
+		"a connection that is attaching": func() { catchUp(new(Conn)) },
+		"a desktop": func() {
+			c := &Conn{Session: Session{met: true, ID: 1, monitors: newMonitors()}}
+			c.Session.monitors.put(&Monitor{Xref: 1, Device: "1002"})
+			catchUp(c)
+		},
+		"the index of gaps": func() {
+			x := new(Gaps)
+			found, err := x.of(feed, fsm.DeviceSubject("pbx", "1000"), from, feed.Last())
+			if x.forget.Stop(); err != nil || len(found) != events/2 {
+				t.Errorf("the index has %d events of a device (%v), want %d", len(found), err, events/2)
+			}
+		},
+	} {
+		if allocations := testing.AllocsPerRun(1, read); allocations > events/20 {
+			t.Errorf("%s allocated %.0f times for %d events", name, allocations, events)
 		}
 	}
 }

@@ -12,21 +12,13 @@ import (
 
 // Gaps finds in the recent part of the feed what a client that comes back missed. There
 // is one for all clients of a node. It is made when the first one claims a monitor, and
-// holds positions only: 16 octets for each switch, device, monitor and session that a
-// record concerns, which is less than the record takes in the feed.
+// holds positions only: 16 bytes for each subject of a record.
 type Gaps struct {
 	mu         sync.Mutex
 	from, upto fsm.Position // records after from and up to upto are in at
 	records    int          // how many there are
-	at         map[subjectOf][]fsm.Position
+	at         map[fsm.Subject][]fsm.Position
 	forget     *time.Timer
-}
-
-// subjectOf is what a record concerns: a switch, a device of it, a call-type monitor or a session.
-type subjectOf struct {
-	sw, device    string
-	xref, session uint64
-	gaps          gapScope // not 0: its gaps instead of its events
 }
 
 // gapsKept is how long the positions are kept after the last use.
@@ -34,7 +26,7 @@ const gapsKept = 30 * time.Second
 
 // of gives the records after from and up to to that concern a subject. The slice must not
 // be changed.
-func (x *Gaps) of(feed *fsm.Feed, subject subjectOf, from, to fsm.Position) ([]fsm.Position, error) {
+func (x *Gaps) of(feed *fsm.Feed, subject fsm.Subject, from, to fsm.Position) ([]fsm.Position, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if from.Before(feed.Floor()) {
@@ -81,17 +73,15 @@ func (x *Gaps) cover(feed *fsm.Feed, from, to fsm.Position) error {
 		}
 		x.upto = at
 		x.records++
-		if asker := (subjectOf{session: i.ReplyTo()}); asker.session != 0 {
-			x.at[asker] = append(x.at[asker], at)
-		} else {
-			x.add(i.Record(), at)
+		for _, s := range i.Subjects() {
+			x.at[s] = append(x.at[s], at)
 		}
 		return true
 	})
 }
 
 func (x *Gaps) begin(from fsm.Position) {
-	x.from, x.upto, x.records, x.at = from, from, 0, make(map[subjectOf][]fsm.Position)
+	x.from, x.upto, x.records, x.at = from, from, 0, make(map[fsm.Subject][]fsm.Position)
 }
 
 func (x *Gaps) drop() {
@@ -100,51 +90,15 @@ func (x *Gaps) drop() {
 	x.at = nil
 }
 
-func (x *Gaps) add(r *fsm.Record, at fsm.Position) {
-	put := func(s subjectOf) { x.at[s] = append(x.at[s], at) }
-	device := func(id string) {
-		if id != "" {
-			put(subjectOf{sw: r.Switch, device: id})
-		}
-	}
-	switch r.Kind.(type) {
-	case *fsmpb.Record_Call, *fsmpb.Record_Agent, *fsmpb.Record_Feature, *fsmpb.Record_Private:
-		put(subjectOf{sw: r.Switch}) // for monitors on everything
-	}
-	switch k := r.Kind.(type) {
-	case *fsmpb.Record_Call:
-		for _, h := range k.Call.Heard {
-			device(h.Device)
-		}
-		for _, xref := range k.Call.Followers {
-			put(subjectOf{xref: xref})
-		}
-	case *fsmpb.Record_Agent:
-		device(k.Agent.Device)
-	case *fsmpb.Record_Feature:
-		device(k.Feature.Device)
-	case *fsmpb.Record_Private:
-		device(k.Private.Via)
-	case *fsmpb.Record_Relayed:
-		device(k.Relayed.Device)
-	case *fsmpb.Record_Status:
-		if isLinkGap(r) {
-			put(subjectOf{sw: r.Switch, gaps: deviceGaps, device: k.Status.Device})
-			put(subjectOf{sw: r.Switch, gaps: allGaps})
-		}
-	case *fsmpb.Record_MonitorEnded:
-		put(subjectOf{session: k.MonitorEnded.Session})
-	case *fsmpb.Record_RouteOver:
-		put(subjectOf{session: k.RouteOver.Session})
-	}
-}
-
 // ofMonitor is what of the feed concerns a monitor.
-func (c *Conn) ofMonitor(m *Monitor) subjectOf {
+func (c *Conn) ofMonitor(m *Monitor) fsm.Subject {
 	if m.typ == fsmpb.MonitorType_CALL_TYPE {
-		return subjectOf{xref: m.Xref}
+		return fsm.FollowerSubject(m.Xref)
 	}
-	return subjectOf{sw: c.l.place.Switch, device: m.Device}
+	if m.Device == "" {
+		return fsm.SwitchSubject(c.l.place.Switch)
+	}
+	return fsm.DeviceSubject(c.l.place.Switch, m.Device)
 }
 
 // merged puts lists of positions into one, in order, each position once.

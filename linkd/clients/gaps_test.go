@@ -75,7 +75,7 @@ func TestGapsAreShared(t *testing.T) {
 		f.happen(500)
 		to := f.feed().Last()
 		for i := range 6 {
-			at, err := x.of(f.feed(), subjectOf{sw: "pbx", device: "1000"}, from, to)
+			at, err := x.of(f.feed(), fsm.DeviceSubject("pbx", "1000"), from, to)
 			if err != nil || len(at) != 500 {
 				t.Fatalf("client %d missed %d records, %v", i, len(at), err)
 			}
@@ -95,7 +95,7 @@ func TestGapsAreShared(t *testing.T) {
 func TestGapsFollowTheFeed(t *testing.T) {
 	const most = 1024
 	f, x := newFeatures(t, most), new(Gaps)
-	device := subjectOf{sw: "pbx", device: "1000"}
+	device := fsm.DeviceSubject("pbx", "1000")
 	for range 40 {
 		before := f.feed().Last()
 		f.happen(100)
@@ -124,8 +124,7 @@ func TestGapsFollowTheFeed(t *testing.T) {
 		t.Errorf("%d of %d records, %v", len(all), heard, err)
 	}
 	// A device of another switch may have the same number.
-	x.add(&fsm.Record{Switch: "other", Kind: &fsmpb.Record_Agent{Agent: &fsmpb.AgentChange{Device: "1000"}}}, feed.Last())
-	if again, _ := x.of(feed, device, feed.Floor(), feed.Last()); len(again) != len(all) {
+	if other, _ := x.of(feed, fsm.DeviceSubject("other", "1000"), feed.Floor(), feed.Last()); len(other) > 0 {
 		t.Error("an event of another switch is among them")
 	}
 }

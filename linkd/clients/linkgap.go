@@ -25,14 +25,6 @@ type linkGap struct {
 	heldUntil time.Time    // unless the client has restarted all its monitors by then; zero: it is not held
 }
 
-// gapScope selects records of gaps.
-type gapScope int
-
-const (
-	deviceGaps gapScope = iota + 1 // of one device, or without one those of the whole switch
-	allGaps
-)
-
 func isLinkGap(r *fsm.Record) bool { return r.GetStatus().GetStatus() == fsm.StatusMessagesLost }
 
 // linkGapRead takes a gap's record from the feed.
@@ -53,7 +45,7 @@ func (c *Conn) unclaimedMonitorEnded(at fsm.Position) {
 	if c.linkGap.reported != (fsm.Position{}) || len(c.Session.monitors.byXref) == 0 {
 		return
 	}
-	if gaps, _ := c.l.d.Gaps.of(feed, subjectOf{sw: c.l.place.Switch, gaps: allGaps}, from, at); len(gaps) > 0 {
+	if gaps, _ := c.l.d.Gaps.of(feed, fsm.AnyGapSubject(c.l.place.Switch), from, at); len(gaps) > 0 {
 		c.noteLinkGap(gaps[len(gaps)-1])
 	}
 }
@@ -67,9 +59,9 @@ func (c *Conn) noteLinkGap(at fsm.Position) {
 // findLinkGaps looks for a monitor's gaps in the part of the feed that is replayed to it.
 func (c *Conn) findLinkGaps(feed *fsm.Feed, m *Monitor, from, to fsm.Position) {
 	sw := c.l.place.Switch
-	subjects := []subjectOf{{sw: sw, gaps: allGaps}}
+	subjects := []fsm.Subject{fsm.AnyGapSubject(sw)}
 	if m.bounded() {
-		subjects = []subjectOf{{sw: sw, gaps: deviceGaps}, {sw: sw, gaps: deviceGaps, device: m.Device}}
+		subjects = []fsm.Subject{fsm.GapSubject(sw, ""), fsm.GapSubject(sw, m.Device)}
 	}
 	for _, s := range subjects {
 		if at, _ := c.l.d.Gaps.of(feed, s, from, to); len(at) > 0 { // even if reported: the client's snapshots preceded this replay

@@ -41,7 +41,7 @@ func (g *gap) run(c *Conn) bool {
 // it made on earlier connections. Nothing else is told meanwhile.
 func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 	var lists [][]fsm.Position
-	missed := func(subject subjectOf) bool {
+	missed := func(subject fsm.Subject) bool {
 		at, err := c.l.d.Gaps.of(v.Feed(), subject, from, to)
 		if err != nil {
 			c.messagesLost(lostBeyondFeed)
@@ -51,7 +51,7 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 		return true
 	}
 	if s := &c.Session; s.Late && !s.caughtUp {
-		if s.caughtUp = true; !missed(subjectOf{session: s.ID}) {
+		if s.caughtUp = true; !missed(fsm.SessionSubject(s.ID)) {
 			return
 		}
 	}
@@ -141,7 +141,7 @@ func (c *Conn) resume(v *fsm.State, s *fsm.Session, to fsm.Position) {
 // replaySession replays the session's own records between from and to, and each monitor's events
 // after its position. A monitor without one has ended since, and starts at from.
 func (c *Conn) replaySession(feed fsm.Feed, from, to fsm.Position, after map[uint64]fsm.Position) error {
-	own, err := c.l.d.Gaps.of(&feed, subjectOf{session: c.Session.ID}, from, to)
+	own, err := c.l.d.Gaps.of(&feed, fsm.SessionSubject(c.Session.ID), from, to)
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 			if hasState {
 				next.State, next.Pending, next.Reason, next.Cause = st, e.Pending, reason, e.Cause
 			}
-			changed = changed || !proto.Equal(a, next)
+			changed = changed || a.State != next.State || !proto.Equal(a, next)
 			a = next
 		}
 		agents = append(agents, a)

@@ -44,7 +44,10 @@ func (src *Source) repeatAttached(c *fsmpb.Call, ch *fsmpb.CallChange) {
 	switch ch.Type {
 	case fsmpb.EventType_ORIGINATED, fsmpb.EventType_DELIVERED, fsmpb.EventType_ESTABLISHED, fsmpb.EventType_QUEUED, fsmpb.EventType_DIVERTED,
 		fsmpb.EventType_TRANSFERRED, fsmpb.EventType_CONFERENCED, fsmpb.EventType_CALL_INFORMATION:
-		if data := AttachedData(c); (data != nil || ch.Data.GetNamed() != nil) && src.Emulates(c.Switch) {
+		if !src.Emulates(c.Switch) {
+			return
+		}
+		if data := AttachedData(c); data != nil || ch.Data.GetNamed() != nil {
 			ch.Data, ch.DataPresent, ch.Attached = MergeData(data, ch.Data), true, true
 		}
 	}

@@ -50,8 +50,8 @@ func AwaitedDevices(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
 
 // Waiting returns a session whose MonitorStart on a device is pending, or 0.
 func Waiting(s *state.Data, d *fsmpb.Device) uint64 {
-	for _, xref := range state.Under(&s.DeviceMonitors, state.DeviceKey(d.Switch, d.Id)+state.Sep) {
-		if m := s.Monitors.At(xref); m.GetPending() {
+	for m := range s.MonitorsOn(d.Switch, d.Id) {
+		if m.Pending {
 			return m.Session
 		}
 	}

@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
@@ -26,42 +25,32 @@ func (s *Data) tombstoneChanged(old, b *fsmpb.Tombstone) {
 // Several calls may have had one switch's call ID. It leads to the newest live one, or else to the
 // newest retired one.
 const (
-	nameOfLive    = "1"
-	nameOfRetired = "0"
+	nameOfLive byte = iota
+	nameOfRetired
 )
 
 // indexCallIDs replaces a call's entries in the index of call IDs.
-func (s *Data) indexCallIDs(kind string, id uint64, old, names []*fsmpb.CallName) {
+func (s *Data) indexCallIDs(kind byte, id uint64, old, names []*fsmpb.CallName) {
 	if slices.EqualFunc(old, names, func(a, b *fsmpb.CallName) bool { return a.Link == b.Link && a.Call == b.Call }) {
 		return
 	}
 	s.callIDChanges++
 	for _, n := range old {
-		s.callIDs.delete(callIDKey(n, kind, id))
+		s.callIDs.remove(Term{n.Link, n.Call, kind}, id)
 	}
 	for _, n := range names {
-		s.callIDs.put(callIDKey(n, kind, id), id)
+		s.callIDs.add(Term{n.Link, n.Call, kind}, id)
 	}
-}
-
-// callIDKey is the index key of a link, a switch's call ID and the call that has it.
-func callIDKey(n *fsmpb.CallName, kind string, id uint64) string {
-	var b [96]byte
-	name := append(append(append(append(b[:0], n.Link...), Sep...), n.Call...), Sep...)
-	return string(padded(append(name, kind...), id, idDigits))
 }
 
 // CallFor returns the live or retired call with a switch's call ID on a link, or 0.
-func (s *Data) CallFor(link, call string) (id uint64) {
-	var b [96]byte
-	name := append(append(append(append(b[:0], link...), Sep...), call...), Sep...)
-	s.callIDs.m.walkText(string(append(name, nameOfLive+":"...)), descending, func(k string, bearer any) bool { // ':' sorts after the digits
-		if strings.HasPrefix(k, string(name)) {
-			id = bearer.(uint64)
+func (s *Data) CallFor(link, call string) uint64 {
+	for _, kind := range [...]byte{nameOfLive, nameOfRetired} {
+		if ids := s.callIDs.of(Term{link, call, kind}); len(ids) > 0 {
+			return ids[len(ids)-1]
 		}
-		return false
-	})
-	return id
+	}
+	return 0
 }
 
 // CallsWith scans for a device's live calls, by ID. Use Device.Calls where the device exists.
@@ -82,9 +71,9 @@ func (s *Data) Followers(c *fsmpb.Call, devices []string) []uint64 {
 		return s.Monitors.At(x) == nil
 	})
 	for _, d := range devices {
-		for m := range s.MonitorsOn(c.Switch, d) {
-			if m.Type == fsmpb.MonitorType_CALL_TYPE && !m.Pending {
-				out = append(out, m.Xref)
+		for _, xref := range s.callFollowers.of(deviceTerm(c.Switch, d)) {
+			if !s.Monitors.At(xref).Pending {
+				out = append(out, xref)
 			}
 		}
 	}

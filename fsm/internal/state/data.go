@@ -75,9 +75,10 @@ type Data struct {
 	clientCalls     Tree[string, uint64]   // clientCallKey → call
 	clientCallOrder Tree[string, uint64]   // ClientCallID.Checked and call → call
 	signedOn        Tree[string, string]   // DeviceKey of an agent, and device → device ID
-	callIDs         Tree[string, uint64]   // callIDKey → call ID, live and retired
+	callIDs         postings               // link and the switch's call ID → live calls, and retired ones
 	identities      Tree[string, uint64]   // switch, identity and session → session
-	DeviceMonitors  Tree[string, uint64]   // DeviceKey and xref → xref of a device monitor
+	deviceMonitors  postings               // device → xrefs of its monitors
+	callFollowers   postings               // device → xrefs of those that are of the call type
 	sessionMonitors Tree[string, uint64]   // session and xref → xref
 	MonitorCounts   Tree[uint64, uint32]   // session → number of its monitors
 	SeenByID        Tree[string, uint64]   // EventKey → seq
@@ -88,9 +89,9 @@ type Data struct {
 	pendingMonitors Tree[string, uint64]   // switch and xref → xref of a pending monitor
 	SignOnsByOwner  Tree[string, struct{}] // SignOn.By and SignOnKey
 	DevicesBySite   Tree[string, struct{}] // site and DeviceKey of its signed-on DNs
-	callIDChanges   uint64                 // counts changes of callIDs on this node: see lookup
-	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
-	unreached       Tree[string, uint64]   // the same, for the devices that an ended call awaits
+	callIDChanges   uint64                 // counts changes of callIDs and bindings on this node: see lookup
+	streams         postings               // device → relayed calls in which it has a connection
+	unreached       postings               // device → ended relayed calls that await it
 	waitingOn       Tree[string, struct{}] // switch, a device or call ID of a waiting fact, and its WaitingKey
 	endedByID       Tree[uint64, uint64]   // call ID → EndedCall.Number
 	suspended       Tree[string, uint64]   // DeviceKey of a party, and call ID → call ID of a suspended record
@@ -101,7 +102,7 @@ type Data struct {
 	Sited           int                    // number of switches and devices with a site
 	provisioned     int                    // number of provisioned DNs
 	LastProbe       uint64                 // the newest Session.Asked
-	traits          Tree[string, uint64]   // trait and call ID → call ID
+	traits          postings               // trait → live calls
 
 	// Only Apply reads these. They are nil in a view, which goroutines share.
 	recent         *recentDevices
@@ -191,8 +192,8 @@ type index interface {
 }
 
 // indexes lists all indexes.
-func (s *Data) indexes() [28]index {
-	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
+func (s *Data) indexes() [29]index {
+	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.deviceMonitors, &s.callFollowers, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
 		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.streams, &s.unreached, &s.waitingOn, &s.expiredOrder,
 		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits}
 }

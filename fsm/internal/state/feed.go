@@ -8,7 +8,6 @@ import (
 	"sort"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"google.golang.org/protobuf/proto"
 )
 
 // ErrCursorTooOld means that the feed has dropped records after a position.
@@ -19,9 +18,9 @@ const feedChunk = 512
 // Feed is the recent part of the ordered stream of changes, bounded by count
 // and bytes. A Feed taken from a View never changes.
 type Feed struct {
-	chunks [][]storedRecord // each feedChunk long
-	first  int              // dropped records of chunks[0]
-	filled int              // records in the last chunk; they are never changed
+	chunks []chunk
+	first  int // dropped records of chunks[0]
+	filled int // records in the last chunk; they are never changed
 	count  int
 	bytes  uint64
 	floor  Position // records up to here are dropped
@@ -32,32 +31,15 @@ type Feed struct {
 	room   []byte // for the encodings of the next records
 }
 
-// storedRecord is a record with its encoding, which the state hash and Raft snapshots need. Records
-// older than feedWarm are seldom read, and keep only the encoding, which takes a fifth of the
-// memory.
-type storedRecord struct {
-	record  *fsmpb.Record // nil: only encoded
-	at      Position
-	sw      string
-	replyTo uint64 // session
-	encoded []byte
-	hash    uint64
-
-	unsynced bool
+// chunk holds feedChunk records. Those older than feedWarm chunks are seldom read, and keep only their
+// encoding, which takes a fifth of the memory.
+type chunk struct {
+	stored  []storedRecord
+	decoded *[feedChunk]*fsmpb.Record // nil: the chunk is cold
 }
 
 // feedWarm is the number of chunks whose records stay decoded.
 const feedWarm = 16
-
-// read gives the record.
-func (k *storedRecord) read() *fsmpb.Record {
-	if k.record != nil {
-		return k.record
-	}
-	r := new(fsmpb.Record)
-	_ = proto.Unmarshal(k.encoded, r) // append encoded it
-	return r
-}
 
 // Floor is the position up to which records are gone.
 func (f *Feed) Floor() Position { return f.floor }
@@ -98,38 +80,20 @@ func (f *Feed) After(p Position, fn func(*fsmpb.Record) bool) error {
 	return f.Scan(p, func(i FeedItem) bool { return fn(i.Record()) })
 }
 
-// FeedItem is a record that may not be decoded yet.
-type FeedItem struct{ k *storedRecord }
-
-// At is the record's position.
-func (i FeedItem) At() Position { return i.k.at }
-
-// Of reports whether the record concerns a switch, alone or with all others.
-func (i FeedItem) Of(sw string) bool { return i.k.sw == "" || i.k.sw == sw }
-
-// ReplyTo is the session that the record is a reply to; 0 if it is of another kind.
-func (i FeedItem) ReplyTo() uint64 { return i.k.replyTo }
-
-// Unsynced reports whether the record is of a party that was not synchronised.
-func (i FeedItem) Unsynced() bool { return i.k.unsynced }
-
-// Record decodes the record, which must not be changed.
-func (i FeedItem) Record() *fsmpb.Record { return i.k.read() }
-
 // Scan is After for a reader that needs only some of the records.
 func (f *Feed) Scan(p Position, fn func(FeedItem) bool) error {
 	if p.Before(f.floor) || OfIsland(p.Index) && !OfIsland(f.last.Index) {
 		return ErrCursorTooOld
 	}
-	f.after(p, func(k *storedRecord) bool { return fn(FeedItem{k}) })
+	f.after(p, fn)
 	return nil
 }
 
 // At gives the record at a position, if the feed holds it.
 func (f *Feed) At(p Position) (r *fsmpb.Record, ok bool) {
-	f.after(Position{Index: p.Index, Offset: max(p.Offset, 1) - 1}, func(k *storedRecord) bool {
-		if ok = k.at == p; ok {
-			r = k.read()
+	f.after(Position{Index: p.Index, Offset: max(p.Offset, 1) - 1}, func(i FeedItem) bool {
+		if ok = i.At() == p; ok {
+			r = i.Record()
 		}
 		return false
 	})
@@ -137,7 +101,7 @@ func (f *Feed) At(p Position) (r *fsmpb.Record, ok bool) {
 }
 
 // after is After for a position that is not below the floor.
-func (f *Feed) after(p Position, fn func(*storedRecord) bool) {
+func (f *Feed) after(p Position, fn func(FeedItem) bool) {
 	if !p.Before(f.last) {
 		return
 	}
@@ -155,7 +119,7 @@ func (f *Feed) after(p Position, fn func(*storedRecord) bool) {
 			return p.Before(c[from+i].at)
 		})
 		for ; ri < len(c); ri++ {
-			if !fn(&c[ri]) {
+			if !fn(f.chunks[ci].item(ri)) {
 				return
 			}
 		}
@@ -165,35 +129,29 @@ func (f *Feed) after(p Position, fn func(*storedRecord) bool) {
 // chunk is what a chunk holds.
 func (f *Feed) chunk(i int) []storedRecord {
 	if i == len(f.chunks)-1 {
-		return f.chunks[i][:f.filled]
+		return f.chunks[i].stored[:f.filled]
 	}
-	return f.chunks[i]
+	return f.chunks[i].stored
 }
 
 func (f *Feed) append(r *fsmpb.Record) {
 	n := len(f.chunks)
 	if n == 0 || f.filled == feedChunk {
 		f.own()
-		f.chunks, f.filled = append(f.chunks, make([]storedRecord, feedChunk)), 0
-		n++
-		f.cool(n - feedWarm)
+		f.chunks, f.filled = append(f.chunks, chunk{make([]storedRecord, feedChunk), new([feedChunk]*fsmpb.Record)}), 0
+		if n++; n > feedWarm {
+			f.chunks[n-1-feedWarm].decoded = nil
+		}
 	}
 	// Views know how far the chunk was filled: what comes after that is invisible to them.
-	k := f.stored(r)
-	f.chunks[n-1][f.filled] = k
+	k, last := store(r, f.encode(r)), f.chunks[n-1]
+	last.stored[f.filled], last.decoded[f.filled] = k, r
 	f.filled++
 	f.count++
 	f.seq++
 	f.bytes += uint64(len(k.encoded))
 	f.sum += k.hash
 	f.last = k.at
-}
-
-func (f *Feed) stored(r *fsmpb.Record) storedRecord {
-	k := storedRecord{record: r, at: PositionOf(r.Position), sw: r.Switch, replyTo: r.GetReply().GetSession(), unsynced: r.GetUnsynced() != nil}
-	k.encoded = f.encode(r)
-	k.hash = hashOf(kindRecord, k.encoded)
-	return k
 }
 
 // replace puts a record in the place of the one with its position and switch, if the feed holds that.
@@ -203,18 +161,19 @@ func (f *Feed) replace(r *fsmpb.Record) {
 	if !f.floor.Before(at) || f.last.Before(at) || f.count == 0 {
 		return
 	}
-	ci := sort.Search(len(f.chunks)-1, func(i int) bool { return !f.chunks[i][feedChunk-1].at.Before(at) })
+	ci := sort.Search(len(f.chunks)-1, func(i int) bool { return !f.chunks[i].stored[feedChunk-1].at.Before(at) })
 	i, found := slices.BinarySearchFunc(f.chunk(ci), at, func(k storedRecord, at Position) int { return k.at.Compare(at) })
-	if !found || f.chunks[ci][i].sw != r.Switch {
+	if !found || f.chunks[ci].stored[i].sw != r.Switch {
 		return
 	}
-	old, k := f.chunks[ci][i], f.stored(r)
-	if old.record == nil {
-		k.record = nil // cool looks only at a chunk's last record
-	}
 	f.own()
-	f.chunks[ci] = slices.Clone(f.chunks[ci])
-	f.chunks[ci][i] = k
+	c := &f.chunks[ci]
+	old, k := c.stored[i], store(r, f.encode(r))
+	c.stored = slices.Clone(c.stored)
+	if c.stored[i] = k; c.decoded != nil {
+		c.decoded = new(*c.decoded)
+		c.decoded[i] = r
+	}
 	f.bytes += uint64(len(k.encoded)) - uint64(len(old.encoded))
 	f.sum += k.hash - old.hash
 }
@@ -233,23 +192,10 @@ func (f *Feed) encode(r *fsmpb.Record) []byte {
 	return b
 }
 
-// cool drops the records of the last warm chunk before the i-th. Views keep theirs.
-func (f *Feed) cool(i int) {
-	if i < 1 || f.chunks[i-1][feedChunk-1].record == nil {
-		return
-	}
-	cold := make([]storedRecord, feedChunk)
-	for j, k := range f.chunks[i-1] {
-		k.record = nil
-		cold[j] = k
-	}
-	f.chunks[i-1] = cold
-}
-
 // own copies the outer slice if a view shares it.
 func (f *Feed) own() {
 	if f.shared {
-		f.chunks = append(make([][]storedRecord, 0, len(f.chunks)+1), f.chunks...)
+		f.chunks = append(make([]chunk, 0, len(f.chunks)+1), f.chunks...)
 		f.shared = false
 	}
 }
@@ -257,7 +203,7 @@ func (f *Feed) own() {
 // trim drops the oldest records beyond the limits.
 func (f *Feed) trim(records uint32, bytes uint64) {
 	for f.count > 0 && (f.count > int(records) || f.bytes > bytes) {
-		r := f.chunks[0][f.first]
+		r := &f.chunks[0].stored[f.first]
 		f.floor = r.at
 		f.bytes -= uint64(len(r.encoded))
 		f.sum -= r.hash

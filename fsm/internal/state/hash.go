@@ -67,7 +67,7 @@ type tableSum interface {
 type tableShare[K keyType, V Row] struct {
 	kind byte
 	rows *liveRows[K, V]
-	wait []K // changed before the last turn
+	wait []*liveRow[K, V] // changed before the last turn
 	buf  []byte
 }
 
@@ -84,19 +84,19 @@ func (s *tableShare[K, V]) waiting() int { return len(s.wait) }
 
 func (s *tableShare[K, V]) add(total uint64, n int) uint64 {
 	var deleted V
-	for _, k := range s.wait[:n] {
-		switch row := s.rows.byKey[k]; {
+	for _, row := range s.wait[:n] {
+		switch {
 		case row.turn == s.rows.turn: // the next turn queues it again
 		case row.object == deleted:
-			total -= row.hash
-			delete(s.rows.byKey, k)
+			total, row.hash = total-row.hash, 0
+			s.rows.forget(row)
 		default:
 			s.buf = AppendEncoded(s.buf[:0], row.object)
 			h := hashOf(s.kind, s.buf)
 			total, row.hash = total-row.hash+h, h
-			s.rows.byKey[k] = row
 		}
 	}
+	clear(s.wait[:n])
 	if s.wait = s.wait[n:]; len(s.wait) == 0 {
 		s.wait = nil
 	}
@@ -162,16 +162,32 @@ func (x *sums) hash(s *Data) uint64 {
 // hashOf hashes the encoding of an object (which holds its key): FNV-1a over its
 // kind and the encoding, mixed so that sums of similar objects differ.
 func hashOf(kind byte, encoded []byte) uint64 {
-	const offset, prime = 14695981039346656037, 1099511628211
-	h := (offset ^ uint64(kind)) * prime
+	h := hashStart(kind)
 	for _, b := range encoded {
-		h = (h ^ uint64(b)) * prime
+		h = (h ^ uint64(b)) * fnvPrime
 	}
+	return mix(h)
+}
+
+// mix is the finaliser of MurmurHash3.
+func mix(h uint64) uint64 {
 	h ^= h >> 33
-	h *= 0xff51afd7ed558ccd // finaliser of MurmurHash3
+	h *= 0xff51afd7ed558ccd
 	h ^= h >> 33
 	h *= 0xc4ceb9fe1a85ec53
 	return h ^ h>>33
+}
+
+const fnvOffset, fnvPrime = 14695981039346656037, 1099511628211
+
+func hashStart(kind byte) uint64 { return (fnvOffset ^ uint64(kind)) * fnvPrime }
+
+// extendHash continues an FNV-1a hash with a text and a NUL.
+func extendHash(h uint64, text string) uint64 {
+	for i := range len(text) {
+		h = (h ^ uint64(text[i])) * fnvPrime
+	}
+	return h * fnvPrime
 }
 
 // HashEvery is the number of applied entries between two state hashes.

@@ -1,22 +1,26 @@
 package state
 
-// lookup is the last search for a switch's call ID. Several stages look up an event's call, and a search
-// costs a key and a walk through a large tree.
+// lookup is the last search for a switch's call ID. Several stages look up an event's call.
 type lookup struct {
 	link, call string
 	changes    uint64 // Data.callIDChanges at the search
 	id         uint64
 }
 
+// get returns the last result if it is still valid, and otherwise searches.
+func (l *lookup) get(link, call string, changes uint64, search func() uint64) uint64 {
+	if l.call != call || l.link != link || l.changes != changes {
+		*l = lookup{link, call, changes, search()}
+	}
+	return l.id
+}
+
 // CallFor returns the live or retired call that a switch's call ID means on a link, or 0. Unlike
 // Data.CallFor, it finds one that only another link has named. Views have no cache, because goroutines share them.
 func (t *Txn) CallFor(link, call string) uint64 {
-	last := &t.lastCall
-	if last.call != call || last.link != link || last.changes != t.callIDChanges {
-		*last = lookup{link, call, t.callIDChanges, t.Data.CallFor(link, call)}
-	}
-	if last.id != 0 || t.Level < LevelIDsAcrossLinks {
-		return last.id
+	id := t.lastCall.get(link, call, t.callIDChanges, func() uint64 { return t.Data.CallFor(link, call) })
+	if id != 0 || t.Level < LevelIDsAcrossLinks {
+		return id
 	}
 	return t.callOnOtherLink(link, call)
 }

@@ -55,7 +55,8 @@ func (s *Data) monitorChanged(old, m *fsmpb.Monitor) {
 		return
 	}
 	if old != nil {
-		s.DeviceMonitors.delete(watcherKey(old))
+		s.deviceMonitors.remove(deviceTerm(old.Switch, old.Device), old.Xref)
+		s.callFollowers.remove(deviceTerm(old.Switch, old.Device), old.Xref)
 		s.sessionMonitors.delete(IDKey(old.Session) + IDKey(old.Xref))
 		if n := s.MonitorCounts.At(old.Session); n > 1 {
 			s.MonitorCounts.put(old.Session, n-1)
@@ -67,12 +68,13 @@ func (s *Data) monitorChanged(old, m *fsmpb.Monitor) {
 		s.MonitorCounts.put(m.Session, s.MonitorCounts.At(m.Session)+1)
 		s.sessionMonitors.put(IDKey(m.Session)+IDKey(m.Xref), m.Xref)
 		if m.Call == 0 {
-			s.DeviceMonitors.put(watcherKey(m), m.Xref)
+			s.deviceMonitors.add(deviceTerm(m.Switch, m.Device), m.Xref)
+		}
+		if m.Call == 0 && m.Type == fsmpb.MonitorType_CALL_TYPE {
+			s.callFollowers.add(deviceTerm(m.Switch, m.Device), m.Xref)
 		}
 	}
 }
-
-func watcherKey(m *fsmpb.Monitor) string { return DeviceKey(m.Switch, m.Device) + Sep + IDKey(m.Xref) }
 
 // MonitorsOf collects a session's monitors by cross-reference ID, up to most if that is not 0.
 func (s *Data) MonitorsOf(session uint64, most int) (list []*fsmpb.Monitor) {
@@ -99,7 +101,7 @@ func (s *Data) PendingMonitors(sw string) (list []*fsmpb.Monitor) {
 // device is empty.
 func (s *Data) MonitorsOn(sw, device string) iter.Seq[*fsmpb.Monitor] {
 	return func(yield func(*fsmpb.Monitor) bool) {
-		for _, xref := range Under(&s.DeviceMonitors, DeviceKey(sw, device)+Sep) {
+		for _, xref := range s.deviceMonitors.of(deviceTerm(sw, device)) {
 			if m, ok := s.Monitors.Get(xref); ok && !yield(m) {
 				return
 			}

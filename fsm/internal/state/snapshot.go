@@ -26,8 +26,8 @@ func (s *Data) WriteSnapshot(w io.Writer) (uint64, error) {
 	for kind, t := range s.tables() {
 		t.write(sw, byte(kind))
 	}
-	s.Feed.after(s.Feed.floor, func(k *storedRecord) bool {
-		sw.item(kindRecord, k.encoded)
+	s.Feed.after(s.Feed.floor, func(i FeedItem) bool {
+		sw.item(kindRecord, i.k.encoded)
 		return sw.err == nil
 	})
 	sw.write(&fsmpb.Item{Kind: &fsmpb.Item_Trailer{Trailer: &fsmpb.Trailer{Items: sw.items, Sum: sw.sum.Sum64()}}})

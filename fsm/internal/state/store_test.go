@@ -78,7 +78,7 @@ func TestCorruptRecordChangesTheSnapshotSum(t *testing.T) {
 		if sum, err := st.txn.WriteSnapshot(io.Discard); err != nil || (sum == st.ObjectSum()) != intact {
 			t.Errorf("intact %v: sum %x and %x, %v", intact, sum, st.ObjectSum(), err)
 		}
-		st.txn.Feed.chunks[0][0].encoded[3] ^= 1
+		st.txn.Feed.chunks[0].stored[0].encoded[3] ^= 1
 	}
 }
 
@@ -94,13 +94,14 @@ func TestFeedColdAndWarm(t *testing.T) {
 	}
 	f := &st.txn.Feed
 	cold, warm, last := 0, 0, f.floor
-	f.after(f.floor, func(k *storedRecord) bool {
-		if k.record == nil {
+	f.after(f.floor, func(i FeedItem) bool {
+		k := i.k
+		if i.record == nil {
 			cold++
 		} else {
 			warm++
 		}
-		rec := k.read()
+		rec := i.Record()
 		if at := PositionOf(rec.Position); at != k.at || !last.Before(at) {
 			t.Fatalf("record at %s reads as %s, after %s", k.at, at, last)
 		}

@@ -16,7 +16,7 @@ func bindingOf(n *fsmpb.CallName) binding { return binding{n.Link, n.Call} }
 
 // BindingFor returns the relayed call that a switch's call ID was last bound to on a link, or nil.
 func (t *Txn) BindingFor(link, call string) *fsmpb.RelayedCall {
-	return t.RelayedCalls.At(t.bindings[binding{link, call}])
+	return t.RelayedCalls.At(t.lastBinding.get(link, call, t.callIDChanges, func() uint64 { return t.bindings[binding{link, call}] }))
 }
 
 // SecondBindingFor returns the relayed call with a second binding to a switch's call ID, or nil.
@@ -34,12 +34,9 @@ func (s *Data) bindingsOf(n *fsmpb.CallName) bindings {
 	return s.bindings
 }
 
-func streamKey(c *fsmpb.RelayedCall, device string) string {
-	return DeviceKey(c.Switch, device) + Sep + IDKey(c.Id)
-}
-
 func (s *Data) relayedChanged(old, c *fsmpb.RelayedCall) {
 	if was, is := old.GetName(), c.GetName(); was != is {
+		s.callIDChanges++
 		if was != nil && s.bindingsOf(was)[bindingOf(was)] == old.Id {
 			delete(s.bindingsOf(was), bindingOf(was))
 		}
@@ -49,19 +46,19 @@ func (s *Data) relayedChanged(old, c *fsmpb.RelayedCall) {
 	}
 	for _, p := range old.GetParts() {
 		if Present(p) && !Present(PartIn(c, p.Device)) {
-			s.streams.delete(streamKey(old, p.Device))
+			s.streams.remove(deviceTerm(old.Switch, p.Device), old.Id)
 		}
 	}
 	for _, p := range c.GetParts() {
 		if Present(p) && !Present(PartIn(old, p.Device)) {
-			s.streams.put(streamKey(c, p.Device), c.Id)
+			s.streams.add(deviceTerm(c.Switch, p.Device), c.Id)
 		}
 	}
 	for _, device := range unreached(old) {
-		s.unreached.delete(streamKey(old, device))
+		s.unreached.remove(deviceTerm(old.Switch, device), old.Id)
 	}
 	for _, device := range unreached(c) {
-		s.unreached.put(streamKey(c, device), c.Id)
+		s.unreached.add(deviceTerm(c.Switch, device), c.Id)
 	}
 }
 
@@ -77,10 +74,8 @@ func unreached(c *fsmpb.RelayedCall) (devices []string) {
 
 // EndedWithout lists the relayed calls that have ended while they awaited a device's stream.
 func (s *Data) EndedWithout(sw, device string) (calls []*fsmpb.RelayedCall) {
-	if s.unreached.Len() > 0 { // the usual case needs no key
-		for _, id := range Under(&s.unreached, DeviceKey(sw, device)+Sep) {
-			calls = append(calls, s.RelayedCalls.At(id))
-		}
+	for _, id := range s.unreached.of(deviceTerm(sw, device)) {
+		calls = append(calls, s.RelayedCalls.At(id))
 	}
 	return calls
 }
@@ -103,7 +98,7 @@ func Ongoing(c *fsmpb.RelayedCall) bool { return slices.ContainsFunc(c.GetParts(
 // with that connection.
 func (s *Data) Stream(sw, device string) iter.Seq2[*fsmpb.RelayedCall, *fsmpb.RelayedPart] {
 	return func(yield func(*fsmpb.RelayedCall, *fsmpb.RelayedPart) bool) {
-		for _, id := range Under(&s.streams, DeviceKey(sw, device)+Sep) {
+		for _, id := range s.streams.of(deviceTerm(sw, device)) {
 			if c := s.RelayedCalls.At(id); !yield(c, PartIn(c, device)) {
 				return
 			}

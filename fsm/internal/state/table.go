@@ -17,41 +17,18 @@ type Table[K keyType, V Row] struct {
 	live    *liveRows[K, V]  // nil in a copy
 }
 
-// liveRows repeats a table in a hash map, for lookups with fewer cache misses than the tree has, and for
-// the state hash.
-type liveRows[K keyType, V Row] struct {
-	byKey   map[K]liveRow[V]
-	changed []K    // since the hash's last turn
-	turn    uint64 // counts those turns, from 1
-}
-
-type liveRow[V Row] struct {
-	object V      // nil once it is deleted
-	hash   uint64 // its present part in the state hash
-	turn   uint64 // in which it last changed
-}
-
-func (l *liveRows[K, V]) set(k K, v V) {
-	if l == nil {
-		return
-	}
-	row := l.byKey[k]
-	if row.turn != l.turn {
-		l.changed = append(l.changed, k)
-	}
-	l.byKey[k] = liveRow[V]{v, row.hash, l.turn}
-}
-
 func newTable[K keyType, V Row](key func(V) K, changed func(old, now V)) Table[K, V] {
-	return Table[K, V]{key: key, changed: changed, live: &liveRows[K, V]{byKey: make(map[K]liveRow[V]), turn: 1}}
+	return Table[K, V]{key: key, changed: changed, live: &liveRows[K, V]{byKey: make(map[K]*liveRow[K, V]), turn: 1}}
 }
 
 // Get returns the object with a key, if there is one.
 func (t *Table[K, V]) Get(k K) (V, bool) {
 	if t.live != nil {
 		var none V
-		v := t.live.byKey[k].object
-		return v, v != none
+		if row := t.live.find(k); row != nil {
+			return row.object, row.object != none
+		}
+		return none, false
 	}
 	row, _ := treeGet(&t.rows, k)
 	v, ok := row.(V)

@@ -9,45 +9,45 @@ import (
 // Traits index live calls by what does not depend on a link's call IDs: the caller, the transferring
 // party, whom a switch may name as the caller, and the linkage IDs.
 const (
-	AsCaller      = "c"
-	AsTransferrer = "p"
+	AsCaller byte = iota + 1
+	AsTransferrer
+	asLinkage
 )
 
-func PartyTrait(sw, as string, p *fsmpb.Party) string {
+// PartyTrait is the trait of the calls that have a party in a role.
+func PartyTrait(sw string, as byte, p *fsmpb.Party) Term {
 	if !IsDevice(p) {
-		return ""
+		return Term{}
 	}
-	return sw + Sep + as + p.Id
+	return Term{sw, p.Id, as}
 }
 
-func LinkageTrait(sw, linkage string) string {
+// LinkageTrait is the trait of the calls that have or had a linkage ID.
+func LinkageTrait(sw, linkage string) Term {
 	if linkage == "" {
-		return ""
+		return Term{}
 	}
-	return sw + Sep + "l" + linkage
+	return Term{sw, linkage, asLinkage}
 }
 
-// traitsOf lists the keys under which a call is found.
-func traitsOf(c *fsmpb.Call) []string {
+// eachTrait passes a call's traits and its ID to f.
+func eachTrait(c *fsmpb.Call, f func(Term, uint64)) {
 	if c == nil {
-		return nil
+		return
 	}
-	list := make([]string, 0, 3+len(c.Joined))
-	add := func(trait string) {
-		if trait != "" {
-			var b [64]byte
-			list = append(list, string(padded(append(append(b[:0], trait...), Sep...), c.Id, idDigits)))
+	pass := func(trait Term) {
+		if trait != (Term{}) {
+			f(trait, c.Id)
 		}
 	}
-	add(PartyTrait(c.Switch, AsCaller, c.Calling))
+	pass(PartyTrait(c.Switch, AsCaller, c.Calling))
 	if c.Merged {
-		add(PartyTrait(c.Switch, AsTransferrer, c.LastRedirection))
+		pass(PartyTrait(c.Switch, AsTransferrer, c.LastRedirection))
 	}
-	add(LinkageTrait(c.Switch, c.Linkage))
+	pass(LinkageTrait(c.Switch, c.Linkage))
 	for _, l := range c.Joined {
-		add(LinkageTrait(c.Switch, l))
+		pass(LinkageTrait(c.Switch, l))
 	}
-	return list
 }
 
 // sameTraits reports whether two versions of a call have the same traits.
@@ -62,22 +62,9 @@ func (s *Data) indexTraits(old, c *fsmpb.Call) {
 	if old != nil && c != nil && sameTraits(old, c) {
 		return
 	}
-	for _, k := range traitsOf(old) {
-		s.traits.delete(k)
-	}
-	for _, k := range traitsOf(c) {
-		s.traits.put(k, c.Id)
-	}
+	eachTrait(old, s.traits.remove)
+	eachTrait(c, s.traits.add)
 }
 
-// CallsWithTrait lists the live calls that have a trait, ascending.
-func (s *Data) CallsWithTrait(trait string) (ids []uint64) {
-	if trait != "" {
-		for k, id := range Under(&s.traits, trait+Sep) {
-			if len(k) == len(trait)+len(Sep)+idDigits { // otherwise it belongs to a longer trait that contains NUL
-				ids = append(ids, id)
-			}
-		}
-	}
-	return ids
-}
+// CallsWithTrait lists the live calls that have a trait, ascending. The caller owns the list.
+func (s *Data) CallsWithTrait(trait Term) []uint64 { return slices.Clone(s.traits.of(trait)) }

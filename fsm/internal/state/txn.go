@@ -9,8 +9,8 @@ type Txn struct {
 	// ReceivedMS is the Fact.ReceivedMs of the command that is being applied, or 0. See Now.
 	ReceivedMS int64
 
-	offset   uint32 // of the entry's last record
-	lastCall lookup
+	offset                uint32 // of the entry's last record
+	lastCall, lastBinding lookup
 }
 
 // NextPosition is the position that the next record will have.
