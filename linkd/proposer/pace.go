@@ -6,15 +6,16 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// An entry costs three nodes as much as ten events do, whatever it holds. While events arrive
-// without a break, they therefore share entries: one entry is in flight, and the next begins a
-// few milliseconds after it did. A lone event and a request go at once.
+// An entry costs three nodes as much as ten events do, whatever it holds. Entries of events therefore have
+// a budget, which a short pause does not renew. Once it is used up, one entry is in flight, and the next
+// begins some milliseconds after it did. A request goes at once, and so do the events of a sender that
+// awaits each commit.
 const (
 	pace     = 4 * time.Millisecond  // from one entry to the next, at least
 	slowPace = 20 * time.Millisecond // at most
-	enough   = 24                    // commands that outweigh the cost of their entry
+	enough   = 48                    // commands that outweigh the cost of their entry
 	busyPart = 5                     // smaller entries are in flight for a fifth of the time
-	unpaced  = 8                     // entries in a row that go at once: a takeover, a call's copies
+	unpaced  = 8                     // entries that the full budget allows at once: the copies of a call's events
 )
 
 // patient says whether a command can wait for others: a call's event, any relayed event, or tidying up.
@@ -37,28 +38,28 @@ func patient(c *fsmpb.Command) bool {
 func (p *Proposer) queued(it *item) {
 	p.urgent = p.urgent || !it.patient
 	p.gathered++
-	if !p.pacing() || p.gathered == enough || p.gathered == 1 && p.flying > 0 && p.o.Distant != nil && p.o.Distant() {
+	if !p.pacing(it.at) || p.gathered == enough || p.gathered == 1 && p.flying > 0 && p.o.Distant != nil && p.o.Distant() {
 		p.poke()
 	}
 }
 
-// pacing says that what waits goes when the next entry is due. The caller holds mu.
-func (p *Proposer) pacing() bool { return p.row >= unpaced && !p.urgent }
+// pacing reports whether the waiting commands must wait for the budget. The caller holds mu.
+func (p *Proposer) pacing(now time.Time) bool { return !p.urgent && now.Before(p.budgetAt) }
 
-// due says whether the next entry may begin; Run is poked when it may. If the majority is
+// due reports whether the next entry may begin; Run is woken when it may. If the majority is
 // distant, it does not wait for the one before. The caller holds mu.
 func (p *Proposer) due(distant bool) bool {
-	if !p.pacing() {
+	now := time.Now()
+	if !p.pacing(now) {
 		return true
 	}
 	if p.flying > 0 && !distant {
 		return false
 	}
-	gap := pace
-	if p.gathered < enough && !distant {
-		gap = min(max(busyPart*p.flight, pace), slowPace)
+	left := p.budgetAt.Sub(now)
+	if p.gathered >= enough || distant {
+		left = min(left, pace-now.Sub(p.began))
 	}
-	left := gap - time.Since(p.began)
 	if left > 0 {
 		p.timer.Reset(left)
 	}
@@ -67,12 +68,14 @@ func (p *Proposer) due(distant bool) bool {
 
 // begun notes that an entry of n commands is on its way. The caller holds mu.
 func (p *Proposer) begun(n int) {
-	if p.pacing() && n == 1 {
-		p.row = 0 // waiting gained nothing: the sender awaits each commit
+	now := time.Now()
+	if alone := n == 1 && p.flying == 0; !alone && !p.urgent { // waiting would have gained a lone command nothing
+		gap := min(max(busyPart*p.flight, pace), slowPace)
+		saved := min(max(now.Sub(p.budgetAt), 0), time.Duration(unpaced-1)*gap)
+		p.budgetAt = now.Add(gap - saved)
 	}
 	p.flying++
-	p.row++
-	p.began, p.gathered = time.Now(), 0
+	p.began, p.gathered = now, 0
 	p.urgent = p.waiting() > 0 // more than an entry holds
 }
 

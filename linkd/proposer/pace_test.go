@@ -33,8 +33,8 @@ func TestPace(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *fakeRaft, *Proposer, Stream){
 		"events without a break share entries": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
 			flow(t, s, 6000, time.Second/6000)
-			if n := len(r.entries); n < 230 || n > 260 {
-				t.Errorf("6,000 events within a second took %d entries, want one in %v", n, pace)
+			if n := len(r.entries); n < 195 || n > 215 {
+				t.Errorf("6,000 events within a second took %d entries, want one in five commit times", n)
 			}
 		},
 		"small entries are the rarer the more they cost": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
@@ -96,6 +96,16 @@ func TestPace(t *testing.T) {
 				if s.Applied() != 4*(i+1) {
 					t.Fatalf("after %d times four events %d are applied", i+1, s.Applied())
 				}
+				time.Sleep(2 * slowPace)
+			}
+		},
+		"short pauses between bursts do not end the pacing": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
+			for range 200 {
+				flow(t, s, 6, 100*time.Microsecond)
+				time.Sleep(4400 * time.Microsecond)
+			}
+			if n := len(r.entries); n > 220 {
+				t.Errorf("200 bursts within a second took %d entries, want one each at most", n)
 			}
 		},
 		"after a break they go at once, also if the last one gave up": func(t *testing.T, _ *fakeRaft, p *Proposer, s Stream) {

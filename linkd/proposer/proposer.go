@@ -72,8 +72,8 @@ type Proposer struct {
 	paused  bool          // after a failure, until the pause is over
 	wake    chan struct{} // one slot
 
-	row      int           // entries since there was nothing to do
-	began    time.Time     // the last of them
+	budgetAt time.Time     // from when the budget allows another entry
+	began    time.Time     // of the last entry
 	gathered int           // commands queued since then
 	flight   time.Duration // moving average of an entry's time in flight
 	timer    *time.Timer   // fires when the next entry is due
@@ -275,11 +275,8 @@ func (p *Proposer) take() (batch []*item, leading bool) {
 	if passedOver >= 0 {
 		p.turn = passedOver
 	}
-	switch {
-	case len(batch) > 0:
+	if len(batch) > 0 {
 		p.begun(len(batch))
-	case p.flying == 0:
-		p.row = 0
 	}
 	return batch, leading
 }
