@@ -39,13 +39,13 @@ func (f *followers) measured(id raft.ServerID, rtt time.Duration) {
 		f.rtts = make(map[raft.ServerID][]time.Duration)
 	}
 	last := f.rtts[id]
-	f.rtts[id] = append(last[max(0, len(last)+1-rttSamples):], rtt)
+	f.rtts[id] = append(last[max(0, len(last)+1-maxSamples):], rtt)
 }
 
 func (f *followers) distant(id raft.ServerID) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return len(f.rtts[id]) == rttSamples && slices.Min(f.rtts[id]) >= distant
+	return len(f.rtts[id]) >= minSamples && slices.Min(f.rtts[id]) >= distant
 }
 
 func (f *followers) update(term uint64, id raft.ServerID, change func(*follower)) {

@@ -22,10 +22,11 @@ const (
 	// Window is how many appends may be in flight to a follower. The transport's MaxRPCsInFlight
 	// must be larger.
 	Window = 32
-	// distant is the least round trip, over the last rttSamples heartbeats, that gets a pipeline.
-	// Nearer followers gain nothing, and sync less often without one.
-	distant    = 3 * time.Millisecond
-	rttSamples = 8
+	// distant is the least round trip that gets a pipeline. Nearer followers gain nothing, and their
+	// entries are larger and cheaper without one. A busy node responds late too, so the shortest round
+	// trip of many heartbeats counts.
+	distant                = 3 * time.Millisecond
+	minSamples, maxSamples = 8, 128
 )
 
 var errPipelineEnded = errors.New("the replication pipeline is closed")
@@ -34,8 +35,13 @@ var errPipelineEnded = errors.New("the replication pipeline is closed")
 // because clients wait for them to apply each entry.
 func (n *Node) NotifyOfCommits(selected func(raft.ServerID) bool) { n.notified.Store(&selected) }
 
+func (n *Node) needsPipeline(id raft.ServerID) bool {
+	notified := n.notified.Load()
+	return n.followers.distant(id) || notified != nil && (*notified)(id)
+}
+
 func (t transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
-	if notified := t.n.notified.Load(); !t.n.followers.distant(id) && (notified == nil || !(*notified)(id)) {
+	if !t.n.needsPipeline(id) {
 		return nil, raft.ErrPipelineReplicationNotSupported
 	}
 	wire, err := t.Transport.AppendEntriesPipeline(id, to)
@@ -84,6 +90,10 @@ func (p *pipeline) Close() error {
 }
 
 func (p *pipeline) AppendEntries(q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if !p.n.needsPipeline(p.id) { // the follower was only busy; Raft would keep the pipeline until it fails
+		p.end()
+		return nil, errPipelineEnded
+	}
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
 	return p.send(q, a)

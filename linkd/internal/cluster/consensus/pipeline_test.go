@@ -146,6 +146,19 @@ func TestDistantFollowerAppliesWithinOneAndAHalfRoundTrips(t *testing.T) {
 	})
 }
 
+func TestPipelineEndsWhenTheFollowerProvesNear(t *testing.T) {
+	withDistantFollower(t, func() (bool, bool) { return false, false }, func(t *testing.T, leader *Node, applied func() []string) {
+		leader.followers.measured("f", time.Millisecond)
+		time.Sleep(3 * time.Second) // later heartbeats are slow again, as on a busy node
+		if err := leader.Apply([]byte("x"), 0).Error(); err != nil || leader.Distant() {
+			t.Errorf("after a fast heartbeat: error %v, pipeline %t; want neither", err, leader.Distant())
+		}
+		if time.Sleep(time.Minute); !leader.Distant() || len(applied()) != 1 {
+			t.Errorf("after a minute of slow heartbeats: pipeline %t, applied %q; want a pipeline and one entry", leader.Distant(), applied())
+		}
+	})
+}
+
 func TestPipelineSurvivesRejectedAndLostAppends(t *testing.T) {
 	var mu sync.Mutex
 	rnd, spoilt := rand.New(rand.NewPCG(1, 1)), 0
