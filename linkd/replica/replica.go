@@ -36,6 +36,7 @@ type Replica struct {
 	// Apply for them.
 	view       atomic.Pointer[fsm.State]
 	saturation saturation
+	unsaved    atomic.Uint64
 
 	mu            sync.Mutex
 	failed        error // why nothing more is applied
@@ -119,7 +120,7 @@ func (r *Replica) Apply(l *raft.Log) any { return r.ApplyBatch([]*raft.Log{l})[0
 func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 	commands := 0
 	r.saturation.begin()
-	defer func() { r.saturation.end(commands) }()
+	defer func() { r.saturation.end(commands); r.unsaved.Add(uint64(commands)) }()
 	answers := make([]any, len(logs))
 	applied := false
 	for i, l := range logs {
@@ -235,12 +236,16 @@ func (r *Replica) Configuration() raft.Configuration {
 	return r.configuration
 }
 
+// Unsaved is the number of commands applied since the last Raft snapshot, which a restart would replay.
+func (r *Replica) Unsaved() uint64 { return r.unsaved.Load() }
+
 // Snapshot implements raft.FSM: it takes a view, so that the log goes on. A state
 // that stopped or is in doubt must not replace what it can be read anew from.
 func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 	if err := cmp.Or(r.failure(), r.Doubt()); err != nil {
 		return nil, fmt.Errorf("skipped the Raft snapshot, because the state is suspect: %w", err)
 	}
+	r.unsaved.Store(0)
 	return snapshot{r.machine.Snapshot(), r}, nil
 }
 
@@ -251,6 +256,7 @@ func (r *Replica) Restore(rc io.ReadCloser) error {
 		return fmt.Errorf("restore the state from a Raft snapshot: %w", err)
 	}
 	r.view.Store(r.machine.View())
+	r.unsaved.Store(0)
 	r.observeTime()
 	r.mu.Lock()
 	for fn := range r.watchers {

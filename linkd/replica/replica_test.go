@@ -260,3 +260,14 @@ func TestFactsAreWatched(t *testing.T) {
 		t.Error("facts were not applied")
 	}
 }
+
+func TestUnsavedCountsCommandsSinceTheLastSnapshot(t *testing.T) {
+	r := New(new(heardClock), none(t))
+	r.ApplyBatch([]*raft.Log{entry(t, 1, 1, bootstrap(), putSwitch("a")), entry(t, 2, 1, putSwitch("b"))})
+	if n := r.Unsaved(); n != 3 {
+		t.Errorf("%d unsaved commands, want 3", n)
+	}
+	if _, err := r.Snapshot(); err != nil || r.Unsaved() != 0 {
+		t.Errorf("%d unsaved commands after a Raft snapshot (%v), want 0", r.Unsaved(), err)
+	}
+}
