@@ -216,7 +216,7 @@ const provisionGap = 10 * time.Millisecond
 
 // provision makes the links what the state wants.
 func (m *Manager) provision(ctx context.Context, v *fsm.State) {
-	if self, ok := v.Node(m.o.NodeID); m.o.Boot == "" || ok && self.BootId == m.o.Boot {
+	if self, ok := v.Node(m.o.NodeID); (m.o.Boot == "" || ok && self.BootId == m.o.Boot) && !m.catchingUp() {
 		if !m.current.Swap(true) {
 			for _, l := range m.all() {
 				l.poke()

@@ -12,6 +12,13 @@ const overloadedShare = 10
 
 func (m *Manager) busy() bool { return m.o.Busy != nil && m.o.Busy() }
 
+// farBehind is the lag from which a restarted node starts no hot standbys yet.
+const farBehind = 2 * time.Second
+
+// catchingUp reports whether this node needs its CPU time for a backlog of the Raft log. If the leader
+// failed meanwhile, commits would wait for that backlog.
+func (m *Manager) catchingUp() bool { return m.o.Late != nil && m.o.Late() >= farBehind && m.busy() }
+
 // noteLoad takes a member's report to the leader.
 func (m *Manager) noteLoad(r placement.Report) {
 	for _, p := range r {

@@ -92,3 +92,26 @@ func TestLinkOutlastsABacklogButNotAStall(t *testing.T) {
 		}
 	})
 }
+
+func TestRestartedNodeStandsByOnceItHasCaughtUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, nil, "a", "b", "c")
+		defer r.close()
+		var late atomic.Int64
+		late.Store(int64(time.Minute))
+		r.leadWithSurveys(func(n *rigNode, o *Options) {
+			if n.id == "b" {
+				o.Busy, o.Late = func() bool { return true }, func() time.Duration { return time.Duration(late.Load()) }
+			}
+		})
+		sw, _ := r.state().Switch("sw")
+		monitors := func(node string) int { return r.nodes[node].link(sw.Link).Monitors }
+		if monitors("b") != 0 || monitors("c") == 0 {
+			t.Errorf("the node that is far behind has %d monitors, and the other follower %d", monitors("b"), monitors("c"))
+		}
+		late.Store(int64(time.Second))
+		if time.Sleep(3 * followCheck); monitors("b") != monitors("c") {
+			t.Errorf("with a small lag the node has %d of %d monitors", monitors("b"), monitors("c"))
+		}
+	})
+}
