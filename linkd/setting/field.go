@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -18,25 +19,44 @@ type Field struct {
 	Value                  reflect.Value
 }
 
+// declared holds the fields of each struct type, without values. Status reads the settings of every
+// switch, and parsing the tags was most of that.
+var declared sync.Map // reflect.Type → []declaration
+
+type declaration struct {
+	Field
+	inline bool
+}
+
+func declarationsOf(t reflect.Type) (all []declaration) {
+	if known, ok := declared.Load(t); ok {
+		return known.([]declaration)
+	}
+	for f := range t.Fields() {
+		name, kind, _ := strings.Cut(f.Tag.Get("hcl"), ",")
+		all = append(all, declaration{inline: kind == "inline", Field: Field{
+			Name: name, Block: strings.HasPrefix(kind, "block"), Label: kind == "label", Required: strings.HasSuffix(kind, "required"), Tag: f.Tag,
+		}})
+	}
+	declared.Store(t, all)
+	return all
+}
+
 // Fields lists the settings of a struct in order.
-func Fields(v reflect.Value) (all []Field) {
-	all = make([]Field, 0, v.NumField())
-	for i := range v.NumField() {
-		tag := v.Type().Field(i).Tag
-		name, kind, _ := strings.Cut(tag.Get("hcl"), ",")
-		if kind == "inline" {
-			inner := v.Field(i)
-			for inner.Kind() == reflect.Interface || inner.Kind() == reflect.Pointer {
-				inner = inner.Elem()
-			}
-			if inner.IsValid() {
-				all = append(all, Fields(inner)...)
-			}
+func Fields(v reflect.Value) []Field { return appendFields(make([]Field, 0, v.NumField()), v) }
+
+func appendFields(all []Field, v reflect.Value) []Field {
+	for i, d := range declarationsOf(v.Type()) {
+		if d.Value = v.Field(i); !d.inline {
+			all = append(all, d.Field)
 			continue
 		}
-		all = append(all, Field{
-			Name: name, Block: strings.HasPrefix(kind, "block"), Label: kind == "label", Required: strings.HasSuffix(kind, "required"), Tag: tag, Value: v.Field(i),
-		})
+		for d.Value.Kind() == reflect.Interface || d.Value.Kind() == reflect.Pointer {
+			d.Value = d.Value.Elem()
+		}
+		if d.Value.IsValid() {
+			all = appendFields(all, d.Value)
+		}
 	}
 	return all
 }
