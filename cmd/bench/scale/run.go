@@ -195,6 +195,7 @@ func (r *rig) crash(ctx context.Context, resync bool, res *Result) (backlog, rea
 	if err == nil {
 		err = r.desksOpen(ctx)
 	}
+	back := time.Since(crash)
 	if err == nil { // on an edge nobody reattaches, so the backlog can take longest
 		err = r.await(ctx, func() string { return behind(observers) })
 	}
@@ -204,6 +205,7 @@ func (r *rig) crash(ctx context.Context, resync bool, res *Result) (backlog, rea
 	for _, t := range observers {
 		t.locked(func() { backlog = max(backlog, t.outage.delivered-t.outage.crash) })
 	}
+	r.Say("%s: all clients were back after %.1f s, and the backlog was delivered after %.1f s", r.size.Name, back.Seconds(), backlog.Seconds())
 	if resync {
 		if err := r.await(ctx, func() string { _, _, missing := r.leading(ctx, true); return missing }); err != nil {
 			return 0, 0, err
