@@ -11,8 +11,8 @@ import (
 // begins some milliseconds after it did. A request goes at once, and so do the events of a sender that
 // awaits each commit.
 const (
-	pace     = 4 * time.Millisecond  // from one entry to the next, at least
-	slowPace = 20 * time.Millisecond // at most
+	pace     = 4 * time.Millisecond  // from one entry to the next, once it has enough commands
+	slowPace = 20 * time.Millisecond // the same for a smaller entry, at most
 	enough   = 48                    // commands that outweigh the cost of their entry
 	busyPart = 5                     // smaller entries are in flight for a fifth of the time
 	unpaced  = 8                     // entries that the full budget allows at once: the copies of a call's events
@@ -33,12 +33,12 @@ func patient(c *fsmpb.Command) bool {
 	return c.GetExpire() != nil || c.GetSessionProgress() != nil
 }
 
-// queued tells Run of a new command, unless it would have to wait all the same. The caller
+// queued wakes Run for a new command, unless an earlier one has done so and both must wait. The caller
 // holds mu.
 func (p *Proposer) queued(it *item) {
 	p.urgent = p.urgent || !it.patient
 	p.gathered++
-	if !p.pacing(it.at) || p.gathered == enough || p.gathered == 1 && p.flying > 0 && p.o.Distant != nil && p.o.Distant() {
+	if p.gathered == 1 || p.gathered == enough || !p.pacing(it.at) {
 		p.poke()
 	}
 }
@@ -70,12 +70,12 @@ func (p *Proposer) due(distant bool) bool {
 func (p *Proposer) begun(n int) {
 	now := time.Now()
 	if alone := n == 1 && p.flying == 0; !alone && !p.urgent { // waiting would have gained a lone command nothing
-		gap := min(max(busyPart*p.flight, pace), slowPace)
+		gap := min(busyPart*p.flight, slowPace)
 		saved := min(max(now.Sub(p.budgetAt), 0), time.Duration(unpaced-1)*gap)
 		p.budgetAt = now.Add(gap - saved)
 	}
 	p.flying++
-	p.began, p.gathered = now, 0
+	p.began = now
 	p.urgent = p.waiting() > 0 // more than an entry holds
 }
 

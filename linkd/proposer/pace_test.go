@@ -144,3 +144,39 @@ func TestPace(t *testing.T) {
 		})
 	}
 }
+
+// A command must be proposed although nothing follows it, whenever it arrives after a burst.
+func TestLastCommandAfterABurstIsProposed(t *testing.T) {
+	for name, before := range map[string]func(s Stream, pause time.Duration, encode func()){
+		"the waiting commands are withdrawn": func(s Stream, pause time.Duration, encode func()) {
+			flow(t, s, enough, 0)
+			s.Close()
+			time.Sleep(pause)
+			encode()
+		},
+		"it is delayed after its encoding": func(_ Stream, pause time.Duration, encode func()) {
+			time.Sleep(pause)
+			encode()
+			time.Sleep(time.Millisecond)
+		},
+	} {
+		for step := range 200 {
+			synctest.Test(t, func(t *testing.T) {
+				p, stop := start(t, &fakeRaft{state: raft.Leader, applied: map[uint64]uint64{}}, nil)
+				defer stop()
+				s := p.Stream("link", 10000)
+				flow(t, s, 400+3*(step/20), time.Second/6000)
+				var last *item
+				before(s, time.Duration(step%20)*500*time.Microsecond, func() {
+					last, _ = p.newItem(&fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: new(fsmpb.Expire)}}, nil)
+				})
+				synctest.Wait()
+				ctx, cancel := context.WithTimeout(t.Context(), 2*slowPace)
+				defer cancel()
+				if _, err := p.await(ctx, []*item{last}, false); err != nil {
+					t.Errorf("%s, step %d: %v", name, step, err)
+				}
+			})
+		}
+	}
+}

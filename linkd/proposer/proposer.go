@@ -74,7 +74,7 @@ type Proposer struct {
 
 	budgetAt time.Time     // from when the budget allows another entry
 	began    time.Time     // of the last entry
-	gathered int           // commands queued since then
+	gathered int           // commands queued since Run last collected them
 	flight   time.Duration // moving average of an entry's time in flight
 	timer    *time.Timer   // fires when the next entry is due
 	urgent   bool          // what waits can't wait for others
@@ -278,6 +278,7 @@ func (p *Proposer) take() (batch []*item, leading bool) {
 	if len(batch) > 0 {
 		p.begun(len(batch))
 	}
+	p.gathered = 0
 	return batch, leading
 }
 
