@@ -16,7 +16,7 @@ const (
 	snapshotCheck    = 15 * time.Second // up to twice that, so that nodes seldom write theirs together
 )
 
-// snapshotByCommands calls take while unsaved is at least snapshotCommands, until ctx ends.
+// snapshotByCommands calls take whenever unsaved is at least snapshotCommands, until ctx ends.
 func snapshotByCommands(ctx context.Context, unsaved func() uint64, take func()) {
 	for {
 		if clock.Sleep(ctx, snapshotCheck+rand.N(snapshotCheck)); ctx.Err() != nil {

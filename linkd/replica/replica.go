@@ -36,7 +36,8 @@ type Replica struct {
 	// Apply for them.
 	view       atomic.Pointer[fsm.State]
 	saturation saturation
-	unsaved    atomic.Uint64
+	// applied counts commands; saved is that count at the last Raft snapshot.
+	applied, saved atomic.Uint64
 
 	mu            sync.Mutex
 	failed        error // why nothing more is applied
@@ -120,7 +121,7 @@ func (r *Replica) Apply(l *raft.Log) any { return r.ApplyBatch([]*raft.Log{l})[0
 func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 	commands := 0
 	r.saturation.begin()
-	defer func() { r.saturation.end(commands); r.unsaved.Add(uint64(commands)) }()
+	defer func() { r.saturation.end(commands); r.applied.Add(uint64(commands)) }()
 	answers := make([]any, len(logs))
 	applied := false
 	for i, l := range logs {
@@ -237,7 +238,10 @@ func (r *Replica) Configuration() raft.Configuration {
 }
 
 // Unsaved is the number of commands applied since the last Raft snapshot, which a restart would replay.
-func (r *Replica) Unsaved() uint64 { return r.unsaved.Load() }
+func (r *Replica) Unsaved() uint64 {
+	saved := r.saved.Load()
+	return r.applied.Load() - saved
+}
 
 // Snapshot implements raft.FSM: it takes a view, so that the log goes on. A state
 // that stopped or is in doubt must not replace what it can be read anew from.
@@ -245,8 +249,7 @@ func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 	if err := cmp.Or(r.failure(), r.Doubt()); err != nil {
 		return nil, fmt.Errorf("skipped the Raft snapshot, because the state is suspect: %w", err)
 	}
-	r.unsaved.Store(0)
-	return snapshot{r.machine.Snapshot(), r}, nil
+	return snapshot{r.machine.Snapshot(), r, r.applied.Load()}, nil
 }
 
 // Restore implements raft.FSM.
@@ -256,7 +259,7 @@ func (r *Replica) Restore(rc io.ReadCloser) error {
 		return fmt.Errorf("restore the state from a Raft snapshot: %w", err)
 	}
 	r.view.Store(r.machine.View())
-	r.unsaved.Store(0)
+	r.saved.Store(r.applied.Load())
 	r.observeTime()
 	r.mu.Lock()
 	for fn := range r.watchers {
@@ -270,6 +273,7 @@ func (r *Replica) Restore(rc io.ReadCloser) error {
 type snapshot struct {
 	state   fsm.Snapshot
 	replica *Replica
+	applied uint64
 }
 
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
@@ -280,6 +284,7 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 		_ = sink.Cancel()
 		return fmt.Errorf("write Raft snapshot %s: %w", sink.ID(), err)
 	}
+	s.replica.saved.Store(s.applied)
 	return sink.Close()
 }
 

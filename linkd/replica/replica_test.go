@@ -267,7 +267,11 @@ func TestUnsavedCountsCommandsSinceTheLastSnapshot(t *testing.T) {
 	if n := r.Unsaved(); n != 3 {
 		t.Errorf("%d unsaved commands, want 3", n)
 	}
-	if _, err := r.Snapshot(); err != nil || r.Unsaved() != 0 {
-		t.Errorf("%d unsaved commands after a Raft snapshot (%v), want 0", r.Unsaved(), err)
+	s, err := r.Snapshot()
+	if r.Apply(entry(t, 3, 1, putSwitch("c"))); err != nil || r.Unsaved() != 4 {
+		t.Fatalf("%d unsaved commands before the Raft snapshot is written (%v), want 4", r.Unsaved(), err)
+	}
+	if err := s.Persist(new(raft.DiscardSnapshotSink)); err != nil || r.Unsaved() != 1 {
+		t.Errorf("%d unsaved commands after it is written (%v), want 1", r.Unsaved(), err)
 	}
 }
