@@ -20,8 +20,12 @@ func AnyGapSubject(sw string) Subject { return state.AnyGapSubject(sw) }
 // ConnectionSubject is the subject of the session changes that carry a connection's nonce.
 func ConnectionSubject(nonce string) Subject { return state.ConnectionSubject(nonce) }
 
-// SessionSubject is the subject of a session's changes, replies, routing dialogues and ended monitors.
+// SessionSubject is the subject of the records that a session's client can receive in a replay: replies, and
+// the ends of monitors and routing dialogues.
 func SessionSubject(id uint64) Subject { return state.SessionSubject(id) }
+
+// HolderSubject is the subject of a session's other records: its changes and routing requests.
+func HolderSubject(session uint64) Subject { return state.HolderSubject(session) }
 
 // FollowerSubject is the subject of the events for a call-type monitor.
 func FollowerSubject(xref uint64) Subject { return state.FollowerSubject(xref) }

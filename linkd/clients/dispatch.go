@@ -74,7 +74,7 @@ func (c *Conn) subjects() []fsm.Subject {
 	if len(s.monitors.byXref) > maxParkedMonitors {
 		return nil
 	}
-	list := append(make([]fsm.Subject, 0, 2+len(s.monitors.byXref)), fsm.SessionSubject(s.ID))
+	list := append(make([]fsm.Subject, 0, 3+len(s.monitors.byXref)), fsm.SessionSubject(s.ID), fsm.HolderSubject(s.ID))
 	if !s.met {
 		list = append(list, fsm.ConnectionSubject(c.nonce))
 	}

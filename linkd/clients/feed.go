@@ -36,7 +36,7 @@ func (c *Conn) pump() {
 		v, skipped, subjects := c.View(), false, c.subjects()
 		err := v.Feed().Scan(c.at, func(i fsm.FeedItem) bool {
 			var r *fsm.Record
-			if c.mayConcern(i) {
+			if c.isAddressed(i) {
 				if c.turn.next(); c.needs(i, subjects) {
 					r = i.Record()
 				}
@@ -77,9 +77,9 @@ func (c *Conn) pump() {
 	}
 }
 
-// mayConcern excludes other switches' records and other sessions' replies. A T-Server that returns
+// isAddressed excludes other switches' records and other sessions' replies. A T-Server that returns
 // puts thousands of those into the feed, just when other clients attach.
-func (c *Conn) mayConcern(i fsm.FeedItem) bool {
+func (c *Conn) isAddressed(i fsm.FeedItem) bool {
 	return i.Of(c.l.place.Switch) && (i.ReplyTo() == 0 || i.ReplyTo() == c.Session.ID)
 }
 
@@ -100,7 +100,7 @@ func (c *Conn) lag(feed *fsm.Feed) (n uint64) {
 		return 0
 	}
 	_ = feed.Scan(c.at, func(i fsm.FeedItem) bool { // checkLag finds a position that is too old
-		if c.mayConcern(i) {
+		if c.isAddressed(i) {
 			n++
 		}
 		return true

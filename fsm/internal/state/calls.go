@@ -34,7 +34,7 @@ func (s *Data) indexCallIDs(kind byte, id uint64, old, names []*fsmpb.CallName) 
 	if slices.EqualFunc(old, names, func(a, b *fsmpb.CallName) bool { return a.Link == b.Link && a.Call == b.Call }) {
 		return
 	}
-	s.callIDChanges++
+	s.idChanges++
 	for _, n := range old {
 		s.callIDs.remove(Term{n.Link, n.Call, kind}, id)
 	}

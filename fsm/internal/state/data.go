@@ -89,7 +89,7 @@ type Data struct {
 	pendingMonitors Tree[string, uint64]   // switch and xref → xref of a pending monitor
 	SignOnsByOwner  Tree[string, struct{}] // SignOn.By and SignOnKey
 	DevicesBySite   Tree[string, struct{}] // site and DeviceKey of its signed-on DNs
-	callIDChanges   uint64                 // counts changes of callIDs and bindings on this node: see lookup
+	idChanges       uint64                 // counts changes of callIDs and bindings on this node: see lookup
 	streams         postings               // device → relayed calls in which it has a connection
 	unreached       postings               // device → ended relayed calls that await it
 	waitingOn       Tree[string, struct{}] // switch, a device or call ID of a waiting fact, and its WaitingKey

@@ -60,7 +60,7 @@ func (f *Feed) Behind(p Position) int {
 		return n
 	}
 	for i := len(f.chunks) - 1; i >= 0; i-- {
-		c := f.chunk(i)
+		c := f.held(i)
 		if i == 0 {
 			c = c[f.first:]
 		}
@@ -106,11 +106,11 @@ func (f *Feed) after(p Position, fn func(FeedItem) bool) {
 		return
 	}
 	ci := sort.Search(len(f.chunks), func(i int) bool {
-		c := f.chunk(i)
+		c := f.held(i)
 		return p.Before(c[len(c)-1].at)
 	})
 	for ; ci < len(f.chunks); ci++ {
-		c := f.chunk(ci)
+		c := f.held(ci)
 		from := 0
 		if ci == 0 {
 			from = f.first
@@ -126,8 +126,8 @@ func (f *Feed) after(p Position, fn func(FeedItem) bool) {
 	}
 }
 
-// chunk is what a chunk holds.
-func (f *Feed) chunk(i int) []storedRecord {
+// held returns the filled part of a chunk.
+func (f *Feed) held(i int) []storedRecord {
 	if i == len(f.chunks)-1 {
 		return f.chunks[i].stored[:f.filled]
 	}
@@ -162,7 +162,7 @@ func (f *Feed) replace(r *fsmpb.Record) {
 		return
 	}
 	ci := sort.Search(len(f.chunks)-1, func(i int) bool { return !f.chunks[i].stored[feedChunk-1].at.Before(at) })
-	i, found := slices.BinarySearchFunc(f.chunk(ci), at, func(k storedRecord, at Position) int { return k.at.Compare(at) })
+	i, found := slices.BinarySearchFunc(f.held(ci), at, func(k storedRecord, at Position) int { return k.at.Compare(at) })
 	if !found || f.chunks[ci].stored[i].sw != r.Switch {
 		return
 	}
@@ -209,7 +209,7 @@ func (f *Feed) trim(records uint32, bytes uint64) {
 		f.sum -= r.hash
 		f.count--
 		f.first++
-		if f.first == len(f.chunk(0)) {
+		if f.first == len(f.held(0)) {
 			f.chunks = f.chunks[1:]
 			f.first = 0
 		}

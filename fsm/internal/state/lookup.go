@@ -1,9 +1,10 @@
 package state
 
-// lookup is the last search for a switch's call ID. Several stages look up an event's call.
+// lookup is the last search for a switch's call ID, among the calls or among the bindings. Several stages
+// look up an event's call.
 type lookup struct {
 	link, call string
-	changes    uint64 // Data.callIDChanges at the search
+	changes    uint64 // Data.idChanges at the search
 	id         uint64
 }
 
@@ -18,7 +19,7 @@ func (l *lookup) get(link, call string, changes uint64, search func() uint64) ui
 // CallFor returns the live or retired call that a switch's call ID means on a link, or 0. Unlike
 // Data.CallFor, it finds one that only another link has named. Views have no cache, because goroutines share them.
 func (t *Txn) CallFor(link, call string) uint64 {
-	id := t.lastCall.get(link, call, t.callIDChanges, func() uint64 { return t.Data.CallFor(link, call) })
+	id := t.lastCall.get(link, call, t.idChanges, func() uint64 { return t.Data.CallFor(link, call) })
 	if id != 0 || t.Level < LevelIDsAcrossLinks {
 		return id
 	}

@@ -16,7 +16,7 @@ func bindingOf(n *fsmpb.CallName) binding { return binding{n.Link, n.Call} }
 
 // BindingFor returns the relayed call that a switch's call ID was last bound to on a link, or nil.
 func (t *Txn) BindingFor(link, call string) *fsmpb.RelayedCall {
-	return t.RelayedCalls.At(t.lastBinding.get(link, call, t.callIDChanges, func() uint64 { return t.bindings[binding{link, call}] }))
+	return t.RelayedCalls.At(t.lastBinding.get(link, call, t.idChanges, func() uint64 { return t.bindings[binding{link, call}] }))
 }
 
 // SecondBindingFor returns the relayed call with a second binding to a switch's call ID, or nil.
@@ -36,7 +36,7 @@ func (s *Data) bindingsOf(n *fsmpb.CallName) bindings {
 
 func (s *Data) relayedChanged(old, c *fsmpb.RelayedCall) {
 	if was, is := old.GetName(), c.GetName(); was != is {
-		s.callIDChanges++
+		s.idChanges++
 		if was != nil && s.bindingsOf(was)[bindingOf(was)] == old.Id {
 			delete(s.bindingsOf(was), bindingOf(was))
 		}

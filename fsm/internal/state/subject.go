@@ -15,6 +15,7 @@ const (
 	ofAnyGap
 	ofConnection
 	ofSession
+	ofHolder
 	ofFollower
 )
 
@@ -39,8 +40,12 @@ func AnyGapSubject(sw string) Subject { return namedSubject(ofAnyGap, sw, "") }
 // ConnectionSubject is the subject of the session changes that carry a connection's nonce.
 func ConnectionSubject(nonce string) Subject { return namedSubject(ofConnection, "", nonce) }
 
-// SessionSubject is the subject of a session's changes, replies, routing dialogues and ended monitors.
+// SessionSubject is the subject of the records that a session's client can receive in a replay: replies, and
+// the ends of monitors and routing dialogues.
 func SessionSubject(id uint64) Subject { return numberedSubject(ofSession, id) }
+
+// HolderSubject is the subject of a session's other records: its changes and routing requests.
+func HolderSubject(session uint64) Subject { return numberedSubject(ofHolder, session) }
 
 // FollowerSubject is the subject of the events for a call-type monitor.
 func FollowerSubject(xref uint64) Subject { return numberedSubject(ofFollower, xref) }
@@ -70,11 +75,11 @@ func appendSubjects(to []Subject, r *fsmpb.Record) (_ []Subject, broadcast bool)
 	case *fsmpb.Record_MonitorEnded:
 		return append(to, SessionSubject(k.MonitorEnded.GetSession())), false
 	case *fsmpb.Record_Route:
-		return append(to, SessionSubject(k.Route.GetSession())), false
+		return append(to, HolderSubject(k.Route.GetSession())), false
 	case *fsmpb.Record_RouteOver:
 		return append(to, SessionSubject(k.RouteOver.GetSession())), false
 	case *fsmpb.Record_Session:
-		return append(to, SessionSubject(k.Session.GetSession()), ConnectionSubject(k.Session.GetNonce())), false
+		return append(to, HolderSubject(k.Session.GetSession()), ConnectionSubject(k.Session.GetNonce())), false
 	case *fsmpb.Record_Status:
 		if k.Status.GetStatus() != StatusMessagesLost {
 			return to, true

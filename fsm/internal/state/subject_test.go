@@ -28,7 +28,7 @@ func TestColdRecordsKeepTheirSubjects(t *testing.T) {
 		{"call", call([]uint64{7}, "1", "2"), []Subject{device("1"), device("2"), FollowerSubject(7), all}, false},
 		{"large conference", call(nil, "1", "2", "3", "4", "5"), []Subject{device("1"), device("2"), device("3"), device("4"), device("5"), all}, true},
 		{"relayed event", &fsmpb.Record{Kind: &fsmpb.Record_Relayed{Relayed: &fsmpb.RelayedEvent{Device: "1"}}}, []Subject{device("1")}, false},
-		{"attachment", &fsmpb.Record{Kind: &fsmpb.Record_Session{Session: &fsmpb.SessionChange{Session: 7, Nonce: "x"}}}, []Subject{SessionSubject(7), ConnectionSubject("x")}, false},
+		{"attachment", &fsmpb.Record{Kind: &fsmpb.Record_Session{Session: &fsmpb.SessionChange{Session: 7, Nonce: "x"}}}, []Subject{HolderSubject(7), ConnectionSubject("x")}, false},
 		{"gap of a device", status(StatusMessagesLost, "1"), []Subject{GapSubject("pbx", "1"), AnyGapSubject("pbx"), device("1")}, false},
 		{"gap of the switch", status(StatusMessagesLost, ""), []Subject{GapSubject("pbx", ""), AnyGapSubject("pbx"), device("")}, true},
 		{"status", status(StatusNormal, ""), nil, true},
