@@ -40,6 +40,13 @@ func (l *link) standsBy() bool {
 	return l.wanted && l.hot && !l.normal.IsZero()
 }
 
+// wasEstablished is the last result of established, which is too slow for a failover.
+func (l *link) wasEstablished() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.vitals.established.Load()
+}
+
 // established reports whether the link works as a standby, and has once been able to replace the
 // active link. Later lapses do not count, because each new monitor lacks its anchor for a moment.
 func (l *link) established() bool {

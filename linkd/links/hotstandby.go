@@ -124,6 +124,7 @@ func (h *hotStandby) run(ctx context.Context) {
 			v := replica.View()
 			h.watchDriven(v)
 			h.countMismatches(h.sink.proof.Sweep(v))
+			h.l.established() // for Standing
 		case <-ctx.Done():
 			return
 		}

@@ -82,6 +82,24 @@ func TestStanding(t *testing.T) {
 	})
 }
 
+// While probes are committed late, a restarted node cannot anchor its standby, however old its monitors are.
+func TestUnprovenStandbyRanksLower(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil, "a", "b", "c")
+		defer r.close()
+		r.begin("a")
+		time.Sleep(2 * mirror.Quiet)
+		r.nodes["a"].Lag(time.Minute)
+		r.nodes["b"].kill()
+		r.revive("b")
+		time.Sleep(2 * mirror.Quiet)
+		b, c := r.nodes["b"].links, r.nodes["c"].links
+		if !b.link("l1").aligned() || b.Standing() >= c.Standing() {
+			t.Errorf("b is aligned: %t, and stands at %d; want that, and less than c at %d", b.link("l1").aligned(), b.Standing(), c.Standing())
+		}
+	})
+}
+
 // leads has a node lead, and waits until all is compared.
 func (r *rig) leads(node string) {
 	r.t.Helper()

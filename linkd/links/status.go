@@ -34,7 +34,8 @@ type LinkInfo struct {
 }
 
 // Standing is how well this node could lead: each link that it could drive at once counts,
-// and once more if nothing would be lost.
+// once more if its monitors are old enough, and once more if it has proved that nothing would be lost.
+// A large or busy system needs much longer for that proof.
 func (m *Manager) Standing() (n int) {
 	for _, l := range m.all() {
 		if s := l.status().State; s == StandingBy || s == Active || s == Draining {
@@ -42,6 +43,9 @@ func (m *Manager) Standing() (n int) {
 		}
 		if l.aligned() {
 			n++
+			if l.wasEstablished() {
+				n++
+			}
 		}
 	}
 	return n
