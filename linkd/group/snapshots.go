@@ -16,13 +16,22 @@ const (
 	snapshotCheck    = 15 * time.Second // up to twice that, so that nodes seldom write theirs together
 )
 
-// snapshotByCommands calls take whenever unsaved is at least snapshotCommands, until ctx ends.
-func snapshotByCommands(ctx context.Context, unsaved func() uint64, take func()) {
+// snapshotLag is the lag from which a node needs its CPU time to catch up, and leaves snapshots to Raft's rule.
+const snapshotLag = 2 * time.Second
+
+// applier is the part of a replica that decides on a snapshot.
+type applier interface {
+	Unsaved() uint64
+	ApplyLoad() (lag, cost time.Duration)
+}
+
+// snapshotByCommands calls take whenever snapshotCommands are unsaved, until ctx ends.
+func snapshotByCommands(ctx context.Context, r applier, take func()) {
 	for {
 		if clock.Sleep(ctx, snapshotCheck+rand.N(snapshotCheck)); ctx.Err() != nil {
 			return
 		}
-		if unsaved() >= snapshotCommands {
+		if lag, _ := r.ApplyLoad(); r.Unsaved() >= snapshotCommands && lag < snapshotLag {
 			take()
 		}
 	}
