@@ -136,7 +136,8 @@ func (r *rig) close() {
 // patience bounds each wait for the cluster.
 const patience = 4 * time.Minute
 
-// await polls until missing returns an empty text.
+// await polls until missing returns an empty text. It polls less often in a long wait, because status
+// requests take CPU time from the nodes.
 func (r *rig) await(ctx context.Context, missing func() string) error {
 	for began, said := time.Now(), time.Now(); ; {
 		what := missing()
@@ -149,7 +150,7 @@ func (r *rig) await(ctx context.Context, missing func() string) error {
 			said = time.Now()
 			r.Say("waiting: %s", what)
 		}
-		if err := sleep(ctx, 100*time.Millisecond); err != nil {
+		if err := sleep(ctx, min(100*time.Millisecond+time.Since(began)/30, time.Second)); err != nil {
 			return err
 		}
 	}
