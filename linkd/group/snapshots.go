@@ -8,8 +8,8 @@ import (
 	"github.com/holdline/holdline/linkd/clock"
 )
 
-// Raft takes a snapshot after a number of entries, but a restart takes its time by commands, and the
-// entries of a busy cluster hold hundreds.
+// Raft takes a snapshot after a number of entries, but the time of a restart depends on the number of
+// commands. An entry of a busy cluster holds hundreds.
 const (
 	snapshotEntries  = 8192
 	snapshotCommands = 200_000
