@@ -24,6 +24,7 @@ import (
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/health"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
+	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
 	"github.com/holdline/holdline/linkd/internal/cluster/partition"
 	"github.com/holdline/holdline/linkd/internal/diagnose"
@@ -65,6 +66,7 @@ type Daemon struct {
 	trace     *trace.Ring
 	registry  *prometheus.Registry
 	store     *store.Store
+	disk      *diskhealth.Monitor
 	node      *node.Node
 	vault     *vault.Vault
 	plane     atomic.Pointer[dataPlane]
@@ -115,6 +117,7 @@ func Build() string { return api.Build() }
 // other end is an error.
 func Run(ctx context.Context, c *config.Config, log hclog.Logger, reload Reload, faults Faults) error {
 	defer flush(log, time.Second)
+	defer feedWatchdog(log)()
 	if err := process.HugePages(); err != nil { // once: a second time the memory would be in use
 		log.Info("huge pages unavailable: peers will detect a crash of this process some tens of milliseconds later", "why", err)
 	}
@@ -173,9 +176,6 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 	defer d.stop.Stop()
 	options := store.Options{
 		Logs: store.LogStore(d.c.Node.LogStore), Clock: d.host.Clock, Metrics: d.registry, Logger: d.log.Named("store"),
-		OnStuck: func(op string, elapsed time.Duration) {
-			d.fatal(fmt.Errorf("the disk under %s hangs: %s has taken %s; exiting so that another node can lead", d.c.Node.DataDir, op, elapsed.Round(time.Millisecond)))
-		},
 		OnFailed: func(op string, err error) {
 			help := "free disk space or repair the disk, and restart linkd"
 			if op == store.Read || op == store.ReadSnapshot {
@@ -256,10 +256,11 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	defer d.node.Replica().WatchFacts(d.monitors.Observe)()
 	d.openVault()
 	d.plane.Store(d.newDataPlane(d.node.Group, d.failover))
+	d.openDiskMonitor()
 	others := newOthers(d.tunnel)
 	defer others.close()
 	d.service, d.alarms = d.operators(others), alarms.New(d.alarmOptions())
-	if err := d.registry.Register(&operator.Gauges{Replica: served{d}, Leading: d.node.Role().Leading, Hears: d.node.Role().LeaderKnown, NoLeader: d.alarms.NoLeader}); err != nil {
+	if err := d.registry.Register(&operator.Gauges{Replica: served{d}, Leading: d.node.Role().Leading, Hears: d.node.Role().LeaderKnown, NoLeader: d.alarms.NoLeader, DiskStalled: d.alarms.DiskStalled}); err != nil {
 		return errors.Join(err, d.node.Stop())
 	}
 	if err := d.openWebhooks(); err != nil {
@@ -306,6 +307,8 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	running.Go(func() { d.notifyService(work) })
 	running.Go(func() { d.reread(work, d.reload) })
 	running.Go(func() { d.service.CountRates(work) })
+	running.Go(func() { d.disk.Run(work) })
+	running.Go(func() { d.alarms.RunDiskStalled(work, d.stalledDisk, d.disk.Changed) })
 	if err := n.Start(ctx); err != nil {
 		return err
 	}
@@ -377,7 +380,7 @@ func (d *Daemon) register(ctx context.Context) {
 
 func (d *Daemon) newChecks() *diagnose.Checks {
 	return &diagnose.Checks{
-		Config: d.c, File: diagnose.File{Name: d.reload.File, Read: d.reload.Read}, Node: d.node, Store: d.store,
+		Config: d.c, File: diagnose.File{Name: d.reload.File, Read: d.reload.Read}, Node: d.node, Store: d.store, Disk: d.disk,
 		Monitors: &d.monitors, Names: &d.names, Alarms: d.alarms, Webhooks: d.webhooks, Served: served{d}.View,
 		Links:     func() []links.LinkInfo { return d.plane.Load().links.Status() },
 		Listeners: func() []*clients.Listener { return d.plane.Load().ports() },
@@ -449,7 +452,7 @@ func (d *Daemon) nodeOptions(raft net.Listener) node.Options {
 		Logger: d.log, Seed: provision.Seed(c.Shared()), Settings: provision.Settings(c.Shared()), Fatal: d.fatal, SpoilState: d.faults.SpoilState,
 		Unfit: d.unfit, Renounce: d.discard, WaitHandedOver: d.waitHandedOver,
 		Standing: func() int {
-			if d.node.Drained(d.c.Node.ID) {
+			if d.node.Drained(d.c.Node.ID) || d.slowDisk() {
 				return -1 // whoever else could lead comes first
 			}
 			if d.alone() != nil {

@@ -100,7 +100,7 @@ func (d *Daemon) linkOptions(s *dataPlane) links.Options {
 	return links.Options{
 		NodeID: d.c.Node.ID, Boot: d.node.Port().BootID(), Log: g.Log(), Secrets: g.Log(), Replica: g.Replica(), Clock: d.host.Clock, Drivers: protocols.All, Edge: d.c.IsEdge(),
 		Dial: d.dialer(), TokenFile: d.c.TokenFile,
-		Logger: d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Late: g.Replica().Late, LogTime: g.Replica(), SteadyMS: g.Replica().SteadyMS, Ended: d.node.Ended, Follows: g.Role().LeaderKnown, Busy: s.pressure.Busy,
+		Logger: d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Late: g.Replica().Late, LogTime: g.Replica(), SteadyMS: g.Replica().SteadyMS, Ended: d.node.Ended, Follows: g.Role().LeaderKnown, Busy: s.pressure.Busy, SlowDisk: d.slowDisk,
 		Vital: d.node.Vital, Relay: d.relay, Reach: d.reach, HandOver: d.handOver, Mark: s.failover.Mark, Gaps: s.failover.Gaps, SkipResync: d.faults.SkipResync,
 		Survey: d.survey, Votes: d.votes, Unheard: d.node.Unheard, Nearest: d.c.Cluster.Placement != "stay", PreferredSite: d.c.Cluster.PreferredSite,
 		Password: d.c.Password, Files: d.c.Files, MayOverhear: clients.Overhearers(d.c.Clients), Vault: d.vault, Trace: d.trace,

@@ -41,8 +41,9 @@ type Options struct {
 // Alarms are a node's part in telling people.
 type Alarms struct {
 	o      Options
-	alone  atomic.Pointer[apipb.AlarmInfo]
 	unsent atomic.Pointer[error]
+
+	noLeader, diskStalled localAlarm
 }
 
 // Unsent is why the syslog server couldn't be told of the cluster's alarms; nil: it was, or somebody else tells it.
@@ -53,7 +54,7 @@ func (a *Alarms) Unsent() error {
 	return nil
 }
 
-// New makes them: Lead is a duty of the leader, RunNoLeader is for every node.
+// New makes them: Lead is a duty of the leader, RunNoLeader and RunDiskStalled are for every node.
 func New(o Options) *Alarms { return &Alarms{o: o} }
 
 // Lead raises, clears and tells for the cluster, as the leader of a term, until ctx ends.

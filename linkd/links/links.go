@@ -71,6 +71,8 @@ type Options struct {
 	Follows func() bool
 	// Busy reports whether events or returning clients are waiting on this node. May be nil.
 	Busy func() bool
+	// SlowDisk reports whether this node's disk is slow, or was a moment ago. May be nil.
+	SlowDisk func() bool
 	// TokenFile gives the path of this node's Bearer token for a switch, or an empty string. May be nil.
 	TokenFile func(sw string) string
 	// Password is that of a switch's user, where its protocol has one. It is never in the

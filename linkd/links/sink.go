@@ -163,6 +163,9 @@ func (s *factSink) open(epoch uint64, before *fsm.State, c standbyproof.Claim, f
 	s.mu.Lock()
 	s.epoch = epoch
 	s.stream = s.m.o.Log.Stream("events of link "+s.link, unapplied)
+	if stream, ok := s.stream.(interface{ Reserve(int) }); ok {
+		stream.Reserve(s.limit) // keep reading the link while a disk is stalled
+	}
 	o, kept := s.proof.Open(before, c), s.kept
 	s.mu.Unlock()
 	if o.Lost != "" {

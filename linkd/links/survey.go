@@ -88,6 +88,7 @@ func (m *Manager) paths(needed []string) placement.Report {
 			}
 		}
 		p.Busy = busy
+		p.SlowDisk = m.o.SlowDisk != nil && m.o.SlowDisk()
 		r[sw] = p
 	}
 	return r

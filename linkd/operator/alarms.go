@@ -17,8 +17,16 @@ func (s *Service) Alarms(context.Context, *connect.Request[apipb.AlarmsRequest])
 			Id: a.Id, Name: a.Name, Object: a.Object, Health: a.Health, Text: a.Text, Todo: stored.Text(a.Todo), RaisedMs: v.WallMS(a.RaisedMs), ClearedMs: v.WallMS(a.ClearedMs),
 		})
 	}
-	if own := s.o.NoLeader(); own != nil {
-		r.Alarms = append(r.Alarms, own)
-	}
+	r.Alarms = append(r.Alarms, localAlarms(s.o.NoLeader, s.o.DiskStalled)...)
 	return connect.NewResponse(r), nil
+}
+
+// localAlarms collects the alarms that a node keeps outside the Raft log. A source may be nil.
+func localAlarms(sources ...func() *apipb.AlarmInfo) (all []*apipb.AlarmInfo) {
+	for _, source := range sources {
+		if source != nil && source() != nil {
+			all = append(all, source())
+		}
+	}
+	return all
 }

@@ -12,6 +12,8 @@ type Gauges struct {
 	Leading  func() bool // this node leads and has taken over
 	Hears    func() bool // it leads, or hears from a leader
 	NoLeader func() *apipb.AlarmInfo
+	// DiskStalled is this node's last alarm about a stalled disk, if any. May be nil.
+	DiskStalled func() *apipb.AlarmInfo
 }
 
 func desc(name, help string, labels ...string) *prometheus.Desc {
@@ -63,8 +65,10 @@ func (g *Gauges) Collect(out chan<- prometheus.Metric) {
 			}
 		}
 	}
-	if own := g.NoLeader(); own != nil && own.ClearedMs == 0 {
-		set(alarmDesc, 1, own.Name, own.Object, own.Health)
+	for _, own := range localAlarms(g.NoLeader, g.DiskStalled) {
+		if own.ClearedMs == 0 {
+			set(alarmDesc, 1, own.Name, own.Object, own.Health)
+		}
 	}
 	out <- prometheus.MustNewConstMetric(raisedDesc, prometheus.CounterValue, float64(v.Counters().Alarm))
 	out <- prometheus.MustNewConstMetric(untoldDesc, prometheus.CounterValue, float64(v.Counters().AlarmsUntold))

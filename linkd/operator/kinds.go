@@ -63,6 +63,8 @@ const (
 	PublicNumbersMissing
 	ModuleMissing
 	Overloaded
+	DiskSlow
+	DiskStalled
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -95,6 +97,8 @@ var kinds = [...]struct{ name, cause string }{
 	StateNotSaved:        {"state_not_saved", "storageCapacityProblem"},
 	ClockDiffers:         {"clock_differs", "timingProblem"},
 	DiskNearlyFull:       {"disk_nearly_full", "storageCapacityProblem"},
+	DiskSlow:             {"disk_slow", "performanceDegraded"},
+	DiskStalled:          {"disk_stalled", "underlyingResourceUnavailable"},
 	CertificateEnds:      {"certificate_ends", "keyExpired"},
 	TokenEnds:            {"token_ends", "keyExpired"},
 	ListenerUseless:      {"listener_useless", "configurationOrCustomizationError"},

@@ -78,6 +78,8 @@ type Options struct {
 	Findings func() []*apipb.Finding
 	// NoLeader is the last alarm that this node heard no leader; nil: there was none.
 	NoLeader func() *apipb.AlarmInfo
+	// DiskStalled is this node's last alarm about a stalled disk, if any. May be nil.
+	DiskStalled func() *apipb.AlarmInfo
 	// Links are the node's own links as they are now.
 	Links func() []*apipb.LinkInfo
 	// SwitchLink has a link of its switch driven, RestartLink opens its connection on

@@ -1,19 +1,28 @@
 package proposer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
+
+// stalledAfter is how long a full stream must have made no progress before it uses its reserve.
+const stalledAfter = 250 * time.Millisecond
 
 // stream implements Stream. Its fields are guarded by the proposer's mutex.
 type stream struct {
 	p     *Proposer
 	name  string
 	limit int
+	// reserve replaces a lower limit while commits are stalled.
+	reserve int
+	// blocked is when Send first found the stream full. It is zero after each applied command.
+	blocked time.Time
 
 	items []*item // not yet applied, ascending
 	base  uint64  // ordinal of items[0]
@@ -37,6 +46,14 @@ func (p *Proposer) Stream(name string, limit int) Stream {
 	return s
 }
 
+// Reserve lets the stream hold up to n commands while commits are stalled. While they are only
+// slower than the sender, the stream's limit keeps the queue short.
+func (s *stream) Reserve(n int) {
+	s.p.mu.Lock()
+	defer s.p.mu.Unlock()
+	s.reserve = n
+}
+
 func (s *stream) Send(ctx context.Context, build func(ordinal uint64) *fsmpb.Command, secret []byte) error {
 	for {
 		s.p.mu.Lock()
@@ -47,6 +64,15 @@ func (s *stream) Send(ctx context.Context, build func(ordinal uint64) *fsmpb.Com
 		if len(s.items) < s.limit {
 			break
 		}
+		var stalled <-chan time.Time
+		if len(s.items) < s.reserve {
+			s.blocked = cmp.Or(s.blocked, time.Now())
+			wait := stalledAfter - time.Since(s.blocked)
+			if wait <= 0 {
+				break
+			}
+			stalled = time.After(wait)
+		}
 		if s.room == nil {
 			s.room = make(chan struct{})
 		}
@@ -54,6 +80,7 @@ func (s *stream) Send(ctx context.Context, build func(ordinal uint64) *fsmpb.Com
 		s.p.mu.Unlock()
 		select {
 		case <-room:
+		case <-stalled:
 		case <-s.dead:
 		case <-ctx.Done():
 			return fmt.Errorf("send on %s: %w", s.name, context.Cause(ctx))
@@ -130,6 +157,7 @@ func (s *stream) applied(ordinal uint64) {
 	clear(s.items[:n])
 	s.items = s.items[n:]
 	s.base += uint64(n)
+	s.blocked = time.Time{}
 	s.next = max(s.next-n, 0)
 	if n > 0 && s.room != nil {
 		close(s.room)

@@ -79,6 +79,17 @@ func (a *acknowledged) write(index uint64) error {
 	return a.writeLocked(index)
 }
 
+// rewrite stores the record again and syncs it, which needs no free space.
+func (a *acknowledged) rewrite() error {
+	a.mu.Lock()
+	err := a.writeLocked(a.index)
+	a.mu.Unlock()
+	if injected, ok := a.LogStore.(interface{ Sync() error }); ok { // see Options.Disk
+		err = errors.Join(err, injected.Sync())
+	}
+	return errors.Join(err, a.file.Sync())
+}
+
 func (a *acknowledged) writeLocked(index uint64) error {
 	index = max(index, a.floor)
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, 12), index)

@@ -3,8 +3,8 @@
 // lock against a second process, and a watchdog that notices when the disk hangs.
 //
 // A leader whose log write hangs stays leader for ever, because its heartbeats
-// come from other goroutines. The watchdog reports such a call; the process must
-// then end. It never answers a hung call with an error of its own: a write that
+// come from other goroutines. The watchdog reports such a call, and the daemon
+// decides whether to exit. The store never fails a hung call: a write that
 // "failed" and arrives later makes a log that is not monotonic.
 //
 // The package never looks into log entries or snapshots and never decides

@@ -46,8 +46,8 @@ type Options struct {
 	// logged.
 	OnFailed func(op string, err error)
 
-	// Disk, if set, wraps the log of a data directory, to inject faults. SegmentBytes is
-	// the size of its segment files; 0: 64 MiB.
+	// Disk, if set, wraps the log of a data directory, to inject faults. If the result has a
+	// method Sync() error, Probe calls it. SegmentBytes is the size of its segment files; 0: 64 MiB.
 	Disk         func(raft.LogStore) raft.LogStore
 	SegmentBytes int
 
@@ -68,6 +68,7 @@ type Store struct {
 	bolt   *raftboltdb.BoltStore // nil in memory
 	acked  *acknowledged         // nil in memory
 	snaps  *snapshots
+	dog    *watchdog
 	writes prometheus.Histogram
 	close  []io.Closer // in this order
 }
@@ -164,12 +165,12 @@ func New(logs raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore, 
 	writes := prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: "holdline", Subsystem: "store", Name: "write_seconds",
 		Help:    "Duration of one write to the Raft log, including fsync.",
-		Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16), // to 3.3 s, when the watchdog acts
+		Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16), // to 3.3 s
 	})
 	votes := &votes{StableStore: &watchedStable{stable, dog}}
 	cached, _ := raft.NewLogCache(logCacheSize, &watchedLogs{logs, dog, votes.settle, logsFrom(stable), writes}) // fails for sizes below 1 only
 	noted := &snapshots{SnapshotStore: snaps, settle: votes.settle, dog: dog}
-	return &Store{Logs: verifiedLogs{cached, dog}, Stable: votes, Snapshots: noted, snaps: noted, writes: writes, close: []io.Closer{votes, dog}}
+	return &Store{Logs: verifiedLogs{cached, dog}, Stable: votes, Snapshots: noted, snaps: noted, dog: dog, writes: writes, close: []io.Closer{votes, dog}}
 }
 
 func (o *Options) setDefaults() {

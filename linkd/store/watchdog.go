@@ -31,6 +31,7 @@ type watchdog struct {
 type call struct {
 	op       string
 	began    time.Duration // in watched time
+	at       time.Time
 	reported bool
 }
 
@@ -47,12 +48,23 @@ func newWatchdog(opts Options) *watchdog {
 func (w *watchdog) begin(op string) (end func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	e := w.calls.PushBack(&call{op: op, began: w.watched})
+	e := w.calls.PushBack(&call{op: op, began: w.watched, at: time.Now()})
 	return func() {
 		w.mu.Lock()
 		w.calls.Remove(e)
 		w.mu.Unlock()
 	}
+}
+
+// pending returns the age of the oldest call in progress, or 0 if there is none.
+func (w *watchdog) pending() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	oldest := w.calls.Front()
+	if oldest == nil {
+		return 0
+	}
+	return time.Since(oldest.Value.(*call).at)
 }
 
 // note takes how a call ended.

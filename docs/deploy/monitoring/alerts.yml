@@ -60,7 +60,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }}: a write to the disk takes {{ $value | humanizeDuration }}"
-          description: A node exits if its disk hangs, so that another can lead. Check for other load on the disk.
+          description: A leader with a slow disk exits if a healthier node can lead. Check for other load on the disk.
 
       # Errors that clients and the switch see. A series starts with its first event, which increase()
       # misses. So a counter is also compared with its last sample from over 5 minutes ago, which

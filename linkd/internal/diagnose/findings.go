@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/apps/appserver"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
+	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/node"
@@ -22,6 +23,7 @@ type Checks struct {
 	File     File
 	Node     *node.Node
 	Store    *store.Store
+	Disk     *diskhealth.Monitor
 	Monitors *MonitorResponses
 	Names    *names.Cache
 	Alarms   *alarms.Alarms
@@ -40,7 +42,7 @@ type Checks struct {
 
 // Findings runs every check.
 func (d *Checks) Findings() (out []*apipb.Finding) {
-	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.overloadFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskSpace, d.certificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
+	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.overloadFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskFindings, d.certificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
 		out = append(out, source()...)
 	}
 	return out

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -30,7 +31,19 @@ const (
 	noSpace  = 128 << 20 // the next segment of the log, and a snapshot
 )
 
-// diskSpace checks the disk under node.data_dir.
+// diskFindings checks the disk under node.data_dir. A stalled file system could block the request
+// for its free space.
+func (d *Checks) diskFindings() []*apipb.Finding {
+	id, remedy := d.Config.Node.ID, "check the storage under "+d.Config.Node.DataDir+" on that node, and other load on it"
+	switch d.Disk.State() {
+	case diskhealth.Stalled:
+		return []*apipb.Finding{operator.DiskSlow.Finding(operator.Unhealthy, id, remedy, "has a stalled data disk: events wait until it responds")}
+	case diskhealth.Slow:
+		return append(d.diskSpace(), operator.DiskSlow.Finding(operator.Degraded, id, remedy, "has a slow data disk: its clients receive events late"))
+	}
+	return d.diskSpace()
+}
+
 func (d *Checks) diskSpace() []*apipb.Finding {
 	free, size, err := store.Room(d.Config.Node.DataDir)
 	if err != nil {

@@ -11,6 +11,8 @@
 // The first three move leadership at once, and the others only after a lasting difference. Each
 // node limits how often it gives leadership away, so that conflicting views cannot cause a loop.
 //
+// A node with a slow disk is chosen only by the first three, and only if no other is as good.
+//
 // The package never opens a connection or reads a clock, and never affects safety: a move is an
 // ordinary leadership transfer.
 package placement

@@ -74,6 +74,16 @@ type Member struct {
 // direct reports whether the leader reaches the member.
 func (m *Member) direct() bool { return m.Report != nil && len(m.Through) == 0 }
 
+// slowDisk reports whether commits would wait for the member's disk if it led.
+func (m *Member) slowDisk() bool {
+	for _, path := range m.Report {
+		if path.SlowDisk {
+			return true
+		}
+	}
+	return false
+}
+
 // Cluster is the outcome of a survey.
 type Cluster struct {
 	Leader   Member
@@ -245,12 +255,23 @@ func next(m *Member, c *Cluster) string {
 	return ""
 }
 
+// avoidSlowDisks drops each member with a slow disk, unless it is worth more than all members
+// without one. Late events are better than lost ones.
+func avoidSlowDisks(all []*Member, c *Cluster) []*Member {
+	healthy := slices.DeleteFunc(slices.Clone(all), (*Member).slowDisk)
+	return slices.DeleteFunc(all, func(m *Member) bool {
+		replaces := func(other *Member) bool { return worthOf(other, c).compare(worthOf(m, c)) >= 0 }
+		return m.slowDisk() && slices.ContainsFunc(healthy, replaces)
+	})
+}
+
 // urgent applies the criteria that decide whether clients are served and lose nothing.
 func (p *Policy) urgent(now time.Time, c *Cluster) (Move, bool) {
 	all := successors(c)
 	if c.Leader.Drained { // an intermediate node could be drained too, and hand it back
 		all = slices.DeleteFunc(all, func(m *Member) bool { return !m.direct() })
 	}
+	all = avoidSlowDisks(all, c)
 	if len(all) == 0 {
 		return Move{}, false
 	}
@@ -274,7 +295,7 @@ func (p *Policy) urgent(now time.Time, c *Cluster) (Move, bool) {
 // optional applies the other criteria, and returns how long the result must last.
 func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 	own := p.ownWorth(p.last, c)
-	all := slices.DeleteFunc(successors(c), func(m *Member) bool { return !m.direct() || worthOf(m, c).compare(own) < 0 })
+	all := slices.DeleteFunc(successors(c), func(m *Member) bool { return !m.direct() || m.slowDisk() || worthOf(m, c).compare(own) < 0 })
 	to := func(m *Member, why Reason) Move { return Move{To: m.ID, Next: m.ID, Reason: why, Optional: true} }
 	for _, m := range all {
 		if slices.ContainsFunc(c.Others, func(o Member) bool { return !o.Drained && slices.Contains(o.Through, m.ID) }) {

@@ -25,6 +25,7 @@ func TestDecide(t *testing.T) {
 	lost := func(c *Cluster) { c.Leader.Report, c.Switches[0].Served = Report{}, false }
 	holds := Report{"pbx": {Standby: time.Hour, Uncommitted: time.Second}}
 	gap := Report{"pbx": {Standby: time.Hour, Gap: true}}
+	slowDisk := Report{"pbx": {Standby: time.Hour, RTT: ms, SlowDisk: true}}
 	tunnelled := Report{"pbx": {Tunnelled: true}}
 	far := func(c *Cluster) { c.Leader.Report, c.Others[1].Report = standby(30*ms), standby(ms) }
 	for name, test := range map[string]struct {
@@ -33,6 +34,20 @@ func TestDecide(t *testing.T) {
 		after  time.Duration
 	}{
 		"all is well": {change: func(*Cluster, *Policy) {}},
+		"the nearest node has a slow disk": {
+			change: func(c *Cluster, _ *Policy) { far(c); c.Others[1].Report = slowDisk },
+		},
+		"the preferred site has a slow disk": {
+			change: func(c *Cluster, p *Policy) { p.Site, c.Others[1].Report = "north", slowDisk },
+		},
+		"a drained leader avoids a slow disk": {
+			change: func(c *Cluster, _ *Policy) { c.Leader.Drained, c.Others[0].Report = true, slowDisk },
+			want:   Move{"n3", "n3", Drained, false},
+		},
+		"only a node with a slow disk reaches the switch": {
+			change: func(c *Cluster, _ *Policy) { lost(c); c.Others[0].Report, c.Others[1].Report = slowDisk, Report{} },
+			want:   Move{"n2", "n2", Reach, false}, after: connectWait,
+		},
 		"a standby has the missing events": {
 			change: func(c *Cluster, _ *Policy) { lost(c); c.Others[1].Report = holds; c.Others[0].Report = Report{} },
 			want:   Move{"n3", "n3", Cover, false},

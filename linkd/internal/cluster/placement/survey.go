@@ -72,6 +72,8 @@ type Path struct {
 	Overlapped bool `json:",omitempty"`
 	// Busy says that events or returning clients are waiting on the member.
 	Busy bool `json:",omitempty"`
+	// SlowDisk says that the member's disk is slow, or was a moment ago.
+	SlowDisk bool `json:",omitempty"`
 	// RTT is the shortest recent round trip; 0: not measured.
 	RTT time.Duration `json:",omitempty"`
 }

@@ -34,6 +34,8 @@ type disk struct {
 	dir   string
 	delay atomic.Int64 // of each write, in nanoseconds
 	full  atomic.Int32
+	// stalls counts the faults that hold every write until they end.
+	stalls atomic.Int32
 
 	mu      sync.Mutex
 	written map[uint64]entry // the last content stored at each index
@@ -103,8 +105,22 @@ type mounted struct {
 
 var errPowerOff = errors.New("the power is off")
 
-func (m *mounted) StoreLogs(logs []*raft.Log) error {
+// await takes the time of one synced write.
+func (m *mounted) await() {
 	time.Sleep(200*time.Microsecond + time.Duration(m.delay.Load()))
+	for m.stalls.Load() > 0 {
+		time.Sleep(step / 2)
+	}
+}
+
+// Sync delays the store's probes.
+func (m *mounted) Sync() error {
+	m.await()
+	return nil
+}
+
+func (m *mounted) StoreLogs(logs []*raft.Log) error {
+	m.await()
 	if m.off.Load() {
 		return errPowerOff
 	}

@@ -35,7 +35,7 @@ func (w *world) episode(e Episode) {
 	harmed := e.harmed(len(w.machines))
 	quorum := len(harmed) <= len(w.machines)/2
 	if f := e[0]; f.Kind == Cut {
-		quorum = target(f.Node).servable(f.Variant)
+		quorum = target(f.Node).servable(f.Variant) && !e.has(StalledDisk)
 	}
 	want := &expectation{episode: e, began: time.Now(), quorum: quorum}
 	for _, f := range e {

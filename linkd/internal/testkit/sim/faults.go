@@ -47,6 +47,10 @@ const (
 	LinkReset Kind = "link-reset" // the node's connections to the switch are reset
 	Reconnect Kind = "reconnect"  // the client's connection is reset
 
+	StalledDisk    Kind = "stalled-disk"    // no write completes until the fault ends
+	SlowStorage    Kind = "slow-storage"    // SlowDisk on all voters
+	StalledStorage Kind = "stalled-storage" // StalledDisk on all voters
+
 	Bandwidth Kind = "bandwidth" // each connection carries 8 to 256 kB/s
 	Comeback  Kind = "comeback"  // a crash, or in odd variants a restart, after which the node takes leadership
 
@@ -62,6 +66,7 @@ type kind struct {
 	// gap is how long it may interrupt the event flow while a quorum is unharmed.
 	gap      time.Duration
 	harmless bool // the node stays healthy
+	shared   bool // it strikes all voters
 	destroys bool // the node's data may be lost
 	minority bool // it is injected only while a quorum is unharmed
 	// apart kinds need an episode or options of their own, and are not in Kinds.
@@ -78,7 +83,7 @@ var kinds = map[Kind]kind{
 	Nothing:   {inject: func(ctx context.Context, _ *machine, _ int) { <-ctx.Done() }, gap: planned, harmless: true, apart: true},
 	Crash:     {inject: crash, gap: detected},
 	Restart:   {inject: restart, gap: detected},
-	Outage:    {inject: outage},
+	Outage:    {inject: onAllVoters(crash), shared: true},
 	Pause:     {inject: pauseAtLine, gap: timedOut},
 	Partition: {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, m.peers()...) }), gap: timedOut},
 	Isolation: {inject: cutting(func(m *machine, _ int) []route { return m.allRoutes() }), gap: timedOut},
@@ -102,6 +107,10 @@ var kinds = map[Kind]kind{
 	LinkMute:  {inject: muteLink, gap: 3 * time.Second, harmless: true, apart: true},
 	LinkReset: {inject: resetLinks, gap: detected, apart: true},
 	Reconnect: {inject: reconnect, gap: planned, harmless: true},
+
+	StalledDisk:    {inject: stalledDisk, gap: timedOut, apart: true},
+	SlowStorage:    {inject: onAllVoters(slowDisk), shared: true, apart: true},
+	StalledStorage: {inject: onAllVoters(stalledDisk), shared: true, apart: true},
 
 	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},
 	Comeback:  {inject: comeback, gap: detected + planned, apart: true},
@@ -139,12 +148,14 @@ func comeback(ctx context.Context, m *machine, variant int) {
 	}
 }
 
-func outage(ctx context.Context, m *machine, variant int) {
-	var all sync.WaitGroup
-	for _, each := range m.w.machines {
-		all.Go(func() { crash(ctx, each, variant) })
+func onAllVoters(inject func(context.Context, *machine, int)) func(context.Context, *machine, int) {
+	return func(ctx context.Context, m *machine, variant int) {
+		var all sync.WaitGroup
+		for _, each := range m.w.machines {
+			all.Go(func() { inject(ctx, each, variant) })
+		}
+		all.Wait()
 	}
-	all.Wait()
 }
 
 // pauseLines are logged outside locks: a goroutine that waits for a mutex stops virtual time.
@@ -236,6 +247,12 @@ func slowDisk(ctx context.Context, m *machine, variant int) {
 	delay := diskDelay(variant)
 	m.disk.delay.Add(int64(delay))
 	defer m.disk.delay.Add(-int64(delay))
+	<-ctx.Done()
+}
+
+func stalledDisk(ctx context.Context, m *machine, _ int) {
+	m.disk.stalls.Add(1)
+	defer m.disk.stalls.Add(-1)
 	<-ctx.Done()
 }
 

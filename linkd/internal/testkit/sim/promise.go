@@ -79,7 +79,7 @@ func (e Episode) replay() time.Duration {
 	d := replayTime
 	for _, f := range e {
 		switch f.Kind {
-		case SlowDisk:
+		case SlowDisk, SlowStorage:
 			d += 2 * diskDelay(f.Variant)
 		case Silence, OneWay, Partial, Bandwidth: // a node may still receive entries, and deliver them
 			d += time.Duration(f.For) * time.Millisecond

@@ -35,7 +35,7 @@ func (e Episode) String() string {
 // harmed lists the nodes that a harmful fault strikes.
 func (e Episode) harmed(nodes int) (all []int) {
 	for node := range nodes {
-		if slices.ContainsFunc(e, func(f Fault) bool { return f.Kind == Outage || f.Node == node && !kinds[f.Kind].harmless }) {
+		if slices.ContainsFunc(e, func(f Fault) bool { return kinds[f.Kind].shared || f.Node == node && !kinds[f.Kind].harmless }) {
 			all = append(all, node)
 		}
 	}
@@ -79,7 +79,7 @@ func Generate(seed uint64, nodes, episodes int, from []Kind) (all []Episode) {
 			if kind.harmless {
 				f.Node = rnd.IntN(nodes)
 			}
-			if minority && f.Kind != Outage || !minority && !kind.minority {
+			if minority && !kind.shared || !minority && !kind.minority {
 				e = append(e, f)
 			}
 		}

@@ -1,0 +1,64 @@
+package sim
+
+import (
+	"cmp"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// logged counts the lines of the last episode that contain a text.
+func logged(r Result, text string) int {
+	return strings.Count(strings.Join(r.History[r.LastEpisode:], "\n"), text)
+}
+
+// SIM_PROTOCOL selects the switch, and SIM_STALL the length of the faults in milliseconds.
+func TestNodeExitsForItsDiskOnlyBesideAHealthyQuorum(t *testing.T) {
+	const secondPerWrite = 2 // see diskDelay
+	long := setting(t, "SIM_STALL", 12000)
+	stall := func(node int) Fault { return Fault{StalledDisk, node, 1000, long, 0} }
+	for name, test := range map[string]struct {
+		o      Options
+		faults Episode
+		exits  bool
+	}{
+		"stalled leader":    {faults: Episode{stall(0)}, exits: true},
+		"stalled follower":  {faults: Episode{stall(1)}, exits: true},
+		"slow leader":       {faults: Episode{{SlowDisk, 0, 0, long, secondPerWrite}}, exits: true},
+		"slow follower":     {faults: Episode{{SlowDisk, 1, 0, long, secondPerWrite}}},
+		"slow storage":      {faults: Episode{{SlowStorage, 0, 0, long, secondPerWrite}}},
+		"stalled storage":   {faults: Episode{{StalledStorage, 0, 0, 60000, 0}}},
+		"one node":          {o: Options{Nodes: 1}, faults: Episode{stall(0)}},
+		"two of three":      {faults: Episode{stall(0), stall(1)}},
+		"both followers":    {faults: Episode{stall(1), stall(2)}},
+		"dead follower":     {faults: Episode{{Crash, 1, 0, long + 3000, 0}, stall(0)}},
+		"follower returns":  {faults: Episode{{Crash, 1, 0, 6000, 0}, stall(0)}, exits: true},
+		"followers are cut": {faults: Episode{{Cut, 0, 0, long + 3000, 1 << 2}, stall(0)}},
+		"witness":           {o: Options{Witness: true}, faults: Episode{stall(0)}, exits: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := test.o
+			o.Seed, o.Episodes = uint64(setting(t, "SIM_SEED", 1)), []Episode{test.faults}
+			o.Protocol = cmp.Or(Protocol(os.Getenv("SIM_PROTOCOL")), XML)
+			r := mustHold(t, o)
+			if exits := logged(r, "node is exiting"); exits > 0 != test.exits {
+				t.Errorf("%d exits; want any: %t", exits, test.exits)
+			}
+			if r.Resynced+r.Needless > 0 {
+				t.Error("the client received messagesLost")
+			}
+		})
+	}
+}
+
+func TestLeadershipDoesNotReturnToASlowDisk(t *testing.T) {
+	const fifthOfASecondPerWrite = 1 // see diskDelay
+	r := mustHold(t, Options{Seed: 1, Delay: 15 * time.Millisecond, Episodes: []Episode{
+		{{Nothing, 0, 0, 40000, 0}}, // leadership moves to the node beside the switch
+		{{SlowDisk, 0, 0, 70000, fifthOfASecondPerWrite}},
+	}})
+	if exits, moves := logged(r, "node is exiting"), logged(r, "closer to the switches"); exits != 1 || moves != 0 {
+		t.Errorf("%d exits and %d moves for proximity, want 1 and 0", exits, moves)
+	}
+}
