@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
@@ -34,5 +35,27 @@ func TestMembershipsAreReportedOnceFromLevel13(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("level %d: facts %q, want %q", level, got, want)
 		}
+	}
+}
+
+func TestLogOffCancelsTheWrapUpTimer(t *testing.T) {
+	g := New(Directory{Wanted: func(string) bool { return true }})
+	member := Member{MemberKey: MemberKey{"7000", "PJSIP/1001"}, WrapUp: 10 * time.Second}
+	logOnAndComplete := func() {
+		g.PutMember("1001", member)
+		g.CompleteAgent("1001", member.MemberKey, nil)
+	}
+	g.Apply(time.Unix(100, 0), logOnAndComplete)
+	g.Apply(time.Unix(101, 0), func() { g.RemoveMember("1001", member.MemberKey) })
+	g.Apply(time.Unix(105, 0), logOnAndComplete)
+	stateAt := func(second int64) (state fsmpb.AgentState) {
+		g.Apply(time.Unix(second, 0), func() { state, _ = g.Agents["1001"].State() })
+		return state
+	}
+	if got := stateAt(111); got != fsmpb.AgentState_AGENT_WORKING_AFTER_CALL {
+		t.Errorf("6 s into the second wrap-up time the state is %v", got)
+	}
+	if got := stateAt(115); got != fsmpb.AgentState_AGENT_READY {
+		t.Errorf("after the second wrap-up time the state is %v", got)
 	}
 }
