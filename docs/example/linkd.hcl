@@ -44,10 +44,12 @@ switch "pbx" {
   link "a" {
     address  = "10.0.2.1:1040"
     priority = 2 # the highest working priority is used
+    site     = "east"
   }
   link "b" {
     address  = "10.0.2.2:1040"
     priority = 1
+    site     = "west"
   }
 
   dn_range {

@@ -217,7 +217,7 @@ func TestErrors(t *testing.T) {
 		{"port", "csta_listener \"l\" {\n  address = \":70000\"\n  switch = \"s\"\n}", `x.hcl:11:13: address is ":70000", but must be host:port or :port`},
 		{"link address", "switch \"s\" {\n  link \"a\" {\n    address = \":1040\"\n  }\n}", `x.hcl:12:15: address is ":1040", but must be host:port`},
 		{"no link", "switch \"s\" {}", `x.hcl:10:1: switch "s" has no link: add link "a" { address = "host:port" }`},
-		{"in a nested block", "switch \"s\" {\n  link \"a\" {\n    adress = \"h:1\"\n    address = \"h:1\"\n  }\n}", `x.hcl:12:5: switch "s" link "a" has no setting "adress": did you mean address? Allowed: address, priority, disabled, keepalive, keepalive_misses`},
+		{"in a nested block", "switch \"s\" {\n  link \"a\" {\n    adress = \"h:1\"\n    address = \"h:1\"\n  }\n}", `x.hcl:12:5: switch "s" link "a" has no setting "adress": did you mean address? Allowed: address, priority, disabled, keepalive, keepalive_misses, site`},
 		{"link twice in the cluster", pbx("p", "") + pbx("q", ""), `x.hcl:15:6: link "a" already exists in switch "p": link names must be unique in the cluster`},
 		{"peripheral twice", pbx("p", "peripheral_id = 7") + strings.Replace(pbx("q", "peripheral_id = 7"), `"a"`, `"b"`, 1), `x.hcl:16:17: switch "q" has the peripheral_id 7 of switch "p": each needs its own`},
 		{"route of a station", pbx("p", "dn \"1\" {\n default_route = \"2\"\n}"), `x.hcl:13:18: dn "1" is a station: default_route is for kind = "route_point"`},

@@ -74,6 +74,8 @@ type Link struct {
 	// of the switch.
 	Keepalive       string `hcl:"keepalive" form:"keepalive"`
 	KeepaliveMisses int    `hcl:"keepalive_misses" range:"1..10"`
+	// Site is the site with which the link is lost; empty: unknown.
+	Site string `hcl:"site" form:"name"`
 }
 
 // DN is one device.

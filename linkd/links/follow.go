@@ -5,32 +5,96 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
-// A follower stands by on the link in use: it is known to work, and has the state's call IDs. When
-// that link changes, the follower keeps its old standby until the new one could replace the active
-// link. Meanwhile it also tries the best links, which a new leader would choose.
+// A follower stands by on the links that the leader has planned for it (planner.go). It keeps an
+// earlier standby until a planned one could replace the active link. While the planned ones fail, it
+// also tries the link in use and the best links, which a new leader would choose.
 
-// followCheck is how often a follower looks at its standbys while nothing else happens.
-const followCheck = time.Second
+const (
+	// followCheck is how often a follower looks at its standbys while nothing else happens.
+	followCheck = time.Second
+	// planWait is how long a restarted follower waits for a plan before it starts monitors without one.
+	planWait = time.Second
+)
 
-// followed reports whether a follower should stand by on the link.
-func (l *link) followed(v *fsm.State) bool {
+// notePlans takes this node's standby links from a survey.
+func (m *Manager) notePlans(plans map[string]placement.Standbys) {
+	for sw, standbys := range plans {
+		names := standbys[m.o.NodeID]
+		m.mu.Lock()
+		changed := !slices.Equal(m.plans[sw], names)
+		m.plans[sw] = names
+		m.mu.Unlock()
+		if changed {
+			m.wake()
+		}
+	}
+}
+
+// followerUse returns what a follower wants of a link.
+func (l *link) followerUse() (open, hot bool) {
 	c := l.config.Load()
-	best := func(p *fsm.Link) bool {
-		return !slices.ContainsFunc(c.siblings, func(o *fsm.Link) bool { return !o.Disabled && o.Priority > p.Priority })
+	chosen := l.m.plannedLinks(c)
+	if len(chosen) == 0 {
+		chosen = l.m.usualLinks(c)
+		if l.m.expectsPlan(c) {
+			return slices.Contains(chosen, l), false
+		}
 	}
-	inUse, ok := v.Link(c.sw.Link)
 	switch {
-	case !ok || inUse.Disabled:
-		return best(c.Link)
-	case l.name == inUse.Name, best(inUse) && best(c.Link):
-		return true
-	case !best(c.Link) && !l.standsBy():
-		return false
+	case slices.Contains(chosen, l):
+		return true, true
+	case slices.ContainsFunc(chosen, (*link).established):
+		return false, false
+	case l.standsBy():
+		return true, true
+	case slices.ContainsFunc(chosen, (*link).promising):
+		return false, false
 	}
-	next := l.m.link(inUse.Name)
-	return next == nil || !next.established()
+	fallback := l.name == c.sw.Link || c.isBest(c.Link)
+	return fallback, fallback
+}
+
+// plannedLinks returns the enabled links of a switch that the leader has planned for this node.
+func (m *Manager) plannedLinks(c *config) []*link {
+	m.mu.Lock()
+	names := m.plans[c.Switch]
+	m.mu.Unlock()
+	return m.linksWhere(c, func(p *fsm.Link) bool { return slices.Contains(names, p.Name) })
+}
+
+// usualLinks returns the standby links without a plan: the link in use if it is not one of the best,
+// and otherwise all of those.
+func (m *Manager) usualLinks(c *config) []*link {
+	lesser := m.linksWhere(c, func(p *fsm.Link) bool { return p.Name == c.sw.Link && !c.isBest(p) })
+	if len(lesser) > 0 {
+		return lesser
+	}
+	return m.linksWhere(c, c.isBest)
+}
+
+// linksWhere selects among the enabled links of a switch.
+func (m *Manager) linksWhere(c *config, selects func(*fsm.Link) bool) (links []*link) {
+	for _, p := range c.siblings {
+		if l := m.link(p.Name); l != nil && !p.Disabled && selects(p) {
+			links = append(links, l)
+		}
+	}
+	return links
+}
+
+// isBest reports whether no enabled link of the switch has a higher priority than p.
+func (c *config) isBest(p *fsm.Link) bool {
+	return !slices.ContainsFunc(c.siblings, func(o *fsm.Link) bool { return !o.Disabled && o.Priority > p.Priority })
+}
+
+// expectsPlan reports whether this node has only just caught up, and a plan for the switch may still come.
+func (m *Manager) expectsPlan(c *config) bool {
+	since := m.current.Load()
+	return m.o.Survey != nil && len(c.siblings) > 1 && (since == nil || time.Since(*since) < planWait)
 }
 
 // standsBy reports whether the link is kept as a standby, and works.
@@ -38,6 +102,19 @@ func (l *link) standsBy() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.wanted && l.hot && !l.normal.IsZero()
+}
+
+// promising reports whether a link that is not established may soon be: it has not failed, and is
+// still connecting or starting its monitors.
+func (l *link) promising() bool {
+	info := l.status()
+	switch {
+	case l.failedNow():
+		return false
+	case info.State != StandingBy || time.Since(info.Since) < standbyproof.Trusted:
+		return true
+	}
+	return l.works() && !l.aligned()
 }
 
 // wasEstablished is the last result of established, which is too slow for a failover.

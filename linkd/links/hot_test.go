@@ -94,10 +94,7 @@ func TestHotStandby_LosesNothing(t *testing.T) {
 					r.passGap(gap)
 					next := map[string]string{"a": "b", "b": "c", "c": "a"}[leads]
 					r.nodes[next].lead()
-					r.await(5*time.Second, "the next leader", func(v *fsm.State) bool {
-						l, ok := v.Link("l1")
-						return ok && l.Node == next && ready(v)
-					})
+					r.await(5*time.Second, "the next leader", servedBy(next))
 					r.revive(leads)
 					leads = next
 					time.Sleep(2*mirror.Quiet + time.Duration(i)*137*time.Millisecond)

@@ -41,7 +41,7 @@ func (r *rig) takeoverWork(old, next string, gap func()) (before, monitors int) 
 	}
 	time.Sleep(50 * time.Millisecond)
 	r.nodes[next].lead()
-	r.await(5*time.Second, "the next leader", func(v *fsm.State) bool { l, _ := v.Link("l1"); return l.Node == next && ready(v) })
+	r.await(5*time.Second, "the next leader", servedBy(next))
 	r.revive(old)
 	time.Sleep(2 * mirror.Quiet)
 	mu.Lock()
@@ -63,8 +63,12 @@ func TestTakeoverWorkIsIndependentOfSize(t *testing.T) {
 					time.Sleep(time.Second)
 					// The third leader's standby began in an epoch that had itself inherited.
 					for _, turn := range []string{"ab", "bc", "ca"} {
-						if before, monitors := r.takeoverWork(turn[:1], turn[1:], nil); before != 2 || monitors != 0 {
-							t.Errorf("%s: %d facts before the first event and %d monitor facts, want the inheritance and the status only", turn, before, monitors)
+						want := 2 // the inheritance and the status
+						if sw, _ := r.state().Switch("sw"); r.nodes[turn[1:]].link(sw.Link).State != StandingBy {
+							want++ // the call IDs of another link
+						}
+						if before, monitors := r.takeoverWork(turn[:1], turn[1:], nil); before != want || monitors != 0 {
+							t.Errorf("%s: %d facts before the first event and %d monitor facts, want %d and none", turn, before, monitors, want)
 						}
 					}
 					if n := r.state().Counters(); n.Unsynced+n.Repairs != 0 {

@@ -410,7 +410,7 @@ func (l *link) standBy(ctx context.Context, conn driver.Conn) {
 	s := l.config.Load().settings
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.m.current.Load() && s.Standby == Hot && l.vitals.proof.Traits().OwnMonitors && l.hot && !l.driven && l.standby == nil {
+	if l.m.current.Load() != nil && s.Standby == Hot && l.vitals.proof.Traits().OwnMonitors && l.hot && !l.driven && l.standby == nil {
 		l.standby = newHotStandby(ctx, l, conn, l.vitals.proof, s)
 		l.vitals.sink = l.standby.sink
 	}

@@ -133,15 +133,17 @@ type Manager struct {
 	policy   placement.Policy       // the placer's
 	placer   atomic.Pointer[placer] // nil: this node does not lead
 	draining atomic.Int32           // connections that are read on after leadership was lost
-	current  atomic.Bool            // the state is of now, not an old one that is being brought up to date
 	shared   sync.Map               // driver.Link.Shared
 
+	// current is when the state first became up to date; nil: it is still being read from the Raft log.
+	current    atomic.Pointer[time.Time]
 	busyReport atomic.Pointer[time.Time] // when a member last reported Busy; may be nil
 
 	// A link's lock comes before this one.
 	mu      sync.Mutex
 	links   map[string]*link
 	leaders map[string]*switchLeader // by switch; nil: this node doesn't lead
+	plans   map[string][]string      // by switch: the links on which the leader wants this node to stand by
 	changed chan struct{}            // closed when a link or the leadership changes
 	run     context.Context
 	looked  chan struct{} // closed once the state's links are there
@@ -159,7 +161,7 @@ func New(o Options) *Manager {
 		run: none, looked: make(chan struct{}),
 		o: o, log: o.Logger, metrics: newMetrics(o.Metrics, o.Logger),
 		policy: placement.Policy{Nearest: o.Nearest, Site: o.PreferredSite},
-		links:  make(map[string]*link), changed: make(chan struct{}),
+		links:  make(map[string]*link), plans: make(map[string][]string), changed: make(chan struct{}),
 	}
 	if o.Metrics != nil {
 		if err := o.Metrics.Register(gauges{m}); err != nil {
@@ -219,7 +221,8 @@ const provisionGap = 10 * time.Millisecond
 // provision makes the links what the state wants.
 func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 	if self, ok := v.Node(m.o.NodeID); (m.o.Boot == "" || ok && self.BootId == m.o.Boot) && !m.catchingUp() {
-		if !m.current.Swap(true) {
+		if m.current.Load() == nil {
+			m.current.Store(new(time.Now()))
 			for _, l := range m.all() {
 				l.poke()
 			}
@@ -247,14 +250,6 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 			m.mu.Unlock()
 			m.wg.Go(func() { l.run(ctx) })
 		}
-		var open, hot bool
-		if m.leads() {
-			open, hot = m.planned(l, p.Switch)
-		} else {
-			hot = l.followed(v)
-			open = hot && !l.cold() && m.reaches(sw)
-		}
-		l.want(!p.Disabled && open, hot)
 	}
 	for _, l := range m.all() {
 		if !seen[l.name] {
@@ -262,7 +257,17 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 			delete(m.links, l.name)
 			m.mu.Unlock()
 			l.retire()
+			continue
 		}
+		c := l.config.Load()
+		var open, hot bool
+		if m.leads() {
+			open, hot = m.planned(l, c.Switch)
+		} else {
+			open, hot = l.followerUse()
+			open = open && !l.cold() && m.reaches(c.sw)
+		}
+		l.want(!c.Disabled && open, hot)
 	}
 }
 

@@ -175,6 +175,7 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 	if !v.standing.IsZero() {
 		p.Standby = time.Since(v.standing)
 	}
+	p.Starting = l.standby != nil && l.standby.complete.IsZero()
 	p.Limited, ok = l.standby != nil && v.limited, !v.mute()
 	l.mu.Unlock()
 	v.proof.Describe(l.m.o.Replica.View(), &p, needed)

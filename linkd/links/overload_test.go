@@ -104,8 +104,7 @@ func TestRestartedNodeStandsByOnceItHasCaughtUp(t *testing.T) {
 				o.Busy, o.Late = func() bool { return true }, func() time.Duration { return time.Duration(late.Load()) }
 			}
 		})
-		sw, _ := r.state().Switch("sw")
-		monitors := func(node string) int { return r.nodes[node].link(sw.Link).Monitors }
+		monitors := func(node string) int { return r.nodes[node].link("l1").Monitors + r.nodes[node].link("l2").Monitors }
 		if monitors("b") != 0 || monitors("c") == 0 {
 			t.Errorf("the node that is far behind has %d monitors, and the other follower %d", monitors("b"), monitors("c"))
 		}

@@ -42,6 +42,7 @@ type placer struct {
 	down     map[string]time.Time // since when each switch has not been served
 	retried  map[string]bool      // its links were retried, because another node has one
 	measured time.Time
+	planner  planner
 	warned   map[string]bool // about a failed transfer to these nodes
 	// When a move last failed. An optional one must not delay an urgent one.
 	optionalFailed, urgentFailed time.Time
@@ -215,6 +216,7 @@ func (p *placer) ask(ctx context.Context, r route, from *source, s placement.Sur
 // request is the next survey.
 func (p *placer) request(c *placement.Cluster) placement.Survey {
 	s := placement.Survey{Switches: make(map[string]placement.Activity), Driven: p.m.drivenSwitches(p.term)}
+	s.Standbys = p.planner.standbys(p.m, p.term, c)
 	if p.m.o.LogTime != nil {
 		s.LogMS = p.m.o.LogTime.NowMS()
 	}

@@ -379,6 +379,15 @@ func ready(v *fsm.State) bool {
 	return sw.LinkUp && sw.Ready && v.UnverifiedCount() == 0
 }
 
+// servedBy returns a test for a ready switch whose active link is on a node.
+func servedBy(node string) func(*fsm.State) bool {
+	return func(v *fsm.State) bool {
+		sw, _ := v.Switch("sw")
+		active, _ := v.Link(sw.Link)
+		return active.GetNode() == node && ready(v)
+	}
+}
+
 // held is a call as the state or the switch has it.
 type held map[string]string // device → state
 

@@ -71,6 +71,8 @@ type Settings struct {
 	// stored only when set.
 	PublicNumbers setting.List `hcl:"public_numbers" form:"numbers"`
 
+	// Site is the setting of the link block; empty: unknown.
+	Site string `option:"site" form:"name"`
 	// TLSApplied is driver.TLSApplied. No file has it: reading a file sets it.
 	TLSApplied bool `option:"tls_applied"`
 	// MaxOutstanding are requests without an answer at once, a quarter of them clients' alone.
@@ -110,7 +112,7 @@ func settingsOf(drivers driver.Protocols, sw *fsm.Switch, l *fsm.Link) (Settings
 
 // leadersOptions are those that only a switch's leader goes by: no connection is opened anew
 // for them.
-var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all", "relay", "public_numbers"}
+var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all", "relay", "public_numbers", "site"}
 
 // tlsOptions are those that an active link does not keep when they change.
 var tlsOptions = []string{"csta_tls", "ami_tls", "ami_ca_file", "tls", "tls_server_name", driver.TLSApplied}

@@ -5,7 +5,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -76,8 +75,8 @@ func TestStanding(t *testing.T) {
 			t.Errorf("b stands at %d, c at %d", b, c)
 		}
 		time.Sleep(2 * mirror.Quiet)
-		if b, c := r.nodes["b"].links.Standing(), r.nodes["c"].links.Standing(); b != c {
-			t.Errorf("later b stands at %d, c at %d", b, c)
+		if b, c := r.nodes["b"].links.Standing(), r.nodes["c"].links.Standing(); b != c+1 {
+			t.Errorf("later b stands at %d on the link in use, and c at %d on the other", b, c)
 		}
 	})
 }
@@ -104,5 +103,5 @@ func TestUnprovenStandbyRanksLower(t *testing.T) {
 func (r *rig) leads(node string) {
 	r.t.Helper()
 	r.nodes[node].lead()
-	r.await(5*time.Second, node+" leads", func(v *fsm.State) bool { l, _ := v.Link("l1"); return l.Node == node && ready(v) })
+	r.await(5*time.Second, node+" leads", servedBy(node))
 }

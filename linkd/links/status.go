@@ -31,21 +31,28 @@ type LinkInfo struct {
 	Standby Standby
 	// Covered counts the active link's monitors that this connection would continue without a gap.
 	Covered int
+	// CoversAll is true if those include every device that a client monitors.
+	CoversAll bool
+	Site      string // empty: unknown
 }
 
 // Standing is how well this node could lead: each link that it could drive at once counts,
 // once more if its monitors are old enough, and once more if it has proved that nothing would be lost.
-// A large or busy system needs much longer for that proof.
+// A large or busy system needs much longer for that proof. A proved standby on the link in use counts
+// once more, because it spares the cluster a change of link.
 func (m *Manager) Standing() (n int) {
 	for _, l := range m.all() {
 		if s := l.status().State; s == StandingBy || s == Active || s == Draining {
 			n++
 		}
-		if l.aligned() {
+		switch {
+		case !l.aligned():
+		case !l.wasEstablished():
 			n++
-			if l.wasEstablished() {
-				n++
-			}
+		case l.name != l.config.Load().sw.Link:
+			n += 2
+		default:
+			n += 3
 		}
 	}
 	return n
@@ -58,6 +65,7 @@ func (m *Manager) Status() (all []LinkInfo) {
 		n := l.status()
 		if n.State == StandingBy {
 			n.Standby, n.Covered = l.cover()
+			n.CoversAll = l.continuesWithoutGap()
 		}
 		if n.State == StandingBy && leading {
 			n.State = Spare
@@ -79,12 +87,17 @@ func (l *link) cover() (mode Standby, covered int) {
 		mode = Hot
 	}
 	l.mu.Unlock()
-	if open {
-		if covered, ok := v.proof.Covered(l.m.o.Replica.View()); ok {
-			return mode, covered
-		}
+	if !open {
+		return Warm, 0
 	}
-	return Warm, 0
+	covered, receives := v.proof.Covered(l.m.o.Replica.View())
+	if !receives {
+		return Warm, 0
+	}
+	if _, works := l.path(false); !works {
+		return mode, 0
+	}
+	return mode, covered
 }
 
 func (l *link) status() LinkInfo {
@@ -93,6 +106,7 @@ func (l *link) status() LinkInfo {
 	defer l.mu.Unlock()
 	n := l.info
 	n.Name, n.Switch, n.Address, n.Priority = l.name, c.Switch, c.Address, c.Priority
+	n.Site = c.settings.Site
 	if l.conn != nil {
 		n.Outdated = l.driven && !c.sameConnection(l.opened)
 		c := l.conn.Info()

@@ -46,6 +46,7 @@ func (m *Manager) surveyed(s placement.Survey) placement.Report {
 	if s.Release != nil {
 		m.released.add(s.Release)
 	}
+	m.notePlans(s.Standbys)
 	for _, l := range m.all() {
 		sw := l.config.Load().Switch
 		if sw == s.Yield && !m.leads() {
@@ -73,7 +74,13 @@ func (m *Manager) paths(needed []string) placement.Report {
 		if !ok {
 			continue
 		}
+		p.Links = append(r[sw].Links, l.name)
+		slices.Sort(p.Links)
+		if !l.besideActiveLink() {
+			p.RTT = 0
+		}
 		if o, known := r[sw]; known {
+			p.Starting = p.Starting && o.Starting
 			p.Activity, p.Tunnelled = latest(p.Activity, o.Activity), p.Tunnelled && o.Tunnelled
 			if o.Standby > p.Standby {
 				p.Gap = o.Gap
@@ -92,6 +99,14 @@ func (m *Manager) paths(needed []string) placement.Report {
 		r[sw] = p
 	}
 	return r
+}
+
+// besideActiveLink reports whether the link names the same site as the link in use. Only then does its
+// round trip show how near this node is to that link.
+func (l *link) besideActiveLink() bool {
+	c := l.config.Load()
+	active := l.m.link(c.sw.Link)
+	return active == nil || active.config.Load().settings.Site == c.settings.Site
 }
 
 func latest(a, b placement.Activity) placement.Activity {

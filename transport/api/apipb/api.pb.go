@@ -73,7 +73,7 @@ func (x ChangeLinkRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChangeLinkRequest_Action.Descriptor instead.
 func (ChangeLinkRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{31, 0}
+	return file_api_proto_rawDescGZIP(), []int{33, 0}
 }
 
 // NotLeader is the detail of an UNAVAILABLE error: the node doesn't lead and
@@ -364,6 +364,7 @@ type StatusResponse struct {
 	Findings      []*Finding  `protobuf:"bytes,16,rep,name=findings,proto3" json:"findings,omitempty"`
 	Links         []*LinkInfo `protobuf:"bytes,17,rep,name=links,proto3" json:"links,omitempty"`                             // on every node
 	EdgeHealth    string      `protobuf:"bytes,30,opt,name=edge_health,json=edgeHealth,proto3" json:"edge_health,omitempty"` // ok, degraded or unhealthy, from the findings about edges, which health leaves out; empty: there is no edge
+	Survival      *Survival   `protobuf:"bytes,31,opt,name=survival,proto3" json:"survival,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -524,6 +525,166 @@ func (x *StatusResponse) GetEdgeHealth() string {
 	return ""
 }
 
+func (x *StatusResponse) GetSurvival() *Survival {
+	if x != nil {
+		return x.Survival
+	}
+	return nil
+}
+
+// Survival says which single failures the cluster would survive now without losing events.
+type Survival struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Survives      bool                   `protobuf:"varint,1,opt,name=survives,proto3" json:"survives,omitempty"` // every one of losses
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`          // one sentence, with the worst loss and its remedy
+	Losses        []*Loss                `protobuf:"bytes,3,rep,name=losses,proto3" json:"losses,omitempty"`      // of each node, link and site
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Survival) Reset() {
+	*x = Survival{}
+	mi := &file_api_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Survival) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Survival) ProtoMessage() {}
+
+func (x *Survival) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Survival.ProtoReflect.Descriptor instead.
+func (*Survival) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Survival) GetSurvives() bool {
+	if x != nil {
+		return x.Survives
+	}
+	return false
+}
+
+func (x *Survival) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Survival) GetLosses() []*Loss {
+	if x != nil {
+		return x.Losses
+	}
+	return nil
+}
+
+type Loss struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // node, link or site
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Survived      bool                   `protobuf:"varint,3,opt,name=survived,proto3" json:"survived,omitempty"` // a quorum remains, and no switch has a gap
+	Quorum        bool                   `protobuf:"varint,4,opt,name=quorum,proto3" json:"quorum,omitempty"`
+	Switches      []string               `protobuf:"bytes,5,rep,name=switches,proto3" json:"switches,omitempty"` // that would have a gap
+	Devices       uint64                 `protobuf:"varint,6,opt,name=devices,proto3" json:"devices,omitempty"`  // their monitored devices that would have one
+	Remedy        string                 `protobuf:"bytes,7,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Loss) Reset() {
+	*x = Loss{}
+	mi := &file_api_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Loss) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Loss) ProtoMessage() {}
+
+func (x *Loss) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Loss.ProtoReflect.Descriptor instead.
+func (*Loss) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Loss) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Loss) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Loss) GetSurvived() bool {
+	if x != nil {
+		return x.Survived
+	}
+	return false
+}
+
+func (x *Loss) GetQuorum() bool {
+	if x != nil {
+		return x.Quorum
+	}
+	return false
+}
+
+func (x *Loss) GetSwitches() []string {
+	if x != nil {
+		return x.Switches
+	}
+	return nil
+}
+
+func (x *Loss) GetDevices() uint64 {
+	if x != nil {
+		return x.Devices
+	}
+	return 0
+}
+
+func (x *Loss) GetRemedy() string {
+	if x != nil {
+		return x.Remedy
+	}
+	return ""
+}
+
 type Counter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -534,7 +695,7 @@ type Counter struct {
 
 func (x *Counter) Reset() {
 	*x = Counter{}
-	mi := &file_api_proto_msgTypes[5]
+	mi := &file_api_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +707,7 @@ func (x *Counter) String() string {
 func (*Counter) ProtoMessage() {}
 
 func (x *Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[5]
+	mi := &file_api_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +720,7 @@ func (x *Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counter.ProtoReflect.Descriptor instead.
 func (*Counter) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{5}
+	return file_api_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Counter) GetName() string {
@@ -610,7 +771,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_api_proto_msgTypes[6]
+	mi := &file_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -622,7 +783,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[6]
+	mi := &file_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -635,7 +796,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{6}
+	return file_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Member) GetId() string {
@@ -825,7 +986,7 @@ type Unreached struct {
 
 func (x *Unreached) Reset() {
 	*x = Unreached{}
-	mi := &file_api_proto_msgTypes[7]
+	mi := &file_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +998,7 @@ func (x *Unreached) String() string {
 func (*Unreached) ProtoMessage() {}
 
 func (x *Unreached) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[7]
+	mi := &file_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +1011,7 @@ func (x *Unreached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreached.ProtoReflect.Descriptor instead.
 func (*Unreached) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{7}
+	return file_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Unreached) GetId() string {
@@ -891,7 +1052,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_api_proto_msgTypes[8]
+	mi := &file_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -903,7 +1064,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[8]
+	mi := &file_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -916,7 +1077,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{8}
+	return file_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Finding) GetHealth() string {
@@ -992,7 +1153,7 @@ type SwitchStatus struct {
 
 func (x *SwitchStatus) Reset() {
 	*x = SwitchStatus{}
-	mi := &file_api_proto_msgTypes[9]
+	mi := &file_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1004,7 +1165,7 @@ func (x *SwitchStatus) String() string {
 func (*SwitchStatus) ProtoMessage() {}
 
 func (x *SwitchStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[9]
+	mi := &file_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1017,7 +1178,7 @@ func (x *SwitchStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchStatus.ProtoReflect.Descriptor instead.
 func (*SwitchStatus) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{9}
+	return file_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SwitchStatus) GetName() string {
@@ -1143,7 +1304,7 @@ type AlarmsRequest struct {
 
 func (x *AlarmsRequest) Reset() {
 	*x = AlarmsRequest{}
-	mi := &file_api_proto_msgTypes[10]
+	mi := &file_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1316,7 @@ func (x *AlarmsRequest) String() string {
 func (*AlarmsRequest) ProtoMessage() {}
 
 func (x *AlarmsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[10]
+	mi := &file_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1329,7 @@ func (x *AlarmsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmsRequest.ProtoReflect.Descriptor instead.
 func (*AlarmsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{10}
+	return file_api_proto_rawDescGZIP(), []int{12}
 }
 
 type AlarmsResponse struct {
@@ -1181,7 +1342,7 @@ type AlarmsResponse struct {
 
 func (x *AlarmsResponse) Reset() {
 	*x = AlarmsResponse{}
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1193,7 +1354,7 @@ func (x *AlarmsResponse) String() string {
 func (*AlarmsResponse) ProtoMessage() {}
 
 func (x *AlarmsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1206,7 +1367,7 @@ func (x *AlarmsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmsResponse.ProtoReflect.Descriptor instead.
 func (*AlarmsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{11}
+	return file_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AlarmsResponse) GetApplied() *Applied {
@@ -1240,7 +1401,7 @@ type AlarmInfo struct {
 
 func (x *AlarmInfo) Reset() {
 	*x = AlarmInfo{}
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1252,7 +1413,7 @@ func (x *AlarmInfo) String() string {
 func (*AlarmInfo) ProtoMessage() {}
 
 func (x *AlarmInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1265,7 +1426,7 @@ func (x *AlarmInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmInfo.ProtoReflect.Descriptor instead.
 func (*AlarmInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{12}
+	return file_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AlarmInfo) GetId() uint64 {
@@ -1333,7 +1494,7 @@ type TransferLeaderRequest struct {
 
 func (x *TransferLeaderRequest) Reset() {
 	*x = TransferLeaderRequest{}
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1345,7 +1506,7 @@ func (x *TransferLeaderRequest) String() string {
 func (*TransferLeaderRequest) ProtoMessage() {}
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1358,7 +1519,7 @@ func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{13}
+	return file_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TransferLeaderRequest) GetTo() string {
@@ -1379,7 +1540,7 @@ type TransferLeaderResponse struct {
 
 func (x *TransferLeaderResponse) Reset() {
 	*x = TransferLeaderResponse{}
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1552,7 @@ func (x *TransferLeaderResponse) String() string {
 func (*TransferLeaderResponse) ProtoMessage() {}
 
 func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1565,7 @@ func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{14}
+	return file_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TransferLeaderResponse) GetFrom() string {
@@ -1439,7 +1600,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1612,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1625,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{15}
+	return file_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RemoveMemberRequest) GetId() string {
@@ -1493,7 +1654,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1666,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1679,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{16}
+	return file_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RemoveMemberResponse) GetId() string {
@@ -1560,7 +1721,7 @@ type DrainMemberRequest struct {
 
 func (x *DrainMemberRequest) Reset() {
 	*x = DrainMemberRequest{}
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1733,7 @@ func (x *DrainMemberRequest) String() string {
 func (*DrainMemberRequest) ProtoMessage() {}
 
 func (x *DrainMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1746,7 @@ func (x *DrainMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainMemberRequest.ProtoReflect.Descriptor instead.
 func (*DrainMemberRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{17}
+	return file_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DrainMemberRequest) GetId() string {
@@ -1613,7 +1774,7 @@ type DrainMemberResponse struct {
 
 func (x *DrainMemberResponse) Reset() {
 	*x = DrainMemberResponse{}
-	mi := &file_api_proto_msgTypes[18]
+	mi := &file_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1625,7 +1786,7 @@ func (x *DrainMemberResponse) String() string {
 func (*DrainMemberResponse) ProtoMessage() {}
 
 func (x *DrainMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[18]
+	mi := &file_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1638,7 +1799,7 @@ func (x *DrainMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainMemberResponse.ProtoReflect.Descriptor instead.
 func (*DrainMemberResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{18}
+	return file_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DrainMemberResponse) GetId() string {
@@ -1673,7 +1834,7 @@ type FailoverRequest struct {
 
 func (x *FailoverRequest) Reset() {
 	*x = FailoverRequest{}
-	mi := &file_api_proto_msgTypes[19]
+	mi := &file_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1846,7 @@ func (x *FailoverRequest) String() string {
 func (*FailoverRequest) ProtoMessage() {}
 
 func (x *FailoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[19]
+	mi := &file_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1859,7 @@ func (x *FailoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverRequest.ProtoReflect.Descriptor instead.
 func (*FailoverRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{19}
+	return file_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FailoverRequest) GetLocal() bool {
@@ -1719,7 +1880,7 @@ type FailoverResponse struct {
 
 func (x *FailoverResponse) Reset() {
 	*x = FailoverResponse{}
-	mi := &file_api_proto_msgTypes[20]
+	mi := &file_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +1892,7 @@ func (x *FailoverResponse) String() string {
 func (*FailoverResponse) ProtoMessage() {}
 
 func (x *FailoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[20]
+	mi := &file_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +1905,7 @@ func (x *FailoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverResponse.ProtoReflect.Descriptor instead.
 func (*FailoverResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{20}
+	return file_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FailoverResponse) GetApplied() *Applied {
@@ -1782,7 +1943,7 @@ type FailoverInfo struct {
 
 func (x *FailoverInfo) Reset() {
 	*x = FailoverInfo{}
-	mi := &file_api_proto_msgTypes[21]
+	mi := &file_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1794,7 +1955,7 @@ func (x *FailoverInfo) String() string {
 func (*FailoverInfo) ProtoMessage() {}
 
 func (x *FailoverInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[21]
+	mi := &file_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1807,7 +1968,7 @@ func (x *FailoverInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverInfo.ProtoReflect.Descriptor instead.
 func (*FailoverInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{21}
+	return file_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FailoverInfo) GetNode() string {
@@ -1862,7 +2023,7 @@ type FailoverGap struct {
 
 func (x *FailoverGap) Reset() {
 	*x = FailoverGap{}
-	mi := &file_api_proto_msgTypes[22]
+	mi := &file_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +2035,7 @@ func (x *FailoverGap) String() string {
 func (*FailoverGap) ProtoMessage() {}
 
 func (x *FailoverGap) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[22]
+	mi := &file_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +2048,7 @@ func (x *FailoverGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverGap.ProtoReflect.Descriptor instead.
 func (*FailoverGap) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{22}
+	return file_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FailoverGap) GetSwitch() string {
@@ -1915,7 +2076,7 @@ type FailoverStep struct {
 
 func (x *FailoverStep) Reset() {
 	*x = FailoverStep{}
-	mi := &file_api_proto_msgTypes[23]
+	mi := &file_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1927,7 +2088,7 @@ func (x *FailoverStep) String() string {
 func (*FailoverStep) ProtoMessage() {}
 
 func (x *FailoverStep) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[23]
+	mi := &file_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1940,7 +2101,7 @@ func (x *FailoverStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverStep.ProtoReflect.Descriptor instead.
 func (*FailoverStep) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{23}
+	return file_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FailoverStep) GetStep() string {
@@ -1974,7 +2135,7 @@ type RatesRequest struct {
 
 func (x *RatesRequest) Reset() {
 	*x = RatesRequest{}
-	mi := &file_api_proto_msgTypes[24]
+	mi := &file_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1986,7 +2147,7 @@ func (x *RatesRequest) String() string {
 func (*RatesRequest) ProtoMessage() {}
 
 func (x *RatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[24]
+	mi := &file_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1999,7 +2160,7 @@ func (x *RatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RatesRequest.ProtoReflect.Descriptor instead.
 func (*RatesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{24}
+	return file_api_proto_rawDescGZIP(), []int{26}
 }
 
 type RatesResponse struct {
@@ -2014,7 +2175,7 @@ type RatesResponse struct {
 
 func (x *RatesResponse) Reset() {
 	*x = RatesResponse{}
-	mi := &file_api_proto_msgTypes[25]
+	mi := &file_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2026,7 +2187,7 @@ func (x *RatesResponse) String() string {
 func (*RatesResponse) ProtoMessage() {}
 
 func (x *RatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[25]
+	mi := &file_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2039,7 +2200,7 @@ func (x *RatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RatesResponse.ProtoReflect.Descriptor instead.
 func (*RatesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{25}
+	return file_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RatesResponse) GetApplied() *Applied {
@@ -2082,7 +2243,7 @@ type SwitchRates struct {
 
 func (x *SwitchRates) Reset() {
 	*x = SwitchRates{}
-	mi := &file_api_proto_msgTypes[26]
+	mi := &file_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2094,7 +2255,7 @@ func (x *SwitchRates) String() string {
 func (*SwitchRates) ProtoMessage() {}
 
 func (x *SwitchRates) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[26]
+	mi := &file_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2107,7 +2268,7 @@ func (x *SwitchRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchRates.ProtoReflect.Descriptor instead.
 func (*SwitchRates) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{26}
+	return file_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SwitchRates) GetSwitch() string {
@@ -2147,7 +2308,7 @@ type LinksRequest struct {
 
 func (x *LinksRequest) Reset() {
 	*x = LinksRequest{}
-	mi := &file_api_proto_msgTypes[27]
+	mi := &file_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2159,7 +2320,7 @@ func (x *LinksRequest) String() string {
 func (*LinksRequest) ProtoMessage() {}
 
 func (x *LinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[27]
+	mi := &file_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2172,7 +2333,7 @@ func (x *LinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinksRequest.ProtoReflect.Descriptor instead.
 func (*LinksRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{27}
+	return file_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LinksRequest) GetLocal() bool {
@@ -2192,7 +2353,7 @@ type LinksResponse struct {
 
 func (x *LinksResponse) Reset() {
 	*x = LinksResponse{}
-	mi := &file_api_proto_msgTypes[28]
+	mi := &file_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2204,7 +2365,7 @@ func (x *LinksResponse) String() string {
 func (*LinksResponse) ProtoMessage() {}
 
 func (x *LinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[28]
+	mi := &file_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2217,7 +2378,7 @@ func (x *LinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinksResponse.ProtoReflect.Descriptor instead.
 func (*LinksResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{28}
+	return file_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LinksResponse) GetApplied() *Applied {
@@ -2259,13 +2420,15 @@ type LinkInfo struct {
 	Standby           string                 `protobuf:"bytes,21,opt,name=standby,proto3" json:"standby,omitempty"`                    // the mode in effect on an open connection that is not active: hot or warm
 	Covered           uint64                 `protobuf:"varint,22,opt,name=covered,proto3" json:"covered,omitempty"`                   // devices that it would continue without a gap
 	BrokenAssumptions []*BrokenAssumption    `protobuf:"bytes,23,rep,name=broken_assumptions,json=brokenAssumptions,proto3" json:"broken_assumptions,omitempty"`
+	CoversAll         bool                   `protobuf:"varint,24,opt,name=covers_all,json=coversAll,proto3" json:"covers_all,omitempty"` // covered includes every device that a client monitors
+	Site              string                 `protobuf:"bytes,25,opt,name=site,proto3" json:"site,omitempty"`                             // of the link; empty: unknown
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *LinkInfo) Reset() {
 	*x = LinkInfo{}
-	mi := &file_api_proto_msgTypes[29]
+	mi := &file_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2440,7 @@ func (x *LinkInfo) String() string {
 func (*LinkInfo) ProtoMessage() {}
 
 func (x *LinkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[29]
+	mi := &file_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2453,7 @@ func (x *LinkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkInfo.ProtoReflect.Descriptor instead.
 func (*LinkInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{29}
+	return file_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LinkInfo) GetName() string {
@@ -2454,6 +2617,20 @@ func (x *LinkInfo) GetBrokenAssumptions() []*BrokenAssumption {
 	return nil
 }
 
+func (x *LinkInfo) GetCoversAll() bool {
+	if x != nil {
+		return x.CoversAll
+	}
+	return false
+}
+
+func (x *LinkInfo) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
 // BrokenAssumption is a recent measurement that contradicts an assumption of the guarantees about the switch.
 type BrokenAssumption struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2466,7 +2643,7 @@ type BrokenAssumption struct {
 
 func (x *BrokenAssumption) Reset() {
 	*x = BrokenAssumption{}
-	mi := &file_api_proto_msgTypes[30]
+	mi := &file_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2478,7 +2655,7 @@ func (x *BrokenAssumption) String() string {
 func (*BrokenAssumption) ProtoMessage() {}
 
 func (x *BrokenAssumption) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[30]
+	mi := &file_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2491,7 +2668,7 @@ func (x *BrokenAssumption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokenAssumption.ProtoReflect.Descriptor instead.
 func (*BrokenAssumption) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{30}
+	return file_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BrokenAssumption) GetName() string {
@@ -2530,7 +2707,7 @@ type ChangeLinkRequest struct {
 
 func (x *ChangeLinkRequest) Reset() {
 	*x = ChangeLinkRequest{}
-	mi := &file_api_proto_msgTypes[31]
+	mi := &file_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2719,7 @@ func (x *ChangeLinkRequest) String() string {
 func (*ChangeLinkRequest) ProtoMessage() {}
 
 func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[31]
+	mi := &file_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2732,7 @@ func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkRequest.ProtoReflect.Descriptor instead.
 func (*ChangeLinkRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{31}
+	return file_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ChangeLinkRequest) GetLink() string {
@@ -2599,7 +2776,7 @@ type ChangeLinkResponse struct {
 
 func (x *ChangeLinkResponse) Reset() {
 	*x = ChangeLinkResponse{}
-	mi := &file_api_proto_msgTypes[32]
+	mi := &file_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2788,7 @@ func (x *ChangeLinkResponse) String() string {
 func (*ChangeLinkResponse) ProtoMessage() {}
 
 func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[32]
+	mi := &file_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2801,7 @@ func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkResponse.ProtoReflect.Descriptor instead.
 func (*ChangeLinkResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{32}
+	return file_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ChangeLinkResponse) GetLink() string {
@@ -2678,7 +2855,7 @@ type CallsRequest struct {
 
 func (x *CallsRequest) Reset() {
 	*x = CallsRequest{}
-	mi := &file_api_proto_msgTypes[33]
+	mi := &file_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2867,7 @@ func (x *CallsRequest) String() string {
 func (*CallsRequest) ProtoMessage() {}
 
 func (x *CallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[33]
+	mi := &file_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2880,7 @@ func (x *CallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRequest.ProtoReflect.Descriptor instead.
 func (*CallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{33}
+	return file_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CallsRequest) GetRead() *Read {
@@ -2774,7 +2951,7 @@ type CallsResponse struct {
 
 func (x *CallsResponse) Reset() {
 	*x = CallsResponse{}
-	mi := &file_api_proto_msgTypes[34]
+	mi := &file_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2786,7 +2963,7 @@ func (x *CallsResponse) String() string {
 func (*CallsResponse) ProtoMessage() {}
 
 func (x *CallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[34]
+	mi := &file_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2799,7 +2976,7 @@ func (x *CallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsResponse.ProtoReflect.Descriptor instead.
 func (*CallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{34}
+	return file_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CallsResponse) GetApplied() *Applied {
@@ -2854,7 +3031,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_api_proto_msgTypes[35]
+	mi := &file_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +3043,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[35]
+	mi := &file_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +3056,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{35}
+	return file_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CallInfo) GetId() uint64 {
@@ -3004,7 +3181,7 @@ type VariableInfo struct {
 
 func (x *VariableInfo) Reset() {
 	*x = VariableInfo{}
-	mi := &file_api_proto_msgTypes[36]
+	mi := &file_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3016,7 +3193,7 @@ func (x *VariableInfo) String() string {
 func (*VariableInfo) ProtoMessage() {}
 
 func (x *VariableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[36]
+	mi := &file_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3029,7 +3206,7 @@ func (x *VariableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VariableInfo.ProtoReflect.Descriptor instead.
 func (*VariableInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{36}
+	return file_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *VariableInfo) GetName() string {
@@ -3056,7 +3233,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_api_proto_msgTypes[37]
+	mi := &file_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3245,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[37]
+	mi := &file_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3258,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{37}
+	return file_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CallName) GetLink() string {
@@ -3109,7 +3286,7 @@ type PartyInfo struct {
 
 func (x *PartyInfo) Reset() {
 	*x = PartyInfo{}
-	mi := &file_api_proto_msgTypes[38]
+	mi := &file_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3121,7 +3298,7 @@ func (x *PartyInfo) String() string {
 func (*PartyInfo) ProtoMessage() {}
 
 func (x *PartyInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[38]
+	mi := &file_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3134,7 +3311,7 @@ func (x *PartyInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartyInfo.ProtoReflect.Descriptor instead.
 func (*PartyInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{38}
+	return file_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PartyInfo) GetDevice() string {
@@ -3174,7 +3351,7 @@ type DevicesRequest struct {
 
 func (x *DevicesRequest) Reset() {
 	*x = DevicesRequest{}
-	mi := &file_api_proto_msgTypes[39]
+	mi := &file_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3186,7 +3363,7 @@ func (x *DevicesRequest) String() string {
 func (*DevicesRequest) ProtoMessage() {}
 
 func (x *DevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[39]
+	mi := &file_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3199,7 +3376,7 @@ func (x *DevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DevicesRequest.ProtoReflect.Descriptor instead.
 func (*DevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{39}
+	return file_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DevicesRequest) GetRead() *Read {
@@ -3262,7 +3439,7 @@ type DevicesResponse struct {
 
 func (x *DevicesResponse) Reset() {
 	*x = DevicesResponse{}
-	mi := &file_api_proto_msgTypes[40]
+	mi := &file_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3451,7 @@ func (x *DevicesResponse) String() string {
 func (*DevicesResponse) ProtoMessage() {}
 
 func (x *DevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[40]
+	mi := &file_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3464,7 @@ func (x *DevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DevicesResponse.ProtoReflect.Descriptor instead.
 func (*DevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{40}
+	return file_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DevicesResponse) GetApplied() *Applied {
@@ -3344,7 +3521,7 @@ type DeviceInfo struct {
 
 func (x *DeviceInfo) Reset() {
 	*x = DeviceInfo{}
-	mi := &file_api_proto_msgTypes[41]
+	mi := &file_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3356,7 +3533,7 @@ func (x *DeviceInfo) String() string {
 func (*DeviceInfo) ProtoMessage() {}
 
 func (x *DeviceInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[41]
+	mi := &file_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3369,7 +3546,7 @@ func (x *DeviceInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceInfo.ProtoReflect.Descriptor instead.
 func (*DeviceInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{41}
+	return file_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DeviceInfo) GetSwitch() string {
@@ -3558,7 +3735,7 @@ type SignOnInfo struct {
 
 func (x *SignOnInfo) Reset() {
 	*x = SignOnInfo{}
-	mi := &file_api_proto_msgTypes[42]
+	mi := &file_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3570,7 +3747,7 @@ func (x *SignOnInfo) String() string {
 func (*SignOnInfo) ProtoMessage() {}
 
 func (x *SignOnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[42]
+	mi := &file_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3583,7 +3760,7 @@ func (x *SignOnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOnInfo.ProtoReflect.Descriptor instead.
 func (*SignOnInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{42}
+	return file_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SignOnInfo) GetBy() string {
@@ -3620,7 +3797,7 @@ type AgentInfo struct {
 
 func (x *AgentInfo) Reset() {
 	*x = AgentInfo{}
-	mi := &file_api_proto_msgTypes[43]
+	mi := &file_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3632,7 +3809,7 @@ func (x *AgentInfo) String() string {
 func (*AgentInfo) ProtoMessage() {}
 
 func (x *AgentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[43]
+	mi := &file_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3645,7 +3822,7 @@ func (x *AgentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentInfo.ProtoReflect.Descriptor instead.
 func (*AgentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{43}
+	return file_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AgentInfo) GetAgent() string {
@@ -3694,7 +3871,7 @@ type ForwardInfo struct {
 
 func (x *ForwardInfo) Reset() {
 	*x = ForwardInfo{}
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3706,7 +3883,7 @@ func (x *ForwardInfo) String() string {
 func (*ForwardInfo) ProtoMessage() {}
 
 func (x *ForwardInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3719,7 +3896,7 @@ func (x *ForwardInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardInfo.ProtoReflect.Descriptor instead.
 func (*ForwardInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{44}
+	return file_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ForwardInfo) GetType() string {
@@ -3760,7 +3937,7 @@ type PutDevicesRequest struct {
 
 func (x *PutDevicesRequest) Reset() {
 	*x = PutDevicesRequest{}
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +3949,7 @@ func (x *PutDevicesRequest) String() string {
 func (*PutDevicesRequest) ProtoMessage() {}
 
 func (x *PutDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +3962,7 @@ func (x *PutDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevicesRequest.ProtoReflect.Descriptor instead.
 func (*PutDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{45}
+	return file_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PutDevicesRequest) GetSwitch() string {
@@ -3826,7 +4003,7 @@ type PlannedDevices struct {
 
 func (x *PlannedDevices) Reset() {
 	*x = PlannedDevices{}
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +4015,7 @@ func (x *PlannedDevices) String() string {
 func (*PlannedDevices) ProtoMessage() {}
 
 func (x *PlannedDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +4028,7 @@ func (x *PlannedDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedDevices.ProtoReflect.Descriptor instead.
 func (*PlannedDevices) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{46}
+	return file_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PlannedDevices) GetSwitch() string {
@@ -3881,7 +4058,7 @@ type PutDevicesResponse struct {
 
 func (x *PutDevicesResponse) Reset() {
 	*x = PutDevicesResponse{}
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3893,7 +4070,7 @@ func (x *PutDevicesResponse) String() string {
 func (*PutDevicesResponse) ProtoMessage() {}
 
 func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3906,7 +4083,7 @@ func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevicesResponse.ProtoReflect.Descriptor instead.
 func (*PutDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{47}
+	return file_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PutDevicesResponse) GetResults() []*DeviceResult {
@@ -3956,7 +4133,7 @@ type DeviceResult struct {
 
 func (x *DeviceResult) Reset() {
 	*x = DeviceResult{}
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3968,7 +4145,7 @@ func (x *DeviceResult) String() string {
 func (*DeviceResult) ProtoMessage() {}
 
 func (x *DeviceResult) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3981,7 +4158,7 @@ func (x *DeviceResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceResult.ProtoReflect.Descriptor instead.
 func (*DeviceResult) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{48}
+	return file_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DeviceResult) GetId() string {
@@ -4024,7 +4201,7 @@ type DeleteDevicesRequest struct {
 
 func (x *DeleteDevicesRequest) Reset() {
 	*x = DeleteDevicesRequest{}
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4036,7 +4213,7 @@ func (x *DeleteDevicesRequest) String() string {
 func (*DeleteDevicesRequest) ProtoMessage() {}
 
 func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4049,7 +4226,7 @@ func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{49}
+	return file_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DeleteDevicesRequest) GetSwitch() string {
@@ -4083,7 +4260,7 @@ type DeleteDevicesResponse struct {
 
 func (x *DeleteDevicesResponse) Reset() {
 	*x = DeleteDevicesResponse{}
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4095,7 +4272,7 @@ func (x *DeleteDevicesResponse) String() string {
 func (*DeleteDevicesResponse) ProtoMessage() {}
 
 func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4108,7 +4285,7 @@ func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{50}
+	return file_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DeleteDevicesResponse) GetResults() []*DeviceResult {
@@ -4141,7 +4318,7 @@ type ApplyRequest struct {
 
 func (x *ApplyRequest) Reset() {
 	*x = ApplyRequest{}
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4153,7 +4330,7 @@ func (x *ApplyRequest) String() string {
 func (*ApplyRequest) ProtoMessage() {}
 
 func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4166,7 +4343,7 @@ func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{51}
+	return file_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ApplyRequest) GetName() string {
@@ -4211,7 +4388,7 @@ type ApplyResponse struct {
 
 func (x *ApplyResponse) Reset() {
 	*x = ApplyResponse{}
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4223,7 +4400,7 @@ func (x *ApplyResponse) String() string {
 func (*ApplyResponse) ProtoMessage() {}
 
 func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4236,7 +4413,7 @@ func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{52}
+	return file_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ApplyResponse) GetApplied() *Applied {
@@ -4292,7 +4469,7 @@ type SetupChange struct {
 
 func (x *SetupChange) Reset() {
 	*x = SetupChange{}
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4304,7 +4481,7 @@ func (x *SetupChange) String() string {
 func (*SetupChange) ProtoMessage() {}
 
 func (x *SetupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4317,7 +4494,7 @@ func (x *SetupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupChange.ProtoReflect.Descriptor instead.
 func (*SetupChange) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{53}
+	return file_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SetupChange) GetAction() string {
@@ -4350,7 +4527,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4362,7 +4539,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4375,7 +4552,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{54}
+	return file_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExportRequest) GetRead() *Read {
@@ -4395,7 +4572,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4407,7 +4584,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4420,7 +4597,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{55}
+	return file_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExportResponse) GetApplied() *Applied {
@@ -4447,7 +4624,7 @@ type SessionsRequest struct {
 
 func (x *SessionsRequest) Reset() {
 	*x = SessionsRequest{}
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4459,7 +4636,7 @@ func (x *SessionsRequest) String() string {
 func (*SessionsRequest) ProtoMessage() {}
 
 func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4472,7 +4649,7 @@ func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
 func (*SessionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{56}
+	return file_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SessionsRequest) GetRead() *Read {
@@ -4499,7 +4676,7 @@ type SessionsResponse struct {
 
 func (x *SessionsResponse) Reset() {
 	*x = SessionsResponse{}
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4511,7 +4688,7 @@ func (x *SessionsResponse) String() string {
 func (*SessionsResponse) ProtoMessage() {}
 
 func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4524,7 +4701,7 @@ func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsResponse.ProtoReflect.Descriptor instead.
 func (*SessionsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{57}
+	return file_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SessionsResponse) GetApplied() *Applied {
@@ -4565,7 +4742,7 @@ type SessionInfo struct {
 
 func (x *SessionInfo) Reset() {
 	*x = SessionInfo{}
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4577,7 +4754,7 @@ func (x *SessionInfo) String() string {
 func (*SessionInfo) ProtoMessage() {}
 
 func (x *SessionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4590,7 +4767,7 @@ func (x *SessionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionInfo.ProtoReflect.Descriptor instead.
 func (*SessionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{58}
+	return file_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SessionInfo) GetId() uint64 {
@@ -4714,7 +4891,7 @@ type SitesRequest struct {
 
 func (x *SitesRequest) Reset() {
 	*x = SitesRequest{}
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4726,7 +4903,7 @@ func (x *SitesRequest) String() string {
 func (*SitesRequest) ProtoMessage() {}
 
 func (x *SitesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4739,7 +4916,7 @@ func (x *SitesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesRequest.ProtoReflect.Descriptor instead.
 func (*SitesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{59}
+	return file_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SitesRequest) GetRead() *Read {
@@ -4759,7 +4936,7 @@ type SitesResponse struct {
 
 func (x *SitesResponse) Reset() {
 	*x = SitesResponse{}
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4771,7 +4948,7 @@ func (x *SitesResponse) String() string {
 func (*SitesResponse) ProtoMessage() {}
 
 func (x *SitesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4784,7 +4961,7 @@ func (x *SitesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesResponse.ProtoReflect.Descriptor instead.
 func (*SitesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{60}
+	return file_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SitesResponse) GetApplied() *Applied {
@@ -4816,7 +4993,7 @@ type SiteInfo struct {
 
 func (x *SiteInfo) Reset() {
 	*x = SiteInfo{}
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4828,7 +5005,7 @@ func (x *SiteInfo) String() string {
 func (*SiteInfo) ProtoMessage() {}
 
 func (x *SiteInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4841,7 +5018,7 @@ func (x *SiteInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SiteInfo.ProtoReflect.Descriptor instead.
 func (*SiteInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{61}
+	return file_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SiteInfo) GetName() string {
@@ -4907,7 +5084,7 @@ type MonitorsRequest struct {
 
 func (x *MonitorsRequest) Reset() {
 	*x = MonitorsRequest{}
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4919,7 +5096,7 @@ func (x *MonitorsRequest) String() string {
 func (*MonitorsRequest) ProtoMessage() {}
 
 func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4932,7 +5109,7 @@ func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsRequest.ProtoReflect.Descriptor instead.
 func (*MonitorsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{62}
+	return file_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MonitorsRequest) GetRead() *Read {
@@ -4988,7 +5165,7 @@ type MonitorsResponse struct {
 
 func (x *MonitorsResponse) Reset() {
 	*x = MonitorsResponse{}
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5000,7 +5177,7 @@ func (x *MonitorsResponse) String() string {
 func (*MonitorsResponse) ProtoMessage() {}
 
 func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5013,7 +5190,7 @@ func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsResponse.ProtoReflect.Descriptor instead.
 func (*MonitorsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{63}
+	return file_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MonitorsResponse) GetApplied() *Applied {
@@ -5056,7 +5233,7 @@ type MonitorInfo struct {
 
 func (x *MonitorInfo) Reset() {
 	*x = MonitorInfo{}
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5068,7 +5245,7 @@ func (x *MonitorInfo) String() string {
 func (*MonitorInfo) ProtoMessage() {}
 
 func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5081,7 +5258,7 @@ func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorInfo.ProtoReflect.Descriptor instead.
 func (*MonitorInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{64}
+	return file_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MonitorInfo) GetXref() uint64 {
@@ -5170,7 +5347,7 @@ type IntentsRequest struct {
 
 func (x *IntentsRequest) Reset() {
 	*x = IntentsRequest{}
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5182,7 +5359,7 @@ func (x *IntentsRequest) String() string {
 func (*IntentsRequest) ProtoMessage() {}
 
 func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5195,7 +5372,7 @@ func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsRequest.ProtoReflect.Descriptor instead.
 func (*IntentsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{65}
+	return file_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *IntentsRequest) GetRead() *Read {
@@ -5215,7 +5392,7 @@ type IntentsResponse struct {
 
 func (x *IntentsResponse) Reset() {
 	*x = IntentsResponse{}
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5227,7 +5404,7 @@ func (x *IntentsResponse) String() string {
 func (*IntentsResponse) ProtoMessage() {}
 
 func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5240,7 +5417,7 @@ func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsResponse.ProtoReflect.Descriptor instead.
 func (*IntentsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{66}
+	return file_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *IntentsResponse) GetApplied() *Applied {
@@ -5274,7 +5451,7 @@ type IntentInfo struct {
 
 func (x *IntentInfo) Reset() {
 	*x = IntentInfo{}
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5286,7 +5463,7 @@ func (x *IntentInfo) String() string {
 func (*IntentInfo) ProtoMessage() {}
 
 func (x *IntentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5299,7 +5476,7 @@ func (x *IntentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentInfo.ProtoReflect.Descriptor instead.
 func (*IntentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{67}
+	return file_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *IntentInfo) GetId() uint64 {
@@ -5380,7 +5557,7 @@ type ResyncRequest struct {
 
 func (x *ResyncRequest) Reset() {
 	*x = ResyncRequest{}
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5392,7 +5569,7 @@ func (x *ResyncRequest) String() string {
 func (*ResyncRequest) ProtoMessage() {}
 
 func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5405,7 +5582,7 @@ func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncRequest.ProtoReflect.Descriptor instead.
 func (*ResyncRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{68}
+	return file_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ResyncRequest) GetSwitch() string {
@@ -5446,7 +5623,7 @@ type ResyncProgress struct {
 
 func (x *ResyncProgress) Reset() {
 	*x = ResyncProgress{}
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5458,7 +5635,7 @@ func (x *ResyncProgress) String() string {
 func (*ResyncProgress) ProtoMessage() {}
 
 func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5471,7 +5648,7 @@ func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncProgress.ProtoReflect.Descriptor instead.
 func (*ResyncProgress) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{69}
+	return file_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ResyncProgress) GetSwitch() string {
@@ -5554,7 +5731,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5566,7 +5743,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5579,7 +5756,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{70}
+	return file_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *WatchRequest) GetSwitch() string {
@@ -5671,7 +5848,7 @@ type WatchEvent struct {
 
 func (x *WatchEvent) Reset() {
 	*x = WatchEvent{}
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5683,7 +5860,7 @@ func (x *WatchEvent) String() string {
 func (*WatchEvent) ProtoMessage() {}
 
 func (x *WatchEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5696,7 +5873,7 @@ func (x *WatchEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvent.ProtoReflect.Descriptor instead.
 func (*WatchEvent) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{71}
+	return file_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *WatchEvent) GetPosition() string {
@@ -5842,7 +6019,7 @@ type EventParty struct {
 
 func (x *EventParty) Reset() {
 	*x = EventParty{}
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5854,7 +6031,7 @@ func (x *EventParty) String() string {
 func (*EventParty) ProtoMessage() {}
 
 func (x *EventParty) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5867,7 +6044,7 @@ func (x *EventParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventParty.ProtoReflect.Descriptor instead.
 func (*EventParty) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{72}
+	return file_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *EventParty) GetDevice() string {
@@ -5896,7 +6073,7 @@ type ActionsRequest struct {
 
 func (x *ActionsRequest) Reset() {
 	*x = ActionsRequest{}
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5908,7 +6085,7 @@ func (x *ActionsRequest) String() string {
 func (*ActionsRequest) ProtoMessage() {}
 
 func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5921,7 +6098,7 @@ func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionsRequest.ProtoReflect.Descriptor instead.
 func (*ActionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{73}
+	return file_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ActionsRequest) GetAfter() uint64 {
@@ -5960,7 +6137,7 @@ type ActionInfo struct {
 
 func (x *ActionInfo) Reset() {
 	*x = ActionInfo{}
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5972,7 +6149,7 @@ func (x *ActionInfo) String() string {
 func (*ActionInfo) ProtoMessage() {}
 
 func (x *ActionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5985,7 +6162,7 @@ func (x *ActionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionInfo.ProtoReflect.Descriptor instead.
 func (*ActionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{74}
+	return file_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ActionInfo) GetId() uint64 {
@@ -6047,7 +6224,7 @@ type TokensRequest struct {
 
 func (x *TokensRequest) Reset() {
 	*x = TokensRequest{}
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6236,7 @@ func (x *TokensRequest) String() string {
 func (*TokensRequest) ProtoMessage() {}
 
 func (x *TokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6249,7 @@ func (x *TokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensRequest.ProtoReflect.Descriptor instead.
 func (*TokensRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{75}
+	return file_api_proto_rawDescGZIP(), []int{77}
 }
 
 type TokensResponse struct {
@@ -6085,7 +6262,7 @@ type TokensResponse struct {
 
 func (x *TokensResponse) Reset() {
 	*x = TokensResponse{}
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6097,7 +6274,7 @@ func (x *TokensResponse) String() string {
 func (*TokensResponse) ProtoMessage() {}
 
 func (x *TokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6110,7 +6287,7 @@ func (x *TokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensResponse.ProtoReflect.Descriptor instead.
 func (*TokensResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{76}
+	return file_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *TokensResponse) GetApplied() *Applied {
@@ -6140,7 +6317,7 @@ type TokenInfo struct {
 
 func (x *TokenInfo) Reset() {
 	*x = TokenInfo{}
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6152,7 +6329,7 @@ func (x *TokenInfo) String() string {
 func (*TokenInfo) ProtoMessage() {}
 
 func (x *TokenInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6165,7 +6342,7 @@ func (x *TokenInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenInfo.ProtoReflect.Descriptor instead.
 func (*TokenInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{77}
+	return file_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *TokenInfo) GetName() string {
@@ -6214,7 +6391,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6226,7 +6403,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6239,7 +6416,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{78}
+	return file_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -6273,7 +6450,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6285,7 +6462,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6298,7 +6475,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{79}
+	return file_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -6324,7 +6501,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6336,7 +6513,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6349,7 +6526,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{80}
+	return file_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -6368,7 +6545,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6380,7 +6557,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6393,7 +6570,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{81}
+	return file_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RevokeTokenResponse) GetName() string {
@@ -6428,7 +6605,7 @@ type TraceRequest struct {
 
 func (x *TraceRequest) Reset() {
 	*x = TraceRequest{}
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6440,7 +6617,7 @@ func (x *TraceRequest) String() string {
 func (*TraceRequest) ProtoMessage() {}
 
 func (x *TraceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6453,7 +6630,7 @@ func (x *TraceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRequest.ProtoReflect.Descriptor instead.
 func (*TraceRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{82}
+	return file_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *TraceRequest) GetSwitch() string {
@@ -6559,7 +6736,7 @@ type TraceResponse struct {
 
 func (x *TraceResponse) Reset() {
 	*x = TraceResponse{}
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6571,7 +6748,7 @@ func (x *TraceResponse) String() string {
 func (*TraceResponse) ProtoMessage() {}
 
 func (x *TraceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6584,7 +6761,7 @@ func (x *TraceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceResponse.ProtoReflect.Descriptor instead.
 func (*TraceResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{83}
+	return file_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *TraceResponse) GetNodes() []*TraceNode {
@@ -6619,7 +6796,7 @@ type TraceNode struct {
 
 func (x *TraceNode) Reset() {
 	*x = TraceNode{}
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6631,7 +6808,7 @@ func (x *TraceNode) String() string {
 func (*TraceNode) ProtoMessage() {}
 
 func (x *TraceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6644,7 +6821,7 @@ func (x *TraceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceNode.ProtoReflect.Descriptor instead.
 func (*TraceNode) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{84}
+	return file_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *TraceNode) GetNode() string {
@@ -6692,7 +6869,7 @@ type TraceMessage struct {
 
 func (x *TraceMessage) Reset() {
 	*x = TraceMessage{}
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6704,7 +6881,7 @@ func (x *TraceMessage) String() string {
 func (*TraceMessage) ProtoMessage() {}
 
 func (x *TraceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6717,7 +6894,7 @@ func (x *TraceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceMessage.ProtoReflect.Descriptor instead.
 func (*TraceMessage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{85}
+	return file_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *TraceMessage) GetTimeMs() int64 {
@@ -6842,7 +7019,7 @@ type TraceField struct {
 
 func (x *TraceField) Reset() {
 	*x = TraceField{}
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6854,7 +7031,7 @@ func (x *TraceField) String() string {
 func (*TraceField) ProtoMessage() {}
 
 func (x *TraceField) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6867,7 +7044,7 @@ func (x *TraceField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceField.ProtoReflect.Descriptor instead.
 func (*TraceField) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{86}
+	return file_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *TraceField) GetName() string {
@@ -6902,7 +7079,7 @@ type CallHistoryRequest struct {
 
 func (x *CallHistoryRequest) Reset() {
 	*x = CallHistoryRequest{}
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6914,7 +7091,7 @@ func (x *CallHistoryRequest) String() string {
 func (*CallHistoryRequest) ProtoMessage() {}
 
 func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6927,7 +7104,7 @@ func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryRequest.ProtoReflect.Descriptor instead.
 func (*CallHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{87}
+	return file_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *CallHistoryRequest) GetRead() *Read {
@@ -7010,7 +7187,7 @@ type CallHistoryResponse struct {
 
 func (x *CallHistoryResponse) Reset() {
 	*x = CallHistoryResponse{}
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7022,7 +7199,7 @@ func (x *CallHistoryResponse) String() string {
 func (*CallHistoryResponse) ProtoMessage() {}
 
 func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7035,7 +7212,7 @@ func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryResponse.ProtoReflect.Descriptor instead.
 func (*CallHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{88}
+	return file_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CallHistoryResponse) GetApplied() *Applied {
@@ -7132,7 +7309,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7144,7 +7321,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7157,7 +7334,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{89}
+	return file_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *EndedCall) GetId() uint64 {
@@ -7334,7 +7511,7 @@ type EraseCallsRequest struct {
 
 func (x *EraseCallsRequest) Reset() {
 	*x = EraseCallsRequest{}
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7346,7 +7523,7 @@ func (x *EraseCallsRequest) String() string {
 func (*EraseCallsRequest) ProtoMessage() {}
 
 func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7359,7 +7536,7 @@ func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsRequest.ProtoReflect.Descriptor instead.
 func (*EraseCallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{90}
+	return file_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *EraseCallsRequest) GetNumber() string {
@@ -7402,7 +7579,7 @@ type EraseCallsResponse struct {
 
 func (x *EraseCallsResponse) Reset() {
 	*x = EraseCallsResponse{}
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7414,7 +7591,7 @@ func (x *EraseCallsResponse) String() string {
 func (*EraseCallsResponse) ProtoMessage() {}
 
 func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7427,7 +7604,7 @@ func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsResponse.ProtoReflect.Descriptor instead.
 func (*EraseCallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{91}
+	return file_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *EraseCallsResponse) GetCalls() uint32 {
@@ -7471,7 +7648,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7483,7 +7660,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7496,7 +7673,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{92}
+	return file_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -7536,7 +7713,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7548,7 +7725,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7561,7 +7738,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{93}
+	return file_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -7584,7 +7761,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7596,7 +7773,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7609,7 +7786,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{94}
+	return file_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -7658,7 +7835,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7670,7 +7847,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7683,7 +7860,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{95}
+	return file_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -7712,7 +7889,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7724,7 +7901,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7737,7 +7914,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{96}
+	return file_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -7791,7 +7968,7 @@ const file_api_proto_rawDesc = "" +
 	"\x06island\x18\t \x01(\bR\x06island\";\n" +
 	"\rStatusRequest\x12\x14\n" +
 	"\x05local\x18\x01 \x01(\bR\x05local\x12\x14\n" +
-	"\x05probe\x18\x02 \x01(\bR\x05probe\"\x92\x05\n" +
+	"\x05probe\x18\x02 \x01(\bR\x05probe\"\xc9\x05\n" +
 	"\x0eStatusResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12%\n" +
@@ -7812,7 +7989,20 @@ const file_api_proto_rawDesc = "" +
 	"\bfindings\x18\x10 \x03(\v2\x18.holdline.api.v1.FindingR\bfindings\x12/\n" +
 	"\x05links\x18\x11 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\x12\x1f\n" +
 	"\vedge_health\x18\x1e \x01(\tR\n" +
-	"edgeHealth\"3\n" +
+	"edgeHealth\x125\n" +
+	"\bsurvival\x18\x1f \x01(\v2\x19.holdline.api.v1.SurvivalR\bsurvival\"i\n" +
+	"\bSurvival\x12\x1a\n" +
+	"\bsurvives\x18\x01 \x01(\bR\bsurvives\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12-\n" +
+	"\x06losses\x18\x03 \x03(\v2\x15.holdline.api.v1.LossR\x06losses\"\xb0\x01\n" +
+	"\x04Loss\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
+	"\bsurvived\x18\x03 \x01(\bR\bsurvived\x12\x16\n" +
+	"\x06quorum\x18\x04 \x01(\bR\x06quorum\x12\x1a\n" +
+	"\bswitches\x18\x05 \x03(\tR\bswitches\x12\x18\n" +
+	"\adevices\x18\x06 \x01(\x04R\adevices\x12\x16\n" +
+	"\x06remedy\x18\a \x01(\tR\x06remedy\"3\n" +
 	"\aCounter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value\"\xd1\x05\n" +
@@ -7949,7 +8139,7 @@ const file_api_proto_rawDesc = "" +
 	"\x05local\x18\x01 \x01(\bR\x05local\"t\n" +
 	"\rLinksResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12/\n" +
-	"\x05links\x18\x02 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"\xa4\x05\n" +
+	"\x05links\x18\x02 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"\xd7\x05\n" +
 	"\bLinkInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x12\n" +
@@ -7977,7 +8167,10 @@ const file_api_proto_rawDesc = "" +
 	"\tsilent_ms\x18\x14 \x01(\x03R\bsilentMs\x12\x18\n" +
 	"\astandby\x18\x15 \x01(\tR\astandby\x12\x18\n" +
 	"\acovered\x18\x16 \x01(\x04R\acovered\x12P\n" +
-	"\x12broken_assumptions\x18\x17 \x03(\v2!.holdline.api.v1.BrokenAssumptionR\x11brokenAssumptions\"N\n" +
+	"\x12broken_assumptions\x18\x17 \x03(\v2!.holdline.api.v1.BrokenAssumptionR\x11brokenAssumptions\x12\x1d\n" +
+	"\n" +
+	"covers_all\x18\x18 \x01(\bR\tcoversAll\x12\x12\n" +
+	"\x04site\x18\x19 \x01(\tR\x04site\"N\n" +
 	"\x10BrokenAssumption\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -8488,7 +8681,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 97)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 99)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -8496,230 +8689,234 @@ var file_api_proto_goTypes = []any{
 	(*Applied)(nil),                // 3: holdline.api.v1.Applied
 	(*StatusRequest)(nil),          // 4: holdline.api.v1.StatusRequest
 	(*StatusResponse)(nil),         // 5: holdline.api.v1.StatusResponse
-	(*Counter)(nil),                // 6: holdline.api.v1.Counter
-	(*Member)(nil),                 // 7: holdline.api.v1.Member
-	(*Unreached)(nil),              // 8: holdline.api.v1.Unreached
-	(*Finding)(nil),                // 9: holdline.api.v1.Finding
-	(*SwitchStatus)(nil),           // 10: holdline.api.v1.SwitchStatus
-	(*AlarmsRequest)(nil),          // 11: holdline.api.v1.AlarmsRequest
-	(*AlarmsResponse)(nil),         // 12: holdline.api.v1.AlarmsResponse
-	(*AlarmInfo)(nil),              // 13: holdline.api.v1.AlarmInfo
-	(*TransferLeaderRequest)(nil),  // 14: holdline.api.v1.TransferLeaderRequest
-	(*TransferLeaderResponse)(nil), // 15: holdline.api.v1.TransferLeaderResponse
-	(*RemoveMemberRequest)(nil),    // 16: holdline.api.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),   // 17: holdline.api.v1.RemoveMemberResponse
-	(*DrainMemberRequest)(nil),     // 18: holdline.api.v1.DrainMemberRequest
-	(*DrainMemberResponse)(nil),    // 19: holdline.api.v1.DrainMemberResponse
-	(*FailoverRequest)(nil),        // 20: holdline.api.v1.FailoverRequest
-	(*FailoverResponse)(nil),       // 21: holdline.api.v1.FailoverResponse
-	(*FailoverInfo)(nil),           // 22: holdline.api.v1.FailoverInfo
-	(*FailoverGap)(nil),            // 23: holdline.api.v1.FailoverGap
-	(*FailoverStep)(nil),           // 24: holdline.api.v1.FailoverStep
-	(*RatesRequest)(nil),           // 25: holdline.api.v1.RatesRequest
-	(*RatesResponse)(nil),          // 26: holdline.api.v1.RatesResponse
-	(*SwitchRates)(nil),            // 27: holdline.api.v1.SwitchRates
-	(*LinksRequest)(nil),           // 28: holdline.api.v1.LinksRequest
-	(*LinksResponse)(nil),          // 29: holdline.api.v1.LinksResponse
-	(*LinkInfo)(nil),               // 30: holdline.api.v1.LinkInfo
-	(*BrokenAssumption)(nil),       // 31: holdline.api.v1.BrokenAssumption
-	(*ChangeLinkRequest)(nil),      // 32: holdline.api.v1.ChangeLinkRequest
-	(*ChangeLinkResponse)(nil),     // 33: holdline.api.v1.ChangeLinkResponse
-	(*CallsRequest)(nil),           // 34: holdline.api.v1.CallsRequest
-	(*CallsResponse)(nil),          // 35: holdline.api.v1.CallsResponse
-	(*CallInfo)(nil),               // 36: holdline.api.v1.CallInfo
-	(*VariableInfo)(nil),           // 37: holdline.api.v1.VariableInfo
-	(*CallName)(nil),               // 38: holdline.api.v1.CallName
-	(*PartyInfo)(nil),              // 39: holdline.api.v1.PartyInfo
-	(*DevicesRequest)(nil),         // 40: holdline.api.v1.DevicesRequest
-	(*DevicesResponse)(nil),        // 41: holdline.api.v1.DevicesResponse
-	(*DeviceInfo)(nil),             // 42: holdline.api.v1.DeviceInfo
-	(*SignOnInfo)(nil),             // 43: holdline.api.v1.SignOnInfo
-	(*AgentInfo)(nil),              // 44: holdline.api.v1.AgentInfo
-	(*ForwardInfo)(nil),            // 45: holdline.api.v1.ForwardInfo
-	(*PutDevicesRequest)(nil),      // 46: holdline.api.v1.PutDevicesRequest
-	(*PlannedDevices)(nil),         // 47: holdline.api.v1.PlannedDevices
-	(*PutDevicesResponse)(nil),     // 48: holdline.api.v1.PutDevicesResponse
-	(*DeviceResult)(nil),           // 49: holdline.api.v1.DeviceResult
-	(*DeleteDevicesRequest)(nil),   // 50: holdline.api.v1.DeleteDevicesRequest
-	(*DeleteDevicesResponse)(nil),  // 51: holdline.api.v1.DeleteDevicesResponse
-	(*ApplyRequest)(nil),           // 52: holdline.api.v1.ApplyRequest
-	(*ApplyResponse)(nil),          // 53: holdline.api.v1.ApplyResponse
-	(*SetupChange)(nil),            // 54: holdline.api.v1.SetupChange
-	(*ExportRequest)(nil),          // 55: holdline.api.v1.ExportRequest
-	(*ExportResponse)(nil),         // 56: holdline.api.v1.ExportResponse
-	(*SessionsRequest)(nil),        // 57: holdline.api.v1.SessionsRequest
-	(*SessionsResponse)(nil),       // 58: holdline.api.v1.SessionsResponse
-	(*SessionInfo)(nil),            // 59: holdline.api.v1.SessionInfo
-	(*SitesRequest)(nil),           // 60: holdline.api.v1.SitesRequest
-	(*SitesResponse)(nil),          // 61: holdline.api.v1.SitesResponse
-	(*SiteInfo)(nil),               // 62: holdline.api.v1.SiteInfo
-	(*MonitorsRequest)(nil),        // 63: holdline.api.v1.MonitorsRequest
-	(*MonitorsResponse)(nil),       // 64: holdline.api.v1.MonitorsResponse
-	(*MonitorInfo)(nil),            // 65: holdline.api.v1.MonitorInfo
-	(*IntentsRequest)(nil),         // 66: holdline.api.v1.IntentsRequest
-	(*IntentsResponse)(nil),        // 67: holdline.api.v1.IntentsResponse
-	(*IntentInfo)(nil),             // 68: holdline.api.v1.IntentInfo
-	(*ResyncRequest)(nil),          // 69: holdline.api.v1.ResyncRequest
-	(*ResyncProgress)(nil),         // 70: holdline.api.v1.ResyncProgress
-	(*WatchRequest)(nil),           // 71: holdline.api.v1.WatchRequest
-	(*WatchEvent)(nil),             // 72: holdline.api.v1.WatchEvent
-	(*EventParty)(nil),             // 73: holdline.api.v1.EventParty
-	(*ActionsRequest)(nil),         // 74: holdline.api.v1.ActionsRequest
-	(*ActionInfo)(nil),             // 75: holdline.api.v1.ActionInfo
-	(*TokensRequest)(nil),          // 76: holdline.api.v1.TokensRequest
-	(*TokensResponse)(nil),         // 77: holdline.api.v1.TokensResponse
-	(*TokenInfo)(nil),              // 78: holdline.api.v1.TokenInfo
-	(*CreateTokenRequest)(nil),     // 79: holdline.api.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),    // 80: holdline.api.v1.CreateTokenResponse
-	(*RevokeTokenRequest)(nil),     // 81: holdline.api.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),    // 82: holdline.api.v1.RevokeTokenResponse
-	(*TraceRequest)(nil),           // 83: holdline.api.v1.TraceRequest
-	(*TraceResponse)(nil),          // 84: holdline.api.v1.TraceResponse
-	(*TraceNode)(nil),              // 85: holdline.api.v1.TraceNode
-	(*TraceMessage)(nil),           // 86: holdline.api.v1.TraceMessage
-	(*TraceField)(nil),             // 87: holdline.api.v1.TraceField
-	(*CallHistoryRequest)(nil),     // 88: holdline.api.v1.CallHistoryRequest
-	(*CallHistoryResponse)(nil),    // 89: holdline.api.v1.CallHistoryResponse
-	(*EndedCall)(nil),              // 90: holdline.api.v1.EndedCall
-	(*EraseCallsRequest)(nil),      // 91: holdline.api.v1.EraseCallsRequest
-	(*EraseCallsResponse)(nil),     // 92: holdline.api.v1.EraseCallsResponse
-	(*LogLevelRequest)(nil),        // 93: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 94: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 95: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 96: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 97: holdline.api.v1.DebugFile
+	(*Survival)(nil),               // 6: holdline.api.v1.Survival
+	(*Loss)(nil),                   // 7: holdline.api.v1.Loss
+	(*Counter)(nil),                // 8: holdline.api.v1.Counter
+	(*Member)(nil),                 // 9: holdline.api.v1.Member
+	(*Unreached)(nil),              // 10: holdline.api.v1.Unreached
+	(*Finding)(nil),                // 11: holdline.api.v1.Finding
+	(*SwitchStatus)(nil),           // 12: holdline.api.v1.SwitchStatus
+	(*AlarmsRequest)(nil),          // 13: holdline.api.v1.AlarmsRequest
+	(*AlarmsResponse)(nil),         // 14: holdline.api.v1.AlarmsResponse
+	(*AlarmInfo)(nil),              // 15: holdline.api.v1.AlarmInfo
+	(*TransferLeaderRequest)(nil),  // 16: holdline.api.v1.TransferLeaderRequest
+	(*TransferLeaderResponse)(nil), // 17: holdline.api.v1.TransferLeaderResponse
+	(*RemoveMemberRequest)(nil),    // 18: holdline.api.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),   // 19: holdline.api.v1.RemoveMemberResponse
+	(*DrainMemberRequest)(nil),     // 20: holdline.api.v1.DrainMemberRequest
+	(*DrainMemberResponse)(nil),    // 21: holdline.api.v1.DrainMemberResponse
+	(*FailoverRequest)(nil),        // 22: holdline.api.v1.FailoverRequest
+	(*FailoverResponse)(nil),       // 23: holdline.api.v1.FailoverResponse
+	(*FailoverInfo)(nil),           // 24: holdline.api.v1.FailoverInfo
+	(*FailoverGap)(nil),            // 25: holdline.api.v1.FailoverGap
+	(*FailoverStep)(nil),           // 26: holdline.api.v1.FailoverStep
+	(*RatesRequest)(nil),           // 27: holdline.api.v1.RatesRequest
+	(*RatesResponse)(nil),          // 28: holdline.api.v1.RatesResponse
+	(*SwitchRates)(nil),            // 29: holdline.api.v1.SwitchRates
+	(*LinksRequest)(nil),           // 30: holdline.api.v1.LinksRequest
+	(*LinksResponse)(nil),          // 31: holdline.api.v1.LinksResponse
+	(*LinkInfo)(nil),               // 32: holdline.api.v1.LinkInfo
+	(*BrokenAssumption)(nil),       // 33: holdline.api.v1.BrokenAssumption
+	(*ChangeLinkRequest)(nil),      // 34: holdline.api.v1.ChangeLinkRequest
+	(*ChangeLinkResponse)(nil),     // 35: holdline.api.v1.ChangeLinkResponse
+	(*CallsRequest)(nil),           // 36: holdline.api.v1.CallsRequest
+	(*CallsResponse)(nil),          // 37: holdline.api.v1.CallsResponse
+	(*CallInfo)(nil),               // 38: holdline.api.v1.CallInfo
+	(*VariableInfo)(nil),           // 39: holdline.api.v1.VariableInfo
+	(*CallName)(nil),               // 40: holdline.api.v1.CallName
+	(*PartyInfo)(nil),              // 41: holdline.api.v1.PartyInfo
+	(*DevicesRequest)(nil),         // 42: holdline.api.v1.DevicesRequest
+	(*DevicesResponse)(nil),        // 43: holdline.api.v1.DevicesResponse
+	(*DeviceInfo)(nil),             // 44: holdline.api.v1.DeviceInfo
+	(*SignOnInfo)(nil),             // 45: holdline.api.v1.SignOnInfo
+	(*AgentInfo)(nil),              // 46: holdline.api.v1.AgentInfo
+	(*ForwardInfo)(nil),            // 47: holdline.api.v1.ForwardInfo
+	(*PutDevicesRequest)(nil),      // 48: holdline.api.v1.PutDevicesRequest
+	(*PlannedDevices)(nil),         // 49: holdline.api.v1.PlannedDevices
+	(*PutDevicesResponse)(nil),     // 50: holdline.api.v1.PutDevicesResponse
+	(*DeviceResult)(nil),           // 51: holdline.api.v1.DeviceResult
+	(*DeleteDevicesRequest)(nil),   // 52: holdline.api.v1.DeleteDevicesRequest
+	(*DeleteDevicesResponse)(nil),  // 53: holdline.api.v1.DeleteDevicesResponse
+	(*ApplyRequest)(nil),           // 54: holdline.api.v1.ApplyRequest
+	(*ApplyResponse)(nil),          // 55: holdline.api.v1.ApplyResponse
+	(*SetupChange)(nil),            // 56: holdline.api.v1.SetupChange
+	(*ExportRequest)(nil),          // 57: holdline.api.v1.ExportRequest
+	(*ExportResponse)(nil),         // 58: holdline.api.v1.ExportResponse
+	(*SessionsRequest)(nil),        // 59: holdline.api.v1.SessionsRequest
+	(*SessionsResponse)(nil),       // 60: holdline.api.v1.SessionsResponse
+	(*SessionInfo)(nil),            // 61: holdline.api.v1.SessionInfo
+	(*SitesRequest)(nil),           // 62: holdline.api.v1.SitesRequest
+	(*SitesResponse)(nil),          // 63: holdline.api.v1.SitesResponse
+	(*SiteInfo)(nil),               // 64: holdline.api.v1.SiteInfo
+	(*MonitorsRequest)(nil),        // 65: holdline.api.v1.MonitorsRequest
+	(*MonitorsResponse)(nil),       // 66: holdline.api.v1.MonitorsResponse
+	(*MonitorInfo)(nil),            // 67: holdline.api.v1.MonitorInfo
+	(*IntentsRequest)(nil),         // 68: holdline.api.v1.IntentsRequest
+	(*IntentsResponse)(nil),        // 69: holdline.api.v1.IntentsResponse
+	(*IntentInfo)(nil),             // 70: holdline.api.v1.IntentInfo
+	(*ResyncRequest)(nil),          // 71: holdline.api.v1.ResyncRequest
+	(*ResyncProgress)(nil),         // 72: holdline.api.v1.ResyncProgress
+	(*WatchRequest)(nil),           // 73: holdline.api.v1.WatchRequest
+	(*WatchEvent)(nil),             // 74: holdline.api.v1.WatchEvent
+	(*EventParty)(nil),             // 75: holdline.api.v1.EventParty
+	(*ActionsRequest)(nil),         // 76: holdline.api.v1.ActionsRequest
+	(*ActionInfo)(nil),             // 77: holdline.api.v1.ActionInfo
+	(*TokensRequest)(nil),          // 78: holdline.api.v1.TokensRequest
+	(*TokensResponse)(nil),         // 79: holdline.api.v1.TokensResponse
+	(*TokenInfo)(nil),              // 80: holdline.api.v1.TokenInfo
+	(*CreateTokenRequest)(nil),     // 81: holdline.api.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),    // 82: holdline.api.v1.CreateTokenResponse
+	(*RevokeTokenRequest)(nil),     // 83: holdline.api.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),    // 84: holdline.api.v1.RevokeTokenResponse
+	(*TraceRequest)(nil),           // 85: holdline.api.v1.TraceRequest
+	(*TraceResponse)(nil),          // 86: holdline.api.v1.TraceResponse
+	(*TraceNode)(nil),              // 87: holdline.api.v1.TraceNode
+	(*TraceMessage)(nil),           // 88: holdline.api.v1.TraceMessage
+	(*TraceField)(nil),             // 89: holdline.api.v1.TraceField
+	(*CallHistoryRequest)(nil),     // 90: holdline.api.v1.CallHistoryRequest
+	(*CallHistoryResponse)(nil),    // 91: holdline.api.v1.CallHistoryResponse
+	(*EndedCall)(nil),              // 92: holdline.api.v1.EndedCall
+	(*EraseCallsRequest)(nil),      // 93: holdline.api.v1.EraseCallsRequest
+	(*EraseCallsResponse)(nil),     // 94: holdline.api.v1.EraseCallsResponse
+	(*LogLevelRequest)(nil),        // 95: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 96: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 97: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 98: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 99: holdline.api.v1.DebugFile
 }
 var file_api_proto_depIdxs = []int32{
 	3,  // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
-	7,  // 1: holdline.api.v1.StatusResponse.members:type_name -> holdline.api.v1.Member
-	10, // 2: holdline.api.v1.StatusResponse.switches:type_name -> holdline.api.v1.SwitchStatus
-	6,  // 3: holdline.api.v1.StatusResponse.counters:type_name -> holdline.api.v1.Counter
-	9,  // 4: holdline.api.v1.StatusResponse.findings:type_name -> holdline.api.v1.Finding
-	30, // 5: holdline.api.v1.StatusResponse.links:type_name -> holdline.api.v1.LinkInfo
-	8,  // 6: holdline.api.v1.Member.unreached:type_name -> holdline.api.v1.Unreached
-	9,  // 7: holdline.api.v1.Member.findings:type_name -> holdline.api.v1.Finding
-	3,  // 8: holdline.api.v1.AlarmsResponse.applied:type_name -> holdline.api.v1.Applied
-	13, // 9: holdline.api.v1.AlarmsResponse.alarms:type_name -> holdline.api.v1.AlarmInfo
-	3,  // 10: holdline.api.v1.FailoverResponse.applied:type_name -> holdline.api.v1.Applied
-	22, // 11: holdline.api.v1.FailoverResponse.failover:type_name -> holdline.api.v1.FailoverInfo
-	24, // 12: holdline.api.v1.FailoverInfo.steps:type_name -> holdline.api.v1.FailoverStep
-	23, // 13: holdline.api.v1.FailoverInfo.gaps:type_name -> holdline.api.v1.FailoverGap
-	3,  // 14: holdline.api.v1.RatesResponse.applied:type_name -> holdline.api.v1.Applied
-	27, // 15: holdline.api.v1.RatesResponse.switches:type_name -> holdline.api.v1.SwitchRates
-	3,  // 16: holdline.api.v1.LinksResponse.applied:type_name -> holdline.api.v1.Applied
-	30, // 17: holdline.api.v1.LinksResponse.links:type_name -> holdline.api.v1.LinkInfo
-	31, // 18: holdline.api.v1.LinkInfo.broken_assumptions:type_name -> holdline.api.v1.BrokenAssumption
-	0,  // 19: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
-	2,  // 20: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 21: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
-	36, // 22: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
-	38, // 23: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
-	39, // 24: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
-	37, // 25: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
-	2,  // 26: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 27: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
-	42, // 28: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
-	44, // 29: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
-	45, // 30: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
-	43, // 31: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
-	42, // 32: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
-	47, // 33: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
-	49, // 34: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	49, // 35: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	3,  // 36: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
-	54, // 37: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
-	2,  // 38: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 39: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
-	2,  // 40: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 41: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
-	59, // 42: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
-	2,  // 43: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 44: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
-	62, // 45: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
-	2,  // 46: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 47: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
-	65, // 48: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
-	2,  // 49: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 50: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
-	68, // 51: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
-	73, // 52: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
-	3,  // 53: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
-	78, // 54: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
-	78, // 55: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	85, // 56: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
-	86, // 57: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
-	87, // 58: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
-	2,  // 59: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 60: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
-	90, // 61: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
-	72, // 62: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
-	38, // 63: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	95, // 64: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	4,  // 65: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	11, // 66: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	14, // 67: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	16, // 68: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	18, // 69: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	20, // 70: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	25, // 71: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	28, // 72: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	32, // 73: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	34, // 74: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	40, // 75: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	46, // 76: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	50, // 77: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	57, // 78: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	60, // 79: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	63, // 80: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	66, // 81: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	52, // 82: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	55, // 83: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	69, // 84: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	71, // 85: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	74, // 86: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	76, // 87: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	79, // 88: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	81, // 89: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	83, // 90: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	88, // 91: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	93, // 92: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	96, // 93: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	91, // 94: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
-	5,  // 95: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	12, // 96: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	15, // 97: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	17, // 98: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	19, // 99: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	21, // 100: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	26, // 101: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	29, // 102: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	33, // 103: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	35, // 104: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	41, // 105: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	48, // 106: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	51, // 107: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	58, // 108: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	61, // 109: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	64, // 110: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	67, // 111: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	53, // 112: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	56, // 113: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	70, // 114: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	72, // 115: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	75, // 116: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	77, // 117: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	80, // 118: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	82, // 119: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	84, // 120: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	89, // 121: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	94, // 122: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	97, // 123: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	92, // 124: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	95, // [95:125] is the sub-list for method output_type
-	65, // [65:95] is the sub-list for method input_type
-	65, // [65:65] is the sub-list for extension type_name
-	65, // [65:65] is the sub-list for extension extendee
-	0,  // [0:65] is the sub-list for field type_name
+	9,  // 1: holdline.api.v1.StatusResponse.members:type_name -> holdline.api.v1.Member
+	12, // 2: holdline.api.v1.StatusResponse.switches:type_name -> holdline.api.v1.SwitchStatus
+	8,  // 3: holdline.api.v1.StatusResponse.counters:type_name -> holdline.api.v1.Counter
+	11, // 4: holdline.api.v1.StatusResponse.findings:type_name -> holdline.api.v1.Finding
+	32, // 5: holdline.api.v1.StatusResponse.links:type_name -> holdline.api.v1.LinkInfo
+	6,  // 6: holdline.api.v1.StatusResponse.survival:type_name -> holdline.api.v1.Survival
+	7,  // 7: holdline.api.v1.Survival.losses:type_name -> holdline.api.v1.Loss
+	10, // 8: holdline.api.v1.Member.unreached:type_name -> holdline.api.v1.Unreached
+	11, // 9: holdline.api.v1.Member.findings:type_name -> holdline.api.v1.Finding
+	3,  // 10: holdline.api.v1.AlarmsResponse.applied:type_name -> holdline.api.v1.Applied
+	15, // 11: holdline.api.v1.AlarmsResponse.alarms:type_name -> holdline.api.v1.AlarmInfo
+	3,  // 12: holdline.api.v1.FailoverResponse.applied:type_name -> holdline.api.v1.Applied
+	24, // 13: holdline.api.v1.FailoverResponse.failover:type_name -> holdline.api.v1.FailoverInfo
+	26, // 14: holdline.api.v1.FailoverInfo.steps:type_name -> holdline.api.v1.FailoverStep
+	25, // 15: holdline.api.v1.FailoverInfo.gaps:type_name -> holdline.api.v1.FailoverGap
+	3,  // 16: holdline.api.v1.RatesResponse.applied:type_name -> holdline.api.v1.Applied
+	29, // 17: holdline.api.v1.RatesResponse.switches:type_name -> holdline.api.v1.SwitchRates
+	3,  // 18: holdline.api.v1.LinksResponse.applied:type_name -> holdline.api.v1.Applied
+	32, // 19: holdline.api.v1.LinksResponse.links:type_name -> holdline.api.v1.LinkInfo
+	33, // 20: holdline.api.v1.LinkInfo.broken_assumptions:type_name -> holdline.api.v1.BrokenAssumption
+	0,  // 21: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
+	2,  // 22: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 23: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
+	38, // 24: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
+	40, // 25: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
+	41, // 26: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
+	39, // 27: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
+	2,  // 28: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 29: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
+	44, // 30: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
+	46, // 31: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
+	47, // 32: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
+	45, // 33: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
+	44, // 34: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
+	49, // 35: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
+	51, // 36: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	51, // 37: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	3,  // 38: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
+	56, // 39: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
+	2,  // 40: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 41: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
+	2,  // 42: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 43: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
+	61, // 44: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
+	2,  // 45: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 46: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
+	64, // 47: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
+	2,  // 48: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 49: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
+	67, // 50: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
+	2,  // 51: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 52: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
+	70, // 53: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
+	75, // 54: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
+	3,  // 55: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
+	80, // 56: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
+	80, // 57: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	87, // 58: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
+	88, // 59: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
+	89, // 60: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
+	2,  // 61: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 62: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
+	92, // 63: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
+	74, // 64: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
+	40, // 65: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
+	97, // 66: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	4,  // 67: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	13, // 68: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	16, // 69: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	18, // 70: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	20, // 71: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	22, // 72: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	27, // 73: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	30, // 74: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	34, // 75: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	36, // 76: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	42, // 77: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	48, // 78: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	52, // 79: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	59, // 80: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	62, // 81: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	65, // 82: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	68, // 83: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	54, // 84: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	57, // 85: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	71, // 86: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	73, // 87: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	76, // 88: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	78, // 89: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	81, // 90: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	83, // 91: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	85, // 92: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	90, // 93: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	95, // 94: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	98, // 95: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	93, // 96: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
+	5,  // 97: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	14, // 98: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	17, // 99: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	19, // 100: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	21, // 101: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	23, // 102: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	28, // 103: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	31, // 104: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	35, // 105: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	37, // 106: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	43, // 107: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	50, // 108: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	53, // 109: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	60, // 110: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	63, // 111: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	66, // 112: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	69, // 113: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	55, // 114: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	58, // 115: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	72, // 116: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	74, // 117: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	77, // 118: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	79, // 119: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	82, // 120: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	84, // 121: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	86, // 122: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	91, // 123: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	96, // 124: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	99, // 125: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	94, // 126: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	97, // [97:127] is the sub-list for method output_type
+	67, // [67:97] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -8733,7 +8930,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   97,
+			NumMessages:   99,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

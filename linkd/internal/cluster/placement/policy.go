@@ -277,7 +277,7 @@ func (p *Policy) urgent(now time.Time, c *Cluster) (Move, bool) {
 	}
 	best := slices.MaxFunc(all, func(a, b *Member) int {
 		return cmp.Or(worthOf(a, c).compare(worthOf(b, c)), cmp.Compare(len(b.Through), len(a.Through)),
-			cmp.Compare(len(a.Report), len(b.Report)), cmp.Compare(p.distance(b, c), p.distance(a, c)), cmp.Compare(b.ID, a.ID))
+			cmp.Compare(len(a.Report), len(b.Report)), compareMonitors(a, b, c), cmp.Compare(p.distance(b, c), p.distance(a, c)), cmp.Compare(b.ID, a.ID))
 	})
 	m := Move{To: best.ID, Next: next(best, c)}
 	switch own, theirs := p.ownWorth(now, c), worthOf(best, c); {
@@ -330,7 +330,18 @@ func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 
 // limited reports whether a node's standby lacks monitors, so that a move to it would cause a gap.
 func limited(m *Member, c *Cluster) bool {
-	return slices.ContainsFunc(c.Switches, func(sw Switch) bool { return m.Report[sw.Name].Limited })
+	return slices.ContainsFunc(c.Switches, func(sw Switch) bool { return m.Report[sw.Name].Limited || m.Report[sw.Name].Starting })
+}
+
+// compareMonitors ranks a node whose standbys have all monitors above one whose standbys do not.
+func compareMonitors(a, b *Member, c *Cluster) int {
+	switch {
+	case limited(a, c) == limited(b, c):
+		return 0
+	case limited(a, c):
+		return -1
+	}
+	return 1
 }
 
 // directPaths counts the switches that a node reaches without a tunnel, among those that the leader

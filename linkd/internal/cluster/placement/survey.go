@@ -26,7 +26,12 @@ type Survey struct {
 	Release *Release `json:",omitempty"`
 	// Yield names a switch whose links the recipient should close, because the leader cannot open one.
 	Yield string `json:",omitempty"`
+	// Standbys is the leader's plan for each switch that has several links.
+	Standbys map[string]Standbys `json:",omitempty"`
 }
+
+// Standbys has the links on which each follower should stand by.
+type Standbys map[string][]string
 
 // Round asks for a probe on a switch's active link, whose response goes into the Raft log.
 type Round struct {
@@ -57,6 +62,10 @@ type Report map[string]Path
 type Path struct {
 	Activity
 	Tunnelled bool `json:",omitempty"` // through another node
+	// Links names the links that work. Release 0.13 omits it.
+	Links []string `json:",omitempty"`
+	// Starting says that the hot standby is still starting its monitors.
+	Starting bool `json:",omitempty"`
 	// Standby is how long a hot standby has had its monitors; 0: there is none.
 	Standby time.Duration `json:",omitempty"`
 	// Limited says that the switch has refused the standby a monitor, or that the standby has released one.

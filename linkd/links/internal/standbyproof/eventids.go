@@ -47,6 +47,13 @@ func (e *eventIDs) Describe(_ *fsm.State, p *placement.Path, needed bool) {
 
 func (e *eventIDs) Continues(*fsm.State) bool { return e.hasOverlapped() }
 
+func (e *eventIDs) Covered(v *fsm.State) (int, bool) {
+	if !e.hasOverlapped() {
+		return 0, true
+	}
+	return e.redelivery.Covered(v)
+}
+
 func (e *eventIDs) Overlaps(time.Duration, time.Time) {
 	if e.link.View().Level() < fsm.LevelNotes {
 		e.overlapped.Store(true)

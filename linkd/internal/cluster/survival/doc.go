@@ -1,0 +1,13 @@
+// Package survival says what the cluster would survive. Layout.After takes the members, sites,
+// links and proved standbys, and returns the outcome of one loss: whether a quorum remains, and how
+// many devices of each switch would have a gap. Everything else is a question to that function:
+//
+//   - Assess lists the loss of each node, link and site, for status, the web UI and metrics.
+//   - Spread chooses the link on which each follower stands by.
+//   - Uncovered and Successors say whether a node could take over, for a start, a stop and a switchover.
+//
+// A link that names no site may be at any. The loss of a site is then judged by its worst case: it
+// takes one such link of each switch with it, but never a switch's last link.
+//
+// The package never opens a connection or reads a clock.
+package survival

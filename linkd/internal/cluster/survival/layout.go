@@ -1,0 +1,134 @@
+package survival
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Layout is the cluster at one moment.
+type Layout struct {
+	Leader   string // empty: there is none
+	Nodes    []Node // without edges
+	Switches []Switch
+}
+
+// Node is a member of the cluster.
+type Node struct {
+	ID, Site string
+	Voter    bool
+	Drained  bool
+	// Up is true if the node responds and can take part in a commit.
+	Up bool
+	// SlowDisk is true if events would be late under its leadership.
+	SlowDisk bool
+	// Behind counts the Raft log entries that the node has yet to apply.
+	Behind int
+	// Unreached lists the nodes to which this one has no direct connection.
+	Unreached []string
+}
+
+// MayLead reports whether leadership could move to the node and stay there.
+func (n Node) MayLead() bool { return n.Up && n.Voter && !n.Drained }
+
+// Recovery is how a switch's next active link gets the events that the Raft log lacks.
+type Recovery int
+
+const (
+	// FromStandby means that a standby connection has buffered them.
+	FromStandby Recovery = iota
+	// FromSwitch means that the switch sends them again, on any connection.
+	FromSwitch
+	// NoRecovery means that the setting standby rules both out.
+	NoRecovery
+)
+
+// Switch is a switch with at least one enabled link.
+type Switch struct {
+	Name     string
+	Recovery Recovery
+	// Island is the only node that may connect to the switch; empty: any may.
+	Island string
+	// Devices counts the monitored devices.
+	Devices int
+	// Links are the enabled links, in descending priority.
+	Links []Link
+	// Active is the connection whose events are committed. It is zero if there is none.
+	Active Connection
+	// Standbys are the other working connections, including the leader's spares.
+	Standbys []Connection
+}
+
+// Link is one of a switch's CTI ports.
+type Link struct {
+	Name     string
+	Site     string // empty: unknown
+	Priority int
+}
+
+// Connection is one node's connection on one link.
+type Connection struct {
+	Node, Link string
+	// Via is the node that tunnels the connection; empty: it is direct.
+	Via string
+	// Uncovered counts the devices that would have a gap if the connection became the active link.
+	Uncovered int
+}
+
+// Configured returns the part of a layout that is replicated. The caller adds what it has observed:
+// the leader, which nodes vote and are up, and the connections.
+func Configured(v *fsm.State) *Layout {
+	layout := new(Layout)
+	for n := range v.CoreNodes() {
+		layout.Nodes = append(layout.Nodes, Node{ID: n.Id, Site: v.SiteOfNode(n.Id), Drained: n.Drained})
+	}
+	links := make(map[string][]Link)
+	for l := range v.Links() {
+		if !l.Disabled {
+			links[l.Switch] = append(links[l.Switch], Link{Name: l.Name, Site: option(l.Settings, "site"), Priority: int(l.Priority)})
+		}
+	}
+	for sw := range v.Switches() {
+		own := links[sw.Name]
+		if len(own) == 0 {
+			continue
+		}
+		slices.SortStableFunc(own, func(a, b Link) int { return cmp.Compare(b.Priority, a.Priority) })
+		layout.Switches = append(layout.Switches, Switch{Name: sw.Name, Recovery: recoveryOf(sw), Island: sw.Island, Links: own})
+	}
+	return layout
+}
+
+func recoveryOf(sw *fsm.Switch) Recovery {
+	standby := option(sw.Settings, "standby")
+	switch {
+	case standby == "cold":
+		return NoRecovery
+	case sw.Protocol == "broadworks":
+		return FromSwitch
+	case sw.Protocol == "csta" && standby == "warm": // a softswitch sends its events without monitors
+		return NoRecovery
+	}
+	return FromStandby
+}
+
+func option(options []*fsmpb.Option, name string) string {
+	for _, o := range options {
+		if o.Name == name {
+			return o.Value
+		}
+	}
+	return ""
+}
+
+// Node returns the zero Node for an unknown ID.
+func (l *Layout) Node(id string) Node {
+	for _, n := range l.Nodes {
+		if n.ID == id {
+			return n
+		}
+	}
+	return Node{}
+}

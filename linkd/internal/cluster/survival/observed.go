@@ -1,0 +1,63 @@
+package survival
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// Observed returns the layout that the members have reported in a status.
+func Observed(v *fsm.State, r *apipb.StatusResponse) *Layout {
+	layout := Configured(v)
+	layout.Leader = r.Leader
+	var nodes []Node // a member counts towards the quorum before it has registered in the state
+	for _, m := range r.Members {
+		if m.Edge {
+			continue
+		}
+		n := Node{ID: m.Id, Site: cmp.Or(m.Site, layout.Node(m.Id).Site), Voter: m.Voter, Drained: layout.Node(m.Id).Drained}
+		n.Behind = int(m.Behind)
+		n.Up = slices.Contains([]string{"leader", "follower", "candidate", "drained"}, m.State)
+		for _, f := range m.Findings {
+			if f.Name == "disk_slow" {
+				n.SlowDisk = true
+				n.Up = n.Up && f.Health != "unhealthy" // a stalled disk acknowledges nothing
+			}
+		}
+		for _, other := range m.Unreached {
+			n.Unreached = append(n.Unreached, other.Id)
+		}
+		nodes = append(nodes, n)
+	}
+	layout.Nodes = nodes
+	for i := range layout.Switches {
+		layout.Switches[i].observe(r)
+	}
+	return layout
+}
+
+// observe adds the switch's devices and connections.
+func (sw *Switch) observe(r *apipb.StatusResponse) {
+	for _, status := range r.Switches {
+		if status.Name == sw.Name {
+			sw.Devices = int(status.Monitored)
+		}
+	}
+	for _, l := range r.Links {
+		if l.Switch != sw.Name {
+			continue
+		}
+		c := Connection{Node: l.Node, Link: l.Name, Via: l.Via}
+		switch {
+		case l.State == "active" && l.Node == r.Leader:
+			sw.Active = c
+		case l.Standby != "" && l.SilentMs == 0:
+			if !l.CoversAll {
+				c.Uncovered = max(sw.Devices-int(l.Covered), 0)
+			}
+			sw.Standbys = append(sw.Standbys, c)
+		}
+	}
+}

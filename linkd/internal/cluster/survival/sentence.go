@@ -1,0 +1,143 @@
+package survival
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Sentence sums up the outcomes of Assess: the kinds of loss that the cluster survives, and the first
+// loss that it does not, with its remedy.
+func (l *Layout) Sentence(outcomes []Outcome) string {
+	failed := slices.DeleteFunc(slices.Clone(outcomes), Outcome.Survived)
+	var survived []string
+	for _, kind := range []Kind{NodeLoss, LinkLoss, SiteLoss} {
+		if !slices.ContainsFunc(failed, func(o Outcome) bool { return o.Kind == kind }) {
+			survived = append(survived, string(kind))
+		}
+	}
+	promise := fmt.Sprintf("Survives the loss of any %s without losing events", list(survived, "or"))
+	if slices.ContainsFunc(l.Switches, func(sw Switch) bool { return sw.Recovery == FromSwitch }) {
+		promise += " (except that a lost path to BroadWorks can cause a gap)"
+	}
+	if len(failed) == 0 {
+		return promise + "."
+	}
+	if now := l.After(Loss{}); !now.Quorum {
+		return "The cluster has no quorum: " + l.Remedy(now) + "."
+	}
+	for _, sw := range l.Switches {
+		if sw.Active.Node == "" {
+			return fmt.Sprintf("Switch %s has no active link: linkctl links shows why.", sw.Name)
+		}
+	}
+	first := failed[0]
+	warning := fmt.Sprintf("loss of %s %s would %s: %s.", first.Kind, first.Name, first.effect(), l.Remedy(first))
+	if len(survived) == 0 {
+		return "The " + warning
+	}
+	return promise + ", but the " + warning
+}
+
+// effect completes "the loss would ...".
+func (o Outcome) effect() string {
+	if !o.Quorum {
+		return "leave no quorum"
+	}
+	text := "lose events"
+	switch n := o.Devices(); {
+	case n == 1:
+		text += " of 1 device"
+	case n > 1:
+		text += fmt.Sprintf(" of %d devices", n)
+	}
+	if len(o.Gaps) == 1 {
+		text += " on switch " + o.Gaps[0].Switch
+	} else {
+		text += fmt.Sprintf(" on %d switches", len(o.Gaps))
+	}
+	if len(o.Assumed) > 0 {
+		text += " if that site has link " + list(o.Assumed, "and")
+	}
+	return text
+}
+
+// Remedy says what an operator can do about an outcome. It is empty if the loss is survived.
+func (l *Layout) Remedy(o Outcome) string {
+	switch {
+	case !o.Quorum:
+		return l.quorumRemedy(o.Loss)
+	case len(o.Gaps) > 0:
+		i := slices.IndexFunc(l.Switches, func(sw Switch) bool { return sw.Name == o.Gaps[0].Switch })
+		return l.gapRemedy(&l.Switches[i], o.Loss)
+	}
+	return ""
+}
+
+func (l *Layout) quorumRemedy(loss Loss) string {
+	var voters, remaining int
+	var down []string
+	for _, n := range l.Nodes {
+		if !n.Voter {
+			continue
+		}
+		voters++
+		if slices.Contains(loss.Nodes, n.ID) {
+			continue
+		}
+		remaining++
+		if !n.Up {
+			down = append(down, n.ID)
+		}
+	}
+	switch possible := 2*remaining > voters; {
+	case !possible && voters < 3:
+		return "run three voting nodes"
+	case !possible:
+		return "spread the voters over three sites, one of which may be a witness"
+	case len(down) > 0:
+		return "bring back " + list(down, "and")
+	}
+	return "restore the network between the nodes"
+}
+
+func (l *Layout) gapRemedy(sw *Switch, loss Loss) string {
+	var followers []string // that may lead after the loss
+	for _, n := range l.Nodes {
+		if n.MayLead() && n.ID != l.Leader && !slices.Contains(loss.Nodes, n.ID) {
+			followers = append(followers, n.ID)
+		}
+	}
+	var links []string
+	for _, link := range sw.linksAfter(loss) {
+		links = append(links, link.Name)
+	}
+	incomplete := slices.IndexFunc(sw.Standbys, func(c Connection) bool { return c.Uncovered > 0 && loss.spares(c) })
+	switch {
+	case len(links) == 0 && loss.Kind == SiteLoss:
+		return "add a link at another site"
+	case len(links) == 0:
+		return "add a second link, if the switch has one"
+	case slices.Contains(loss.Nodes, sw.Island):
+		return "remove the setting island, if other nodes can reach the switch"
+	case sw.Recovery == NoRecovery:
+		return `set standby = "hot", if the switch allows it`
+	case len(followers) == 0 && slices.Contains(loss.Nodes, l.Leader):
+		return "undrain another node"
+	case incomplete >= 0:
+		c := sw.Standbys[incomplete]
+		return fmt.Sprintf("wait for the standby of %s on link %s, or check the switch's limit on monitors", c.Node, c.Link)
+	case len(loss.Assumed) > 0:
+		return "set site in each link block"
+	}
+	return fmt.Sprintf("see in linkctl links why no other node stands by on link %s", list(links, "or"))
+}
+
+// list joins words as in "a, b or c".
+func list(words []string, conjunction string) string {
+	last := len(words) - 1
+	if last < 1 {
+		return strings.Join(words, "")
+	}
+	return strings.Join(words[:last], ", ") + " " + conjunction + " " + words[last]
+}

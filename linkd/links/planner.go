@@ -1,0 +1,137 @@
+package links
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+)
+
+const (
+	// openingTime is how long a follower may take to open a planned link before it counts as failing.
+	openingTime = 5 * time.Second
+	// failingMemory is how long a link counts as failing on a follower that no longer tries it.
+	failingMemory = 10 * time.Minute
+)
+
+// planner spreads the followers' standbys over the links, during one term. The placer's goroutine
+// owns it, and sends its plans with each survey.
+type planner struct {
+	last planInput // that plan was made from
+	plan survival.Plan
+	// missing has the planned links that a responding follower did not report as working.
+	missing map[survival.Connection]period
+}
+
+type planInput struct {
+	layout  *survival.Layout
+	present survival.Plan
+	failing []survival.Connection
+}
+
+type period struct{ first, last time.Time }
+
+// standbys returns the followers' standby links for each switch that has several links and has been
+// claimed in this term. Followers keep their previous plan for the others.
+func (p *planner) standbys(m *Manager, term uint64, c *placement.Cluster) map[string]placement.Standbys {
+	if p.missing == nil { // the term's first survey only finds out where the standbys are
+		p.missing = make(map[survival.Connection]period)
+		return nil
+	}
+	in := planInput{layout: m.layoutToPlan(term, c), present: make(survival.Plan)}
+	for _, sw := range in.layout.Switches {
+		for _, follower := range c.Others {
+			if follower.Report != nil {
+				p.observe(&in, sw, follower)
+			}
+		}
+	}
+	if !reflect.DeepEqual(in, p.last) {
+		p.last, p.plan = in, in.layout.Spread(in.present, in.failing)
+	}
+	all := make(map[string]placement.Standbys)
+	for _, sw := range in.layout.Switches {
+		all[sw.Name] = make(placement.Standbys)
+		for _, follower := range c.Others {
+			all[sw.Name][follower.ID] = sw.StandbyLinks(p.plan, follower.ID)
+		}
+	}
+	return all
+}
+
+// layoutToPlan returns the members, and the switches that need a plan with this node's connections.
+func (m *Manager) layoutToPlan(term uint64, c *placement.Cluster) *survival.Layout {
+	layout := &survival.Layout{Leader: m.o.NodeID}
+	for _, n := range append([]placement.Member{c.Leader}, c.Others...) {
+		layout.Nodes = append(layout.Nodes, survival.Node{ID: n.ID, Site: n.Site, Voter: n.Voter, Drained: n.Drained, Up: n.Report != nil})
+	}
+	v := m.o.Replica.View()
+	for _, sw := range survival.Configured(v).Switches {
+		stored, _ := v.Switch(sw.Name)
+		claimed, _ := v.Link(stored.Link)
+		active := m.link(stored.Link)
+		if len(sw.Links) == 1 || claimed.GetTerm() != term || active == nil {
+			continue
+		}
+		sw.Active = survival.Connection{Node: layout.Leader, Link: active.name}
+		sw.Standbys = plannedSpares(sw, active.config.Load().settings.Spares)
+		layout.Switches = append(layout.Switches, sw)
+	}
+	return layout
+}
+
+// plannedSpares returns the leader's spares when all links work.
+func plannedSpares(sw survival.Switch, count int) (spares []survival.Connection) {
+	for _, link := range sw.Links {
+		if link.Name != sw.Active.Link && len(spares) < count {
+			spares = append(spares, survival.Connection{Node: sw.Active.Node, Link: link.Name})
+		}
+	}
+	return spares
+}
+
+// observe adds a follower's report about one switch to the input.
+func (p *planner) observe(in *planInput, sw survival.Switch, follower placement.Member) {
+	path, connected := follower.Report[sw.Name]
+	working := path.Links
+	if connected && working == nil { // release 0.13 follows no plan
+		working = sw.Usual()
+	}
+	slot := survival.Slot{Switch: sw.Name, Node: follower.ID}
+	planned := p.plan[slot]
+	switch {
+	case planned != "":
+		in.present[slot] = planned
+	case slices.Contains(working, sw.Active.Link):
+		in.present[slot] = sw.Active.Link
+	case len(working) > 0:
+		in.present[slot] = working[0]
+	}
+	in.failing = append(in.failing, p.failingLinks(sw, follower.ID, planned, working)...)
+}
+
+// failingLinks takes a follower's working links, and returns those that it has lately failed to open.
+func (p *planner) failingLinks(sw survival.Switch, node, planned string, working []string) (failing []survival.Connection) {
+	now := time.Now()
+	for _, link := range sw.Links {
+		key := survival.Connection{Node: node, Link: link.Name}
+		missing := p.missing[key]
+		if now.Sub(missing.last) > failingMemory {
+			missing = period{now, now}
+		}
+		switch {
+		case slices.Contains(working, link.Name):
+			delete(p.missing, key)
+			continue
+		case link.Name == planned:
+			missing.last = now
+			p.missing[key] = missing
+		}
+		if missing.last.Sub(missing.first) >= openingTime {
+			failing = append(failing, key)
+		}
+	}
+	return failing
+}
