@@ -389,6 +389,10 @@ func newFake() *fake {
 			member("n3", "munich", "follower", 184199, 2),
 		},
 		Switches: []*apipb.SwitchStatus{{Name: "pbx1", Protocol: "csta", Status: "normal", Link: "pbx1-a", Epoch: 12, Devices: 200, Monitored: 200, Calls: 2, SinceMs: now - 3*3600_000, Node: "n1", PeripheralId: 5000, Standby: "hot", Covered: 200}},
+		Survival: &apipb.Survival{
+			Text:   "Survives the loss of any node or link without losing events, but the loss of site berlin would leave no quorum: spread the voters over three sites.",
+			Losses: []*apipb.Loss{{Kind: "site", Name: "berlin", Switches: []string{"pbx1"}, Devices: 200, Remedy: "spread the voters over three sites"}},
+		},
 		Counters: []*apipb.Counter{{Name: "facts_applied", Value: 90210}, {Name: "replayed_events", Value: 3}},
 	}
 	f.links = &apipb.LinksResponse{Applied: f.status.Applied, Links: []*apipb.LinkInfo{

@@ -21,7 +21,9 @@ var jsonKeys = map[protoreflect.Name]string{
 	"AlarmInfo":    "id name object health text todo raised cleared",
 	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id standby covered",
 	"LinkInfo": "name switch node address priority state system_status since epoch last_error monitors in_flight facts " +
-		"requests round_trip_us mismatches losses failed via silent_ms standby covered",
+		"requests round_trip_us mismatches losses failed via silent_ms standby covered site",
+	"Survival":     "survives text losses",
+	"Loss":         "kind name survived quorum switches devices remedy",
 	"FailoverInfo": "node term kind began steps gaps",
 	"FailoverGap":  "switch devices",
 	"FailoverStep": "step switch after_us",

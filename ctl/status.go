@@ -15,7 +15,8 @@ func statusCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
 		Usage: "show cluster health",
-		Description: "Queries every member and shows the leader, members, switches, links and totals. Problems are listed\n" +
+		Description: "Queries every member, and says which loss of a node, link or site the cluster would survive.\n" +
+			"Then shows the leader, members, switches, links and totals. Problems are listed\n" +
 			"last, marked with ! and followed by a remedy. Exits with 5 if the cluster is degraded or unhealthy,\n" +
 			"and with 4 if there is no leader.\n\n" +
 			examples("linkctl status", "linkctl status --watch 2s", "linkctl --json status"),
@@ -88,7 +89,11 @@ func (v *statusView) MarshalJSON() ([]byte, error) {
 		counters[n.Name] = n.Value
 	}
 	problems := each(v.Findings, (*apipb.Finding).GetText)
-	o := object{{"health", v.Health}, {"problems", problems}, {"findings", objectsOf(v.Findings)}, {"applied", v.applied}}
+	var survival any // null from a node that cannot tell
+	if v.Survival != nil {
+		survival = objectOf(v.Survival)
+	}
+	o := object{{"health", v.Health}, {"survival", survival}, {"problems", problems}, {"findings", objectsOf(v.Findings)}, {"applied", v.applied}}
 	o = append(o, objectOf(v.StatusResponse)...)
 	return append(o, object{{"links", objectsOf(v.Links)}, {"links_error", ""}, {"counters", counters}}...).MarshalJSON()
 }
@@ -130,8 +135,14 @@ func (v *statusView) text(s *screen) {
 	if v.Leader != "" {
 		leader = strings.TrimSpace("leader " + v.Leader + " " + v.LeaderAddress)
 	}
-	s.word("HEALTH", v.Health)
-	s.linef("  %s  term %d  cluster %s", leader, v.applied.Term, v.applied.ClusterID)
+	cluster := fmt.Sprintf("%s  term %d  cluster %s", leader, v.applied.Term, v.applied.ClusterID)
+	s.word("HEALTH", v.Health) // scripts read the first word
+	if v.Survival != nil {
+		s.linef("  %s", v.Survival.Text)
+		s.linef("%s", cluster)
+	} else {
+		s.linef("  %s", cluster)
+	}
 	if v.EdgeHealth != "" {
 		s.linef("edges %s", v.EdgeHealth)
 	}

@@ -49,13 +49,6 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-const (
-	// leaveTime is how long a node that was told to stop has to hand leadership over.
-	leaveTime = 10 * time.Second
-	// stopTime is how long stopping may take in all. What hangs then is cut off.
-	stopTime = 2 * leaveTime
-)
-
 // Daemon is one linkd process: a node with its listeners and links.
 type Daemon struct {
 	c         *config.Config
@@ -172,7 +165,7 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 		return fmt.Errorf("set up metrics: %w", err)
 	}
 	d.wait("is starting")
-	d.stop = time.AfterFunc(math.MaxInt64, func() { d.fatal(fmt.Errorf("shutdown did not finish within %s", stopTime)) })
+	d.stop = time.AfterFunc(math.MaxInt64, func() { d.fatal(errors.New("shutdown did not finish in time")) })
 	defer d.stop.Stop()
 	options := store.Options{
 		Logs: store.LogStore(d.c.Node.LogStore), Clock: d.host.Clock, Metrics: d.registry, Logger: d.log.Named("store"),
@@ -267,6 +260,9 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 		return errors.Join(err, d.node.Stop())
 	}
 	d.checks = d.newChecks()
+	if err := d.registry.Register(&survivalGauges{d: d}); err != nil {
+		return errors.Join(err, d.node.Stop())
+	}
 	d.offerReach()
 	d.node.Duty(d.drive)
 	d.node.Duty(func(ctx context.Context, _ uint64) error {
@@ -336,32 +332,15 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	case failure = <-d.failed:
 	case <-ctx.Done():
 	}
-	d.stop.Reset(stopTime)
+	d.stop.Reset(2 * stopTime)
 	if failure != nil || errors.Is(context.Cause(ctx), host.ErrKilled) {
 		return failure
 	}
-	d.wait("is stopping")
-	d.log.Info("shutting down: transferring leadership and clients first")
-	leave, cancel := context.WithTimeout(work, leaveTime)
-	defer cancel()
-	running.Go(func() {
-		n.WaitAlone(leave)
-		cancel()
-	})
-	if err := n.Leave(leave); err != nil {
-		d.log.Warn("shutting down without a planned switchover", "error", err)
-	}
-	d.waitHandedOver(leave)
+	d.leave(work)
 	if errors.Is(context.Cause(ctx), errRejoin) {
 		return errRejoin
 	}
 	return nil
-}
-
-func (d *Daemon) waitHandedOver(ctx context.Context) {
-	if s := d.plane.Load(); s != nil { // nil while it starts
-		s.links.WaitHandedOver(ctx)
-	}
 }
 
 // register tells the cluster about this node, then calls it ready.

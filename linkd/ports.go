@@ -129,7 +129,7 @@ func (d *Daemon) linkInfos() []*apipb.LinkInfo {
 			SinceMs: l.Since.UnixMilli(), LastError: strings.ToValidUTF8(l.LastError, "?"), SystemStatus: l.SystemStatus, InFlight: uint32(l.InFlight), Facts: l.Facts,
 			Requests: l.Requests, RoundTripUs: l.RoundTrip.Microseconds(), Monitors: uint32(l.Monitors), Mismatches: l.Mismatches,
 			FailedMs: millis(l.Failed), Via: l.Via, Losses: l.Losses, SilentMs: l.Silent.Milliseconds(), Standby: string(l.Standby), Covered: uint64(l.Covered),
-			BrokenAssumptions: broken,
+			BrokenAssumptions: broken, CoversAll: l.CoversAll, Site: l.Site,
 		})
 	}
 	return out

@@ -42,14 +42,22 @@ func (g *Group) Transfer(ctx context.Context, ids ...string) error {
 
 // Leave hands leadership over, if this member has it, so that nothing is lost
 // when it stops. It tries three times.
-func (g *Group) Leave(ctx context.Context) error {
+func (g *Group) Leave(ctx context.Context) error { return g.LeaveTo(ctx, nil) }
+
+// LeaveTo is Leave, but first tries each of the named voters.
+func (g *Group) LeaveTo(ctx context.Context, preferred []string) error {
 	var err error
 	otherVoter := func(s raft.Server) bool { return s.Suffrage == raft.Voter && string(s.ID) != g.o.ID }
-	for range 3 {
+	for i := range len(preferred) + 3 {
 		if g.raft.State() != raft.Leader || !slices.ContainsFunc(g.Configuration().Servers, otherVoter) {
 			return nil
 		}
-		if err = g.Transfer(ctx); err == nil {
+		if i < len(preferred) {
+			err = g.Transfer(ctx, preferred[i])
+		} else {
+			err = g.Transfer(ctx)
+		}
+		if err == nil {
 			return g.role.wait(ctx, func(s roleState) bool { return !s.leading && s.leader != "" && s.leader != g.o.ID })
 		}
 		g.log.Warn("leadership transfer failed: retrying", "error", err)

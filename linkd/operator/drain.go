@@ -36,6 +36,11 @@ func (s *Service) DrainMember(ctx context.Context, req *connect.Request[apipb.Dr
 		if err := s.checkSuccessor(ctx, v, r.Id); err != nil {
 			return nil, err
 		}
+		if r.Id == s.o.NodeID {
+			if _, err := s.awaitCover(ctx, ""); err != nil {
+				return nil, err
+			}
+		}
 	}
 	if _, err := s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_DrainNode{DrainNode: &fsmpb.DrainNode{Id: r.Id, Drained: !req.Msg.Back}}}); err != nil {
 		return nil, connect.NewError(connect.CodeFailedPrecondition, err)

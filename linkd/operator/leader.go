@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -27,17 +28,25 @@ func (s *Service) TransferLeader(ctx context.Context, req *connect.Request[apipb
 	if n, _ := s.o.Replica.View().Node(to); n.GetDrained() {
 		return nil, connect.NewError(connect.CodeFailedPrecondition, fmt.Errorf("node %s is drained and would not keep leadership: run `linkctl members undrain %[1]s` first", to))
 	}
-	var transfer raft.Future
-	if to == "" {
-		transfer = s.o.Raft().LeadershipTransfer()
-	} else {
-		address, err := s.voter(to)
-		if err != nil {
+	if to != "" {
+		if _, err := s.voter(to); err != nil {
 			return nil, err
 		}
-		transfer = s.o.Raft().LeadershipTransferToServer(raft.ServerID(to), address)
 	}
-	if err := transfer.Error(); err != nil {
+	successors, err := s.awaitCover(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(successors, to) { // the last resort
+		successors = append(successors, to)
+	}
+	for _, successor := range successors {
+		err = s.transfer(successor)
+		if err == nil {
+			break
+		}
+	}
+	if err != nil {
 		return nil, connect.NewError(connect.CodeAborted, fmt.Errorf("transfer leadership: %w; try again", err))
 	}
 	id, err := s.waitForOther(ctx)
@@ -45,6 +54,18 @@ func (s *Service) TransferLeader(ctx context.Context, req *connect.Request[apipb
 		return nil, err
 	}
 	return connect.NewResponse(&apipb.TransferLeaderResponse{From: s.o.NodeID, To: id}), nil
+}
+
+// transfer passes leadership to a voter, or to any if id is empty.
+func (s *Service) transfer(id string) error {
+	if id == "" {
+		return s.o.Raft().LeadershipTransfer().Error()
+	}
+	address, err := s.voter(id)
+	if err != nil {
+		return err
+	}
+	return s.o.Raft().LeadershipTransferToServer(raft.ServerID(id), address).Error()
 }
 
 func (s *Service) voter(id string) (raft.ServerAddress, error) {

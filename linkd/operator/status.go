@@ -28,6 +28,15 @@ func (s *Service) Status(ctx context.Context, req *connect.Request[apipb.StatusR
 	if req.Msg.Local {
 		return connect.NewResponse(s.own(ctx, req.Msg.Probe)), nil
 	}
+	r := s.gather(ctx)
+	addCover(r)
+	s.judge(r)
+	r.Survival = survivalOf(s.o.Replica.View(), r)
+	return connect.NewResponse(r), nil
+}
+
+// gather combines all members' reports of themselves and their links.
+func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 	var links []*apipb.LinkInfo
 	var asked sync.WaitGroup
 	asked.Go(func() { links = s.links(ctx, s.o.Replica.View()) })
@@ -73,9 +82,7 @@ func (s *Service) Status(ctx context.Context, req *connect.Request[apipb.StatusR
 		}
 	}
 	r.Links = links
-	addCover(r)
-	s.judge(r)
-	return connect.NewResponse(r), nil
+	return r
 }
 
 // addCover gives each switch the best standby among the nodes that could take it over.

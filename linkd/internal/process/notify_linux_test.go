@@ -31,7 +31,7 @@ func TestNotifyReady(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), tc.stop)
 				defer cancel()
 				start := time.Now()
-				err := NotifyReady(ctx, limit, func() bool { return time.Since(start) >= tc.ready })
+				err := NotifyReady(ctx, limit, func() bool { return time.Since(start) >= tc.ready }, func() {})
 				if took := time.Since(start); err != nil || took != tc.returns {
 					t.Errorf("%s: returned %v after %s, want %s", name, err, took, tc.returns)
 				}

@@ -18,6 +18,7 @@ export async function overview() {
   return [
     el("section", {class: "verdict " + health},
       el("h1", {}, verdicts[health] ?? health),
+      status.survival && el("p", {class: "survival"}, status.survival.text),
       el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}`)),
     (status.findings ?? []).map(finding),
     (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),

@@ -1,0 +1,62 @@
+package operator
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/cluster/succession"
+	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// survivalOf says what the cluster would survive. It returns nil until the cluster has formed.
+func survivalOf(v *fsm.State, r *apipb.StatusResponse) *apipb.Survival {
+	if v.ClusterID() == "" || v.Island() != nil {
+		return nil
+	}
+	layout := survival.Observed(v, r)
+	outcomes := layout.Assess()
+	s := &apipb.Survival{Text: layout.Sentence(outcomes)}
+	for _, o := range outcomes {
+		loss := &apipb.Loss{
+			Kind: string(o.Kind), Name: o.Name, Survived: o.Survived(), Quorum: o.Quorum,
+			Devices: uint64(o.Devices()), Remedy: layout.Remedy(o),
+		}
+		for _, gap := range o.Gaps {
+			loss.Switches = append(loss.Switches, gap.Switch)
+		}
+		s.Losses = append(s.Losses, loss)
+	}
+	s.Survives = !slices.ContainsFunc(s.Losses, func(l *apipb.Loss) bool { return !l.Survived })
+	return s
+}
+
+// layout asks all members for their nodes' and links' state.
+func (s *Service) layout(ctx context.Context) *survival.Layout {
+	r := s.gather(ctx)
+	return survival.Observed(s.o.Replica.View(), r)
+}
+
+// awaitCover delays a planned switchover to a node, or to any if to is empty, while its standby's
+// coverage grows. It returns the best successors, or refuses if the request's time runs out first.
+func (s *Service) awaitCover(ctx context.Context, to string) ([]string, error) {
+	if deadline, ok := ctx.Deadline(); ok { // the switchover needs the rest
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)*4/5)
+		defer cancel()
+	}
+	var r succession.Result
+	if to == "" {
+		r = succession.AwaitSuccessor(ctx, s.layout)
+	} else {
+		r = succession.AwaitNode(ctx, s.layout, to)
+	}
+	if r.Ending == succession.Growing {
+		return nil, api.Refused("the standby of %s is still starting, and %d devices could lose events: try again, or wait for it with a longer --timeout",
+			r.Successors[0], r.Uncovered)
+	}
+	return r.Successors, nil
+}
