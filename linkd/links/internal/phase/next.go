@@ -1,0 +1,161 @@
+package phase
+
+import "time"
+
+// Next returns the step that follows an observation. Standby and Closed have none, and are returned unchanged.
+func (s State) Next(o Observation, now time.Time) Step {
+	switch s.Phase {
+	case Selected:
+		return s.selected(o, now)
+	case Resuming:
+		return s.proceed(o, now, Assessing, Prepare)
+	case Confirming:
+		return s.confirming(o, now)
+	case AwaitingOffer:
+		return s.awaitingOffer(o, now)
+	case Overlapping:
+		return s.overlapping(o, now)
+	case Settling:
+		return s.settling(o, now)
+	case Assessing:
+		if o.MayLose {
+			return s.enter(Consulting, now, Consult)
+		}
+		return s.enter(Claiming, now, Claim)
+	case Consulting:
+		return s.proceed(o, now, Claiming, Claim)
+	case Claiming:
+		return s.proceed(o, now, Active, Serve)
+	case Active:
+		return s.served(o, now)
+	case Draining:
+		return s.draining(o, now)
+	case Returning:
+		if o.Result == Failed {
+			return s.enter(Closed, now, Discard)
+		}
+		return s.enter(Standby, now)
+	}
+	return Step{State: s}
+}
+
+// selected chooses the way to the claim. After a crash it is the direct one.
+func (s State) selected(o Observation, now time.Time) Step {
+	switch {
+	case s.Setup.Origin == Draining:
+		return s.enter(Resuming, now, FlushEpoch)
+	case o.Previous.Reading != NotRead && o.NeedsOverlap:
+		return s.enterUntil(Confirming, now, now.Add(s.Setup.ConnectTimeout), BufferEvents, ProbePath)
+	}
+	return s.assess(s.Handover, now)
+}
+
+func (s State) confirming(o Observation, now time.Time) Step {
+	switch {
+	case o.Deposed || o.Broken:
+		return s.giveUp(o, now)
+	case o.Doubted && !s.expired(now):
+		return s.stay(now.Add(confirmPoll))
+	case o.Previous.Unheard:
+		return s.assess(Abrupt, now)
+	case o.Young:
+		return s.enterUntil(AwaitingOffer, now, now.Add(youngOfferWait), WatchPrevious)
+	}
+	return s.enterUntil(AwaitingOffer, now, now.Add(OfferWait), WatchPrevious)
+}
+
+func (s State) awaitingOffer(o Observation, now time.Time) Step {
+	switch {
+	case o.Deposed || o.Broken:
+		return s.giveUp(o, now)
+	case o.Previous.Reading == Offered:
+		return s.enterUntil(Overlapping, now, s.Deadline.Add(overlapLimit), StartMonitors)
+	case o.Previous.Reading == NotRead || o.Previous.Silent: // no offer can come
+		return s.assess(Abrupt, now)
+	case o.BufferFull || s.expired(now):
+		return s.assess(Abrupt, now)
+	}
+	return s.stay(s.Deadline, StartMonitors)
+}
+
+func (s State) overlapping(o Observation, now time.Time) Step {
+	switch {
+	case o.Deposed || o.Broken:
+		return s.giveUp(o, now)
+	case o.Previous.Reading == NotRead || o.BufferFull:
+		return s.assess(Complete, now)
+	case o.MonitorsUp:
+		return s.enterUntil(Settling, now, s.Deadline)
+	case s.expired(now):
+		return s.assess(Complete, now)
+	}
+	return s.stay(s.Deadline, StartMonitors)
+}
+
+// settling ends with Overlapped only if the previous link's node was alive after the last monitor came up.
+func (s State) settling(o Observation, now time.Time) Step {
+	wait := SettleTime
+	if o.Unsettled {
+		wait = settleLimit + s.Setup.MonitorLag
+	}
+	switch {
+	case o.Deposed || o.Broken:
+		return s.giveUp(o, now)
+	case o.Previous.Reading == NotRead || o.BufferFull:
+		return s.assess(Complete, now)
+	case now.Sub(s.Since) < wait && !s.expired(now):
+		return s.stay(now.Add(settlePoll), StartMonitors)
+	case o.Previous.ProbedAt.Before(s.Since): // the probe has a timeout of its own
+		return s.stay(now.Add(settlePoll), StartMonitors)
+	case o.Previous.Silent || o.Previous.Outdated:
+		return s.assess(Complete, now)
+	}
+	return s.assess(Overlapped, now)
+}
+
+// served decides what follows the active link's service.
+func (s State) served(o Observation, now time.Time) Step {
+	switch {
+	case o.Broken || o.Superseded:
+	case o.Deposed && s.Setup.Exclusive:
+		return s.enter(Closed, now, Deselect, AwaitResponses, Release, AbandonRequests)
+	case o.Deposed: // the responses are committed through the next leader
+		return s.enterUntil(Draining, now, now.Add(DrainLimit), Deselect, Offer)
+	case o.Result == Replaced && !s.Setup.Exclusive:
+		return s.enterUntil(Draining, now, now.Add(DrainLimit), Deselect, AwaitResponses, AbandonRequests, Offer)
+	}
+	return s.enter(Closed, now, Deselect, Release, AbandonRequests)
+}
+
+func (s State) draining(o Observation, now time.Time) Step {
+	switch {
+	case o.Reselected:
+		s.Setup.Origin = Draining
+		return s.enter(Selected, now)
+	case o.Broken || o.Superseded || s.expired(now):
+		return s.enter(Closed, now, EndEpoch)
+	}
+	return s.stay(s.Deadline)
+}
+
+// assess ends the wait for the previous link.
+func (s State) assess(h Handover, now time.Time) Step {
+	s.Handover = h
+	return s.enter(Assessing, now, Prepare)
+}
+
+// proceed enters the next phase if the last action has succeeded.
+func (s State) proceed(o Observation, now time.Time, next Phase, action Action) Step {
+	if o.Result == Failed {
+		return s.giveUp(o, now)
+	}
+	return s.enter(next, now, action)
+}
+
+// giveUp ends a selection without a claim. A deposed leader keeps its buffer, which a later claim may need.
+func (s State) giveUp(o Observation, now time.Time) Step {
+	if o.Deposed {
+		return s.enter(Returning, now, Deselect, RestoreStandby)
+	}
+	return s.enter(Closed, now, Deselect, Discard)
+}

@@ -1,0 +1,112 @@
+package selection
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Spare is a link beside the active one.
+type Spare struct {
+	Link
+	// Ready is true if it is operational, and has had its monitors long enough for a changeover without loss.
+	Ready bool
+	// OtherServer is true if it leads to another server than the active link, with other calls.
+	OtherServer bool
+}
+
+// Active is the active link, with its switch's settings. Since is the time of its claim.
+type Active struct {
+	Link
+	// Unwanted is why it must be left although it works, such as a new address; nil: it may stay.
+	Unwanted error
+	// Grace is how long an unwanted link stays while another is being opened.
+	Grace time.Duration
+	// LeaveAt is that of the last Review.
+	LeaveAt time.Time
+	// PartiallyDisabled is true while the switch reports that status on it.
+	PartiallyDisabled bool
+	// Requested names the link that an operator has asked for, which may be this one.
+	Requested string
+
+	Spares                      int
+	AutoFailback                bool
+	FailbackAfter, RestartDelay time.Duration
+}
+
+// Review is a decision about the links beside the active one.
+type Review struct {
+	// Open names the links to keep open, including the active one.
+	Open []string
+	// To names the link that is to replace the active one; empty: it stays.
+	To, Reason string
+	// LeaveAt is when an unwanted link is left although no other works; zero: not at all.
+	LeaveAt time.Time
+}
+
+// Review decides which links stay open, and whether one of them becomes active.
+func (a Active) Review(others []Spare, now time.Time) Review {
+	r := Review{Open: a.keepOpen(others, now)}
+	first := func(is func(Spare) bool) string {
+		if i := slices.IndexFunc(others, is); i >= 0 {
+			return others[i].Name
+		}
+		return ""
+	}
+	requested := first(func(s Spare) bool { return s.Ready && s.Name == a.Requested })
+	ready := first(func(s Spare) bool { return s.Ready })
+	working := first(func(s Spare) bool { return s.Availability == Operational })
+	better := first(func(s Spare) bool { return a.failsBackTo(s, now) })
+	switch {
+	case requested != "":
+		r.To, r.Reason = requested, "requested by an operator"
+	case ready != "" && a.Unwanted != nil:
+		r.To, r.Reason = ready, a.Unwanted.Error()
+	case working != "" && a.PartiallyDisabled:
+		r.To, r.Reason = working, "the switch reports partiallyDisabled"
+	case better != "":
+		r.To, r.Reason = better, fmt.Sprintf("failback: the higher-priority link has been up for %v", a.FailbackAfter)
+	case working == "" && a.Unwanted != nil:
+		r.LeaveAt = a.leaveAt(others, now)
+	}
+	return r
+}
+
+func (a Active) leaveAt(others []Spare, now time.Time) time.Time {
+	switch {
+	case !a.LeaveAt.IsZero():
+		return a.LeaveAt
+	case len(others) == 0:
+		return now
+	}
+	return now.Add(a.Grace)
+}
+
+func (a Active) failsBackTo(s Spare, now time.Time) bool {
+	if !a.AutoFailback || a.Requested == a.Name || s.OtherServer {
+		return false
+	}
+	return s.Ready && s.Priority > a.Priority && now.Sub(s.Since) >= a.FailbackAfter
+}
+
+// keepOpen lists the active link, the requested one, all better ones, and the best spares.
+func (a Active) keepOpen(others []Spare, now time.Time) []string {
+	open := []string{a.Name}
+	missing := a.Spares
+	if a.Unwanted != nil {
+		missing = max(missing, 1)
+	}
+	for _, s := range others {
+		switch {
+		case s.Name == a.Requested || s.Priority > a.Priority:
+		case missing == 0:
+			continue
+		case s.Availability == Operational:
+			missing--
+		case a.Unwanted == nil && now.Sub(a.Since) < a.RestartDelay:
+			continue // it did not work at the selection, and is tried again later
+		}
+		open = append(open, s.Name)
+	}
+	return open
+}

@@ -1,0 +1,63 @@
+package selection
+
+import (
+	"slices"
+	"time"
+)
+
+// Availability says whether a link could become the active one.
+type Availability int
+
+const (
+	// Unavailable means that the link has failed, or is not being opened.
+	Unavailable Availability = iota
+	// Pending means that its first attempt is under way, or that the switch has yet to report its status.
+	Pending
+	// Operational means that the switch reports that it works.
+	Operational
+)
+
+// Link is an enabled link on this node. Lists of links are in descending priority.
+type Link struct {
+	Name         string
+	Priority     int32
+	Availability Availability
+	// Since is when the link became Operational.
+	Since time.Time
+}
+
+// Candidate is a link while there is no active one.
+type Candidate struct {
+	Link
+	// Continues is true if its claim would leave no gap.
+	Continues bool
+}
+
+// Choose returns the name of the next active link, or "" if the leader must wait. target is the link to
+// which a changeover is under way, if any. After the connect timeout, pending links are not awaited.
+func Choose(candidates []Candidate, target string, timedOut bool) string {
+	working := slices.DeleteFunc(slices.Clone(candidates), func(c Candidate) bool { return c.Availability != Operational })
+	if len(working) == 0 {
+		return ""
+	}
+	best := working[0]
+	for _, c := range working {
+		if c.Name == target {
+			return target
+		}
+		if c.Priority == best.Priority && c.Since.Before(best.Since) {
+			best = c
+		}
+	}
+	lossless := slices.IndexFunc(working, func(c Candidate) bool { return c.Continues })
+	betterPending := slices.ContainsFunc(candidates, func(c Candidate) bool { return c.Availability == Pending && c.Priority > best.Priority })
+	switch {
+	case best.Continues:
+		return best.Name
+	case lossless >= 0: // a failback can follow without loss
+		return working[lossless].Name
+	case betterPending && !timedOut:
+		return ""
+	}
+	return best.Name
+}
