@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
@@ -19,10 +18,9 @@ var (
 	errOutOfService = errors.New("the switch reports that it is out of service")
 )
 
-// activeLink is a connection that is driven, or about to be: it makes the connection do
-// what the state wants. It looks at every change of the state and at what the switch
-// answered. Its fields and those of its parts belong to its goroutine; the connection's
-// callbacks come through the mailbox.
+// activeLink makes a claimed connection do what the state wants. Its parts look at every change of the
+// state and at the switch's responses. Its fields and theirs belong to the tenure's goroutine; the
+// connection's callbacks come through the mailbox.
 type activeLink struct {
 	*mailbox
 	m        *Manager
@@ -31,24 +29,24 @@ type activeLink struct {
 	link     *link
 	conn     driver.Conn
 	proof    standbyproof.Continuity // of conn
-	settings Settings                // at the time of the claim; see current
+	sink     *factSink
+	settings Settings // as of the selection; see current
 	log      hclog.Logger
+	// standby is the stopped hot standby that had the connection before; nil: there was none.
+	standby *hotStandby
 
-	sink    *factSink
-	standby *hotStandby   // that the connection was taken from; may be nil
-	reading bool          // the connection's facts go to sink
-	before  *factSink     // has the connection's facts so far, if this node drove it in an earlier term; else nil
-	resumed chan struct{} // closed when this node leads again and drives the connection on
-
-	handedOver bool // the old leader read its link until this one had all monitors
-
-	epoch   uint64    // 0: not claimed
-	claimed uint64    // facts up to this ordinal came before the claim, or the fence
-	fenced  bool      // no copy of an old epoch's facts can come any more
-	offset  int64     // log time less boottime, ms, at least
-	alarm   time.Time // look again then; zero: no need
-
-	contradicted bool // others say that it brings nothing, and were told that it does
+	// epoch is 0 until the claim is committed.
+	epoch uint64
+	// fenced is true once the switch has responded after the claim. No copy of an older epoch's event follows.
+	fenced bool
+	// claimed is the ordinal of the last fact before that response, or before the claim until then.
+	claimed uint64
+	// offset is a lower bound of log time minus boot time, in ms.
+	offset int64
+	// alarm is when step is due although nothing has changed; zero: never.
+	alarm time.Time
+	// contradicted is true once this node has denied the state's present report of MonitorsLost.
+	contradicted bool
 
 	requests   requests
 	routers    routers
@@ -61,7 +59,7 @@ type activeLink struct {
 func newActiveLink(s *switchLeader, l *link, conn driver.Conn, proof standbyproof.Continuity, settings Settings) *activeLink {
 	a := &activeLink{
 		mailbox: newMailbox(), m: s.m, leader: s, sw: s.sw, link: l, conn: conn, proof: proof, settings: settings,
-		log: s.m.log.With("switch", s.sw, "link", l.name), resumed: make(chan struct{}),
+		log: s.m.log.With("switch", s.sw, "link", l.name),
 	}
 	if line, ok := conn.(interface{ WatchProgress(func() uint64) }); ok {
 		line.WatchProgress(func() uint64 { return s.m.o.Replica.View().Index() })
@@ -79,7 +77,7 @@ func newActiveLink(s *switchLeader, l *link, conn driver.Conn, proof standbyproo
 // connection keeps the others that it was opened with.
 func (a *activeLink) current() *Settings { return &a.link.config.Load().settings }
 
-// run looks and acts until the connection is over or not ours any more.
+// run calls step until the link cannot stay active, and returns why.
 func (a *activeLink) run(ctx context.Context) error {
 	for {
 		changed := a.m.o.Replica.Changed()
@@ -113,9 +111,9 @@ func (a *activeLink) run(ctx context.Context) error {
 	}
 }
 
-// step does what there is to do, in the order of its urgency.
+// step runs the parts, the most urgent first.
 func (a *activeLink) step(ctx context.Context, v *fsm.State) {
-	// A leader's log time goes on by its boottime.
+	// A leader's log time advances with its boot time.
 	if offset := v.TimeMS() - a.m.o.Clock.Boottime().Milliseconds(); a.offset == 0 || offset > a.offset {
 		a.offset = offset
 	}
@@ -134,22 +132,21 @@ func (a *activeLink) wakeAt(t time.Time) {
 	}
 }
 
-// superseded tells whether the state knows a later epoch of the switch.
+// superseded reports whether the state has a later epoch of the switch.
 func (a *activeLink) superseded(v *fsm.State) bool {
 	l, _ := v.Link(a.link.name)
 	sw, _ := v.Switch(l.GetSwitch())
 	return l.GetEpoch() != a.epoch || sw.GetEpoch() != a.epoch
 }
 
-// knows tells whether the state has the facts up to an ordinal, and what came before the
-// claim.
+// knows reports whether the state has the facts up to an ordinal, and those up to claimed.
 func (a *activeLink) knows(v *fsm.State, ordinal uint64) bool {
 	l, ok := v.Link(a.link.name)
 	return ok && l.LastOrdinal >= max(ordinal, a.claimed)
 }
 
-// free tells whether a device's work can be taken up: nothing is under way, the
-// state knows what came of the last time, and the pause after a failure is over.
+// free reports whether a device's job may start: it is not under way, its last result is in the state,
+// and the pause after a failure is over.
 func (a *activeLink) free(v *fsm.State, j *job) bool {
 	if j == nil {
 		return true
@@ -162,20 +159,4 @@ func (a *activeLink) free(v *fsm.State, j *job) bool {
 		return false
 	}
 	return true
-}
-
-// leave closes a connection that was driven: first what it still had read goes
-// into the log, then the log hears that nothing more comes. complete says that all of it
-// took effect.
-func (a *activeLink) leave(fault error) (complete bool) {
-	why := a.conn.Err()
-	if !a.superseded(a.m.o.Replica.View()) {
-		complete = a.sink.flush(a.m.run)
-		ctx, cancel := context.WithTimeout(a.m.run, flushLimit)
-		defer cancel()
-		a.m.report(ctx, &fsmpb.LinkReport{Link: a.link.name, Epoch: a.epoch, Closed: true, Reason: cmp.Or(why, fault, errGivenUp).Error()})
-	}
-	a.sink.close()
-	a.link.close(a.conn, fault)
-	return complete
 }

@@ -4,128 +4,92 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/selection"
 )
 
-// changeoverGap is how often the links beside the driven one are looked at.
+// changeoverGap is the period of the review of the spares.
 const changeoverGap = 100 * time.Millisecond
 
+// Reasons for leaving an active link that works.
 var (
-	// errChangeover ends the driving of a link for that of another one: the old one is
-	// read until the new one is claimed, so that nothing is lost.
+	// errChangeover has the link read until the next one is claimed.
 	errChangeover = errors.New("another link is becoming active")
 	errRestarted  = errors.New("restarted by an operator")
 	errDisabled   = errors.New("the link was disabled")
 	errMoved      = errors.New("the link's address has changed")
+	errNewTLS     = errors.New("the link's TLS settings have changed")
 )
 
-// watchSpares looks after a switch's links while one of them is driven: it keeps spares
-// open and tries those of a higher priority, and ends the driving, with its cause,
-// when another one is to be driven.
-func (s *switchLeader) watchSpares(ctx context.Context, active *link, end context.CancelCauseFunc) {
-	began := time.Now()
-	var due time.Time // when the link is left though no other one works; zero: it stays
-	for {
+// watchSpares carries out selection.Active.Review until the active link is to be left, and returns why.
+func (s *switchLeader) watchSpares(ctx context.Context, active *link) error {
+	claimed := time.Now()
+	var r selection.Review
+	for ctx.Err() == nil {
 		changed := s.m.change()
-		if !active.cold() { // else one association is all that the switch permits
-			if to, why := s.changeover(active, time.Since(began)); to != nil {
-				s.m.log.Info("changing the active link", "switch", s.sw, "from", active.name, "to", to.name, "reason", why)
-				s.preferred.Store(to)
-				end(errChangeover)
-				return
-			}
-		}
-		if why := active.unwanted(); why == nil || !active.cold() && s.m.otherWorks(active) { // that is waited for
-			due = time.Time{}
-		} else if due.IsZero() && !active.cold() && why != errCutOff && slices.ContainsFunc(s.ranked(), func(l *link) bool { return l != active }) {
-			due = time.Now().Add(active.config.Load().settings.ConnectTimeout) // another one may be on its way
-		} else if !time.Now().Before(due) {
-			end(why)
-			return
+		a := s.describeActive(active, claimed)
+		a.LeaveAt = r.LeaveAt
+		r = a.Review(s.describeSpares(active), time.Now())
+		s.keepOpen(r.Open)
+		switch {
+		case r.To != "":
+			s.m.log.Info("changing the active link", "switch", s.sw, "from", active.name, "to", r.To, "reason", r.Reason)
+			s.target.Store(s.m.link(r.To))
+			return errChangeover
+		case !r.LeaveAt.IsZero() && !time.Now().Before(r.LeaveAt):
+			return a.Unwanted
 		}
 		select {
 		case <-changed:
-			clock.Sleep(ctx, changeoverGap/10) // links that come and go don't hurry it
+			clock.Sleep(ctx, changeoverGap/10) // bounds the work for a link that flaps
 		case <-time.After(changeoverGap):
 		case <-ctx.Done():
 		}
-		if ctx.Err() != nil {
-			return
-		}
 	}
+	return context.Cause(ctx)
 }
 
-// changeover decides which links stay open, and whether another one is to be driven than
-// the active one, which has been for a time.
-func (s *switchLeader) changeover(active *link, driven time.Duration) (to *link, why string) {
-	c := active.config.Load()
-	requested, unwanted := s.requested.Load(), active.unwanted()
-	open := map[string]bool{active.name: true}
-	var best, next, back *link // that works; that hears the same, too; and has worked for long enough to go back to
-	spares := c.settings.Spares
-	if unwanted != nil {
-		spares = max(spares, 1)
+func (s *switchLeader) describeActive(l *link, claimed time.Time) selection.Active {
+	c := l.config.Load()
+	a := selection.Active{
+		Link:              selection.Link{Name: l.name, Priority: c.Priority, Since: claimed},
+		Unwanted:          l.unwanted(),
+		Grace:             c.settings.ConnectTimeout,
+		PartiallyDisabled: l.status().SystemStatus == fsm.StatusPartiallyDisabled,
+		Requested:         nameOf(s.requested.Load()),
+		Spares:            c.settings.Spares,
+		AutoFailback:      c.settings.Failback == "auto",
+		FailbackAfter:     c.settings.FailbackAfter,
+		RestartDelay:      c.settings.RestartDelay,
 	}
-	for _, l := range s.ranked() { // highest priority first
+	if errors.Is(a.Unwanted, errCutOff) { // every link takes the same way
+		a.Grace = 0
+	}
+	return a
+}
+
+// describeSpares returns none for a switch that allows only one association.
+func (s *switchLeader) describeSpares(active *link) (spares []selection.Spare) {
+	if active.cold() {
+		return nil
+	}
+	for _, l := range s.ranked() {
 		if l == active {
 			continue
 		}
-		since, up, _ := l.availability()
-		aligned := up && l.unwanted() == nil && l.aligned()
-		if up && best == nil {
-			best = l
-		}
-		if aligned && next == nil {
-			next = l
-		}
-		switch {
-		case l == requested:
-			open[l.name] = true
-			if aligned {
-				return l, "requested by an operator"
-			}
-		case l.priority() > c.Priority:
-			open[l.name] = true
-			if aligned && back == nil && time.Since(since) >= c.settings.FailbackAfter && !l.leadsElsewhere() {
-				back = l
-			}
-		case spares == 0:
-		case up:
-			open[l.name] = true
-			spares--
-		case driven >= c.settings.RestartDelay || unwanted != nil:
-			// What did not work at the choice is closed, and tried again later: a better
-			// spare than those that follow, or the only one.
-			open[l.name] = true
-		}
+		spare := selection.Spare{Link: l.describe(), OtherServer: strings.HasPrefix(l.status().LastError, driver.DifferentServers)}
+		spare.Ready = spare.Availability == selection.Operational && l.unwanted() == nil && l.aligned()
+		spares = append(spares, spare)
 	}
-	s.keepOpen(open)
-	switch {
-	case next != nil && unwanted != nil:
-		return next, unwanted.Error()
-	case best != nil && active.status().SystemStatus == fsm.StatusPartiallyDisabled:
-		return best, "the switch reports partiallyDisabled"
-	case back != nil && c.settings.Failback == "auto" && requested != active:
-		return back, fmt.Sprintf("failback: the higher-priority link has been up for %v", c.settings.FailbackAfter)
-	}
-	return nil, ""
+	return spares
 }
 
-// leadsElsewhere reports whether a link's server is not that of another link. A failback to it would
-// clear all calls.
-func (l *link) leadsElsewhere() bool {
-	return strings.HasPrefix(l.status().LastError, driver.DifferentServers)
-}
-
-var errNewTLS = errors.New("the link's TLS settings have changed")
-
-// unwanted says why a link is not to be driven any more, however well it works.
+// unwanted returns why a link must not be active although it may work, or nil.
 func (l *link) unwanted() error {
 	c := l.config.Load()
 	l.mu.Lock()
@@ -143,8 +107,7 @@ func (l *link) unwanted() error {
 	return nil
 }
 
-// Switch has another link of its switch driven, until it fails. The leader does it,
-// as soon as the link works; the state then says so.
+// Switch asks the leader to make a link the active one as soon as it is ready. It stays active until it fails.
 func (m *Manager) Switch(name string) error {
 	l := m.link(name)
 	if l == nil {
@@ -169,7 +132,7 @@ func (m *Manager) Switch(name string) error {
 }
 
 // Restart closes this node's connection of a link and opens it again. If the link is
-// driven, a spare takes over.
+// active, a spare takes over.
 func (m *Manager) Restart(name string) error {
 	l := m.link(name)
 	if l == nil {
@@ -182,8 +145,7 @@ func (m *Manager) Restart(name string) error {
 	if conn != nil {
 		l.close(conn, errRestarted)
 	} else {
-		l.restarted.Store(true)
-		l.retryNow()
+		l.hurry(despiteLogins)
 	}
 	return nil
 }

@@ -1,118 +1,89 @@
 package links
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/links/internal/phase"
 )
 
-// flushLimit bounds the wait for facts on their way when a connection is over.
+// This file has a tenure's actions after its claim. Package phase defines them, and their order.
+
+// flushLimit bounds the wait for a connection's last facts to be committed.
 const flushLimit = time.Second
 
 var errGivenUp = errors.New("the leader released the link")
 
-// drive claims the link and drives it until its connection is over, another
-// claim supersedes it, or leadership is lost.
-func (s *switchLeader) drive(ctx context.Context, a *activeLink) {
-	l := a.link
-	err := a.takeOver(ctx)
-	if err == nil {
-		l.set(Active, a.epoch)
-		var spares sync.WaitGroup
-		driving, end := context.WithCancelCause(ctx)
-		spares.Go(func() { s.watchSpares(driving, l, end) })
-		err = a.run(driving)
-		end(err)
-		spares.Wait()
+// serve runs the active link and watches its spares. It returns the reason for leaving the link.
+func (t *tenure) serve(ctx context.Context) error {
+	t.link.set(Active, t.epoch)
+	var spares sync.WaitGroup
+	defer spares.Wait()
+	ctx, end := context.WithCancelCause(ctx)
+	spares.Go(func() { end(t.leader.watchSpares(ctx, t.link)) })
+	err := t.activeLink.run(ctx)
+	end(err)
+	return err
+}
+
+func (t *tenure) deselect() {
+	t.requests.takeBack()
+	t.leader.last = t.link
+	t.leader.requested.CompareAndSwap(t.link, nil) // an operator's request lasts for one tenure
+}
+
+// awaitResponses also waits if the term has already ended.
+func (t *tenure) awaitResponses(ctx context.Context) {
+	if ctx.Err() != nil {
+		ctx = t.m.run
 	}
-	a.requests.takeBack()
-	s.left = l
-	s.requested.CompareAndSwap(l, nil) // if it comes back, it is a link like any other
-	if a.epoch == 0 && ctx.Err() != nil && a.standByAgain() {
-		return
+	t.requests.awaitAnswers(ctx)
+}
+
+// offer commits nothing for a link whose path is in doubt, so that the next leader assumes a gap.
+func (t *tenure) offer() {
+	t.link.set(Draining, t.epoch)
+	t.m.log.Info("reading the previous link until the next one is active", "link", t.link.name, "epoch", t.epoch)
+	if _, works := t.link.path(false); works {
+		report := &fsmpb.LinkReport{Link: t.link.name, Epoch: t.epoch, Up: true, Reason: HandingOver}
+		t.m.wg.Go(func() { t.m.report(t.sink.ctx, report) })
 	}
-	if a.epoch == 0 { // never claimed
-		a.sink.close()
-		l.close(a.conn, nil)
-		a.log.Info("cannot make this link the active link", "reason", err)
-		clock.Sleep(ctx, retryMin)
-		return
-	}
-	lost := ctx.Err() != nil // leadership
-	works := a.conn.Err() == nil && !a.superseded(s.m.o.Replica.View())
-	if works && a.settings.Standby != Cold && (lost || errors.Is(err, errChangeover)) {
-		if !lost {
-			a.requests.awaitAnswers(ctx)
-			a.requests.abandon(ctx)
-		}
-		a.readOn()
-		return
-	}
-	if works && lost {
-		// The switch allows one association only, and has none for the next leader while this
-		// one reads on: so it answers now.
-		a.requests.awaitAnswers(s.m.run)
-	}
-	a.log.Info("link no longer active", "epoch", a.epoch, "reason", err)
+}
+
+// release counts the end as a failure of the link if the switch or the path is to blame.
+func (t *tenure) release() {
+	t.log.Info("link no longer active", "epoch", t.epoch, "reason", t.err)
 	var fault error
-	if errors.Is(err, errOutOfService) || errors.Is(err, errMonitorsLost) || errors.Is(err, errCutOff) {
-		fault = err
+	if errors.Is(t.err, errOutOfService) || errors.Is(t.err, errMonitorsLost) || errors.Is(t.err, errCutOff) {
+		fault = t.err
 	}
-	s.complete = a.leave(fault)
-	a.requests.abandon(ctx)
+	t.leader.lastEnd = t.endEpoch(fault)
 }
 
-// readOn goes on reading the connection after leadership was lost, or for another link,
-// until the next claim, the connection is over, or the time is. Its facts go to the log
-// through the new leader.
-func (a *activeLink) readOn() {
-	m, l := a.m, a.link
-	l.set(Draining, a.epoch)
-	l.mu.Lock()
-	l.draining = a
-	l.mu.Unlock()
-	m.draining.Add(1)
-	m.log.Info("reading the previous link until the next one is active", "link", l.name, "epoch", a.epoch)
-	m.wg.Go(func() {
-		defer m.wake()
-		defer m.draining.Add(-1)
-		ctx, cancel := context.WithTimeout(m.run, drainTimeout)
-		defer cancel()
-		if _, works := l.path(false); works { // else the next leader must assume a gap
-			m.wg.Go(func() { m.report(ctx, &fsmpb.LinkReport{Link: l.name, Epoch: a.epoch, Up: true, Reason: HandingOver}) })
-		}
-		m.wg.Go(func() {
-			_, _ = m.o.Replica.WaitFor(ctx, func(v *fsm.State) bool { return a.superseded(v) })
-			cancel()
-		})
-		select {
-		case <-a.resumed:
-			return
-		case <-a.sink.stream.Dead():
-		case <-a.conn.Done():
-		case <-ctx.Done():
-		}
-		cancel()
-		l.mu.Lock()
-		if l.draining == a {
-			l.draining = nil
-		}
-		l.mu.Unlock()
-		select {
-		case <-a.resumed: // just now
-		default:
-			a.leave(nil)
-		}
-	})
+// endEpoch returns phase.Complete if all of the connection's facts have been committed.
+func (t *tenure) endEpoch(fault error) phase.Handover {
+	defer t.link.close(t.conn, fault)
+	defer t.sink.close()
+	if t.superseded(t.m.o.Replica.View()) {
+		return phase.Abrupt
+	}
+	reason := cmp.Or(t.conn.Err(), fault, errGivenUp)
+	flushed := t.sink.flush(t.m.run)
+	ctx, cancel := context.WithTimeout(t.m.run, flushLimit)
+	defer cancel()
+	t.m.report(ctx, &fsmpb.LinkReport{Link: t.link.name, Epoch: t.epoch, Closed: true, Reason: reason.Error()})
+	if !flushed {
+		return phase.Abrupt
+	}
+	return phase.Complete
 }
 
-// WaitHandedOver waits until no connection is left of a leadership that was lost, or ctx
-// ends. A node that hands leadership over before it leaves waits for it.
+// WaitHandedOver waits until no connection of an earlier term is draining, or ctx ends. A node calls it
+// between transferring its leadership and stopping.
 func (m *Manager) WaitHandedOver(ctx context.Context) {
 	for changed := m.change(); m.draining.Load() > 0; changed = m.change() {
 		select {

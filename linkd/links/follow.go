@@ -35,27 +35,28 @@ func (m *Manager) notePlans(plans map[string]placement.Standbys) {
 }
 
 // followerUse returns what a follower wants of a link.
-func (l *link) followerUse() (open, hot bool) {
+func (l *link) followerUse() use {
 	c := l.config.Load()
-	chosen := l.m.plannedLinks(c)
+	chosen, useOfChosen := l.m.plannedLinks(c), standBy
 	if len(chosen) == 0 {
 		chosen = l.m.usualLinks(c)
 		if l.m.expectsPlan(c) {
-			return slices.Contains(chosen, l), false
+			useOfChosen = keepOpen
 		}
 	}
 	switch {
 	case slices.Contains(chosen, l):
-		return true, true
+		return useOfChosen
 	case slices.ContainsFunc(chosen, (*link).established):
-		return false, false
+		return keepClosed
 	case l.standsBy():
-		return true, true
+		return standBy
 	case slices.ContainsFunc(chosen, (*link).promising):
-		return false, false
+		return keepClosed
+	case l.name == c.sw.Link || c.isBest(c.Link):
+		return standBy
 	}
-	fallback := l.name == c.sw.Link || c.isBest(c.Link)
-	return fallback, fallback
+	return keepClosed
 }
 
 // plannedLinks returns the enabled links of a switch that the leader has planned for this node.
@@ -101,7 +102,7 @@ func (m *Manager) expectsPlan(c *config) bool {
 func (l *link) standsBy() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.wanted && l.hot && !l.normal.IsZero()
+	return l.use == standBy && !l.normal.IsZero()
 }
 
 // promising reports whether a link that is not established may soon be: it has not failed, and is
@@ -128,7 +129,7 @@ func (l *link) wasEstablished() bool {
 // active link. Later lapses do not count, because each new monitor lacks its anchor for a moment.
 func (l *link) established() bool {
 	l.mu.Lock()
-	v, standing := l.vitals, !l.normal.IsZero() && !l.driven
+	v, standing := l.vitals, !l.normal.IsZero() && !l.selected()
 	l.mu.Unlock()
 	if standing && !v.established.Load() && l.aligned() {
 		p, works := l.path(true)

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/phase"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -179,7 +180,7 @@ func TestMonitorsOfAnUnclaimedLinkAreReleased(t *testing.T) {
 		a.stop()
 		epoch := r.epoch()
 		b.lead()
-		time.Sleep(handoverWait / 2)
+		time.Sleep(phase.OfferWait / 2)
 		b.resign()
 		if r.epoch() != epoch {
 			t.Fatal("the link was claimed")

@@ -2,19 +2,21 @@ package links
 
 import (
 	"context"
-	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/internal/phase"
 )
 
-// Lead drives one link of each switch, for the leader of a Raft term. Call it
-// after gaining leadership and a Barrier; cancel ctx on losing it. Requests stop
-// at once then; it returns when its work is done, and leaves connections with
-// monitors to be read until another leader claims their links: see WaitHandedOver.
+// Lead keeps one link of each switch active, for the leader of a Raft term. Call it after gaining
+// leadership and a Barrier, and cancel ctx on losing it. Requests then stop at once, but the active
+// links are read until the next leader's claim: see WaitHandedOver.
 func (m *Manager) Lead(ctx context.Context, term uint64) error {
 	select {
-	case <-m.looked: // else its switches seem to have no links, and the log would hear that theirs are lost
+	case <-m.looked: // before that, every switch would seem to have lost its links
 	case <-ctx.Done():
 		return nil
 	}
@@ -30,37 +32,36 @@ func (m *Manager) Lead(ctx context.Context, term uint64) error {
 	}
 	for {
 		changed := m.o.Replica.Changed()
-		v := m.o.Replica.View()
-		m.mu.Lock()
-		for sw := range v.Switches() {
-			if m.leaders[sw.Name] == nil && m.drives(sw, v) {
-				own, cancel := context.WithCancel(ctx)
-				s := &switchLeader{m: m, sw: sw.Name, term: term, began: time.Now(), cancel: cancel, requests: make(map[uint64]*delivery)}
-				m.leaders[sw.Name] = s
-				if l, ok := v.Link(sw.Link); ok && l.Term == term { // led before in this term, which may have written them
-					for i := range v.Intents() {
-						if i.Switch == sw.Name && i.Term == term && !i.Waiting {
-							d := s.delivery(i.Id)
-							d.attempt = new(attempt)
-							d.attempt.at.Store(over)
-							wg.Go(func() { m.sent(ctx, i.Id, i.Epoch) })
-						}
-					}
-				}
-				wg.Go(func() { s.run(own) })
-			}
-		}
-		for name, s := range m.leaders {
-			if _, ok := v.Switch(name); !ok {
-				s.cancel()
-				delete(m.leaders, name)
-			}
-		}
-		m.mu.Unlock()
+		m.updateLeaders(ctx, term, &wg)
 		select {
 		case <-changed:
 		case <-ctx.Done():
 			return nil
+		}
+	}
+}
+
+// updateLeaders starts a switchLeader for each new switch, and stops those of removed ones.
+func (m *Manager) updateLeaders(ctx context.Context, term uint64, wg *sync.WaitGroup) {
+	v := m.o.Replica.View()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for sw := range v.Switches() {
+		if m.leaders[sw.Name] != nil || !m.drives(sw, v) {
+			continue
+		}
+		own, cancel := context.WithCancel(ctx)
+		s := &switchLeader{m: m, sw: sw.Name, term: term, began: time.Now(), cancel: cancel, requests: make(map[uint64]*delivery)}
+		m.leaders[sw.Name] = s
+		if claimed, ok := v.Link(sw.Link); ok && claimed.Term == term {
+			s.assumeSent(ctx, v)
+		}
+		wg.Go(func() { s.run(own) })
+	}
+	for name, s := range m.leaders {
+		if _, ok := v.Switch(name); !ok {
+			s.cancel()
+			delete(m.leaders, name)
 		}
 	}
 }
@@ -72,44 +73,71 @@ func (m *Manager) setLeaders(leaders map[string]*switchLeader) {
 	m.wake()
 }
 
-// switchLeader drives one switch in one term.
+// switchLeader keeps one link of one switch active, during one term.
 type switchLeader struct {
 	m      *Manager
 	sw     string
 	term   uint64
 	began  time.Time
 	cancel context.CancelFunc
+	wg     sync.WaitGroup
 
-	// requests are the intents of this term: each is written to one link at most, once.
+	// The goroutine of run owns the next three fields.
+
+	// requests has the intents of this term. Each is written at most once, to one link.
 	requests map[uint64]*delivery
-	wg       sync.WaitGroup
+	// last is the link of the last tenure; nil: there was none.
+	last *link
+	// lastEnd is phase.Complete from the complete release of an active link until the next claim.
+	lastEnd phase.Handover
 
-	left     *link // that was driven last
-	complete bool  // all that it brought took effect, and nobody reads it any more
+	// target is the link to which a changeover is under way. It is not reopened meanwhile.
+	target atomic.Pointer[link]
+	// requested is the link that an operator has asked for, until its tenure ends.
+	requested atomic.Pointer[link]
 
-	preferred atomic.Pointer[link] // that is to be driven next, if it works; it isn't opened anew before
-	requested atomic.Pointer[link] // by an operator; it is driven until it fails
+	// The Manager's lock guards the rest.
 
-	// What is kept open; the Manager's lock guards it.
-	open map[string]bool // links; nil: all
-	cold *link           // the only one of those with cold standby
+	// open names the links to keep open. It is nil during a selection, when all are.
+	open []string
+	// cold is the only link with cold standby that may be open.
+	cold *link
 }
 
-// run drives one link after the other.
+// run selects one link after the other.
 func (s *switchLeader) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		if a := s.choose(ctx); a != nil {
-			s.drive(ctx, a)
+		t := s.choose(ctx)
+		if t != nil {
+			t.run(ctx)
 		}
 	}
 	s.wg.Wait()
 	s.m.wg.Go(func() { s.handOnRequests(s.m.run) })
 }
 
-// keepOpen says which links of the switch this node keeps open while it leads; nil: all.
-func (s *switchLeader) keepOpen(names map[string]bool) {
+// assumeSent marks the term's pending requests as sent, because an earlier call of Lead in the same
+// term may have written them.
+func (s *switchLeader) assumeSent(ctx context.Context, v *fsm.State) {
+	for i := range v.Intents() {
+		if s.isToSend(i) {
+			d := s.delivery(i.Id)
+			d.attempt = new(attempt)
+			d.attempt.at.Store(over)
+			s.wg.Go(func() { s.m.sent(ctx, i.Id, i.Epoch) })
+		}
+	}
+}
+
+// isToSend reports whether sending a request is this leader's job.
+func (s *switchLeader) isToSend(i *fsm.Intent) bool {
+	return i.Switch == s.sw && i.Term == s.term && !i.Waiting
+}
+
+// keepOpen sets open.
+func (s *switchLeader) keepOpen(names []string) {
 	s.m.mu.Lock()
-	same := s.open != nil && names != nil && maps.Equal(s.open, names)
+	same := names != nil && slices.Equal(s.open, names)
 	s.open = names
 	s.m.mu.Unlock()
 	if !same {
@@ -117,34 +145,38 @@ func (s *switchLeader) keepOpen(names map[string]bool) {
 	}
 }
 
-// next tells whether a link is just about to be driven.
-func (m *Manager) next(l *link) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	s := m.leaders[l.config.Load().Switch]
-	return s != nil && s.preferred.Load() == l
-}
-
-// openCold says which one of the switch's links with cold standby this node opens.
+// openCold sets cold.
 func (s *switchLeader) openCold(l *link) {
 	s.m.mu.Lock()
 	same := s.cold == l
 	s.cold = l
 	s.m.mu.Unlock()
 	if !same {
-		l.want(true, false)
-		s.m.wake() // the one before is closed
+		l.want(keepOpen)
+		s.m.wake() // Run closes the one before
 	}
 }
 
-// planned tells whether the leader of a link's switch keeps it open, and whether it may
-// stand by hot: not while the link to be driven is being chosen, and all are open.
-func (m *Manager) planned(l *link, sw string) (open, hot bool) {
+// isTarget reports whether a changeover to a link is under way.
+func (m *Manager) isTarget(l *link) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s := m.leaders[sw]
-	if l.cold() {
-		return s != nil && s.cold == l, false
+	s := m.leaders[l.config.Load().Switch]
+	return s != nil && s.target.Load() == l
+}
+
+// leaderUse returns what the leader wants of a link. No standby starts monitors during a selection.
+func (l *link) leaderUse() use {
+	l.m.mu.Lock()
+	defer l.m.mu.Unlock()
+	s := l.m.leaders[l.config.Load().Switch]
+	switch {
+	case l.cold() && (s == nil || s.cold != l):
+		return keepClosed
+	case l.cold() || s == nil || s.open == nil:
+		return keepOpen
+	case slices.Contains(s.open, l.name):
+		return standBy
 	}
-	return s == nil || s.open == nil || s.open[l.name], s != nil && s.open[l.name]
+	return keepClosed
 }

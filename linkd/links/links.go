@@ -256,19 +256,25 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 			m.mu.Lock()
 			delete(m.links, l.name)
 			m.mu.Unlock()
-			l.retire()
+			l.want(removed)
 			continue
 		}
-		c := l.config.Load()
-		var open, hot bool
-		if m.leads() {
-			open, hot = m.planned(l, c.Switch)
-		} else {
-			open, hot = l.followerUse()
-			open = open && !l.cold() && m.reaches(c.sw)
-		}
-		l.want(!c.Disabled && open, hot)
+		l.want(l.wantedUse())
 	}
+}
+
+// wantedUse returns what this node wants of a configured link.
+func (l *link) wantedUse() use {
+	c := l.config.Load()
+	switch {
+	case c.Disabled:
+		return keepClosed
+	case l.m.leads():
+		return l.leaderUse()
+	case l.cold() || !l.m.reaches(c.sw):
+		return keepClosed
+	}
+	return l.followerUse()
 }
 
 // leads tells whether this node leads.

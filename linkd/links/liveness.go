@@ -1,7 +1,6 @@
 package links
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"sync/atomic"
@@ -126,7 +125,7 @@ func (l *link) compare(others placement.Activity) {
 	v.behind = streak(v.behind, read && v.sink != nil && now.Add(-others.Event).Sub(heard) > lag)
 	v.muted = streak(v.muted, read && !v.asked.IsZero() && now.Add(-others.Heard).After(v.asked))
 	limit := surveysToCloseStandby
-	if l.driven || l.m.leads() {
+	if l.selected() || l.m.leads() {
 		limit = surveysToClose
 	}
 	dead, probe := v.muted >= limit && v.mute(), v.behind >= surveysToProbe || !v.asked.IsZero()
@@ -213,23 +212,9 @@ func (l *link) doubted() bool {
 	return !l.vitals.asked.IsZero()
 }
 
-// confirm waits until the connection has shown that it is alive, for at most limit.
-func (l *link) confirm(ctx context.Context, conn driver.Conn, limit time.Duration) error {
+// probeIfQuiet probes the link unless it has just received something.
+func (l *link) probeIfQuiet() {
 	if p, _ := l.path(false); p.Heard > lag {
 		l.probe()
 	}
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(limit); l.doubted() && time.Now().Before(end); {
-		select {
-		case <-tick.C:
-		case <-conn.Done():
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-		if conn.Err() != nil {
-			break
-		}
-	}
-	return conn.Err()
 }

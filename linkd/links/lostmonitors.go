@@ -25,9 +25,16 @@ const (
 	lostGap     = time.Minute      // between two reports of one epoch: the leader may know better
 )
 
-// watchDriven tells the log of a driven link that brings nothing of what this standby
-// hears.
-func (h *hotStandby) watchDriven(v *fsm.State) {
+// unheardEvents is a hot standby's record of an active link that misses its events.
+type unheardEvents struct {
+	since time.Time // zero: none are missed
+	// The standby last reported that at reportedAt, for this epoch.
+	epoch      uint64
+	reportedAt time.Time
+}
+
+// watchActive commits a report if the active link delivers none of this standby's events.
+func (h *hotStandby) watchActive(v *fsm.State) {
 	m := h.l.m
 	sw, _ := v.Switch(h.l.config.Load().Switch)
 	l, ok := v.Link(sw.GetLink())
@@ -36,16 +43,16 @@ func (h *hotStandby) watchDriven(v *fsm.State) {
 		unheard = h.sink.proof.Unheard(time.Now().Add(-lostAfter))
 	}
 	if unheard < lostDevices {
-		h.lostSince = time.Time{}
+		h.unheard.since = time.Time{}
 		return
 	}
-	if h.lostSince.IsZero() {
-		h.lostSince = time.Now()
+	if h.unheard.since.IsZero() {
+		h.unheard.since = time.Now()
 	}
-	if time.Since(h.lostSince) < lostFor || h.reported == l.Epoch && time.Since(h.reportedAt) < lostGap {
+	if time.Since(h.unheard.since) < lostFor || h.unheard.epoch == l.Epoch && time.Since(h.unheard.reportedAt) < lostGap {
 		return
 	}
-	h.reported, h.reportedAt = l.Epoch, time.Now()
+	h.unheard.epoch, h.unheard.reportedAt = l.Epoch, time.Now()
 	m.log.Warn("the active link misses events that this hot standby receives: reporting it to the leader", "link", l.Name, "node", l.Node, "epoch", l.Epoch)
 	m.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(m.run, lostAfter)

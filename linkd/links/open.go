@@ -11,13 +11,11 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 )
 
-// errNotReached is why a link can't be opened if no connection came about.
+// errNotReached marks an attempt in which no TCP connection came about.
 var errNotReached = errors.New("not reachable")
 
-// open connects and associates: directly or, if the switch can't be reached from
-// the node that leads, through another node that reaches it. That node passes on
-// octets and knows nothing of them: facts and requests stay the leader's, in its
-// epoch.
+// open connects and associates. A leader that cannot reach the switch tries a tunnel through each other
+// node. A tunnel forwards only bytes, so facts and requests stay on the leader.
 func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 	l.set(Connecting, 0)
 	if alone := c.sw.Island; alone != "" && alone != l.m.o.NodeID {
@@ -25,7 +23,7 @@ func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 	}
 	relays := l.m.o.Relay != nil && l.m.leads() && c.sw.Island == ""
 	conn, err := l.openBy(ctx, c, "", l.m.dial, func(ctx context.Context) (net.Conn, error) {
-		if relays { // in time for the choice of a link
+		if relays { // leave time for a tunnel within the selection
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, c.settings.ConnectTimeout/2)
 			defer cancel()
@@ -39,7 +37,7 @@ func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 		if ctx.Err() != nil {
 			break
 		}
-		way := l.name + " " + c.Address // it may not know yet that the link has moved
+		way := l.name + " " + c.Address // that node's state may still have an older address
 		conn, far := l.openBy(ctx, c, node, l.m.dial, func(ctx context.Context) (net.Conn, error) { return l.m.o.Relay(ctx, node, way) })
 		if far == nil {
 			l.m.log.Warn("switch unreachable from this node: tunnelling the link through another node", "link", l.name, "through", node, "reason", err)
@@ -56,8 +54,8 @@ func (l *link) via(node string) {
 	l.info.Via = node
 }
 
-// openBy opens the link; its connection to the link's address comes about by dial, those to others by
-// dialOther. via is the node through which dial tunnels.
+// openBy has the driver open the link. dial connects to the link's address, through node via if that is
+// set, and dialOther to any other address.
 func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func(context.Context, string) (net.Conn, error), dial func(context.Context) (net.Conn, error)) (driver.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)
 	defer cancel()
@@ -120,10 +118,9 @@ func (l *link) siblingConns() (conns []driver.Conn) {
 	return conns
 }
 
-// dial connects to a switch. The connection ends with a reset, however this process
-// ends: else its kernel goes on sending what was written, for minutes where packets get
-// lost, and the switch obeys a request that was given up long ago. A reset also loses
-// what the switch hasn't read: who needs that waits for an answer before Close.
+// dial connects to a switch. The connection ends with a TCP reset, however this process ends. Otherwise
+// the kernel could retransmit an abandoned request for minutes. A reset also discards unread data, so a
+// driver waits for a response before Close if it needs its last message read.
 func (m *Manager) dial(ctx context.Context, address string) (net.Conn, error) {
 	c, err := m.o.Dial(ctx, address)
 	if tcp, ok := c.(interface{ SetLinger(seconds int) error }); ok && err == nil {
@@ -135,8 +132,8 @@ func (m *Manager) dial(ctx context.Context, address string) (net.Conn, error) {
 	return c, err
 }
 
-// DialFor connects to the switch of a provisioned link for another node, which
-// leads and can't reach it. way is the link's name and, behind a space, its address.
+// DialFor opens the far end of a tunnel for a leader that cannot reach the switch. way is the link's name
+// and its address, separated by a space.
 func (m *Manager) DialFor(ctx context.Context, from, way string) (net.Conn, error) {
 	if m.o.Edge {
 		return nil, fmt.Errorf("node %s is an edge, and tunnels no links", m.o.NodeID)

@@ -112,7 +112,7 @@ func (m *Manager) requestProbe(ctx context.Context, node string, r *placement.Ro
 func (m *Manager) logProbe(r *placement.Round) {
 	for _, l := range m.all() {
 		l.mu.Lock()
-		conn, reads := l.conn, l.conn != nil && l.driven && l.info.Epoch != 0
+		conn, reads := l.conn, l.selected() && l.info.Epoch != 0
 		var sink *factSink
 		if reads {
 			sink = l.vitals.sink

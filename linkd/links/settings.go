@@ -83,13 +83,9 @@ type Settings struct {
 
 // What nobody sets.
 const (
-	writeTimeout    = 5 * time.Second        // a frame must be written within it
-	stallTimeout    = 10 * time.Second       // facts may wait so long for the log before the link is dropped
-	unappliedFacts  = 4096                   // facts on their way through the log at once; then the link is read no further
-	retryMin        = 250 * time.Millisecond // the shortest wait between two tries while no link works
-	handoverWait    = 250 * time.Millisecond // a new leader waits so long for word from a living old one before it claims
-	handoverTimeout = 20 * time.Second       // then so long for its own monitors while the old one still reads
-	drainTimeout    = 30 * time.Second       // the old leader reads on so long until its link is claimed
+	writeTimeout   = 5 * time.Second  // a frame must be written within it
+	stallTimeout   = 10 * time.Second // facts may wait so long for the log before the link is dropped
+	unappliedFacts = 4096             // facts on their way through the log at once; then the link is read no further
 )
 
 // limits are what a driver goes by.

@@ -108,7 +108,7 @@ func (l *link) status() LinkInfo {
 	n.Name, n.Switch, n.Address, n.Priority = l.name, c.Switch, c.Address, c.Priority
 	n.Site = c.settings.Site
 	if l.conn != nil {
-		n.Outdated = l.driven && !c.sameConnection(l.opened)
+		n.Outdated = l.selected() && !c.sameConnection(l.opened)
 		c := l.conn.Info()
 		n.LastError = c.Lacks // what was before is over
 		n.SystemStatus, n.InFlight, n.Waiting, n.Facts = c.Status, c.Outstanding, c.Waiting, c.Facts

@@ -30,8 +30,11 @@ func (p *placer) reclaimAssociations(ctx context.Context, c *placement.Cluster) 
 		claimed, _ := v.Link(s.GetLink())
 		for _, m := range c.Others {
 			_, holds := m.Report[sw.Name]
-			reads := sw.Served && claimed.GetNode() == m.ID
-			if holds && (reads && rejected || !reads && (m.Drained || !m.Voter)) {
+			yields := m.Drained || !m.Voter
+			if sw.Served && claimed.GetNode() == m.ID {
+				yields = rejected
+			}
+			if holds && yields {
 				p.calls.Go(func() { p.requestYield(ctx, m, sw.Name) })
 			}
 		}
@@ -55,12 +58,17 @@ func (p *placer) requestYield(ctx context.Context, m placement.Member, sw string
 func failuresOf(links []*link) (failing, rejected bool) {
 	for _, l := range links {
 		l.mu.Lock()
-		wanted, fails, reached := l.wanted, l.tried && !l.refused && l.failures >= limitFailures, l.reached
+		wanted, dial := l.use, l.dial
 		l.mu.Unlock()
-		if wanted && !fails {
+		switch {
+		case wanted == keepClosed:
+			continue
+		case dial.failure == noFailure || dial.failure == denied || dial.backoff.Failures < limitFailures:
 			return false, false
+		case dial.failure == dropped:
+			rejected = true
 		}
-		failing, rejected = failing || wanted, rejected || wanted && reached
+		failing = true
 	}
 	return failing, rejected
 }
@@ -72,7 +80,7 @@ func (m *Manager) linksTo(sw string) []*link {
 // retryLinks ends the pauses of a switch's links between two attempts.
 func (m *Manager) retryLinks(sw string) {
 	for _, l := range m.linksTo(sw) {
-		if l.status().State == Down && !l.denied() {
+		if l.status().State == Down && l.lastFailure() != denied {
 			l.retryNow()
 		}
 	}
@@ -81,9 +89,9 @@ func (m *Manager) retryLinks(sw string) {
 // yield closes the link's connection unless it is the active one.
 func (l *link) yield() {
 	l.mu.Lock()
-	conn, active := l.conn, l.driven && l.draining == nil
+	conn, dispensable := l.conn, l.dispensable()
 	l.mu.Unlock()
-	if conn != nil && !active {
+	if dispensable {
 		l.close(conn, errYielded)
 	}
 }

@@ -70,7 +70,7 @@ type Standby interface {
 type Successor interface {
 	// NeedsOverlap reports whether the claim gains from waiting while the previous link is read.
 	NeedsOverlap() bool
-	// Unsettled reports whether that wait should go on although all monitors have been up for Settle.
+	// Unsettled reports whether that wait should go on although all monitors have been up for phase.SettleTime.
 	Unsettled() bool
 	// Prepare notes how the previous link has ended.
 	Prepare(c Claim)
@@ -86,10 +86,6 @@ type Successor interface {
 	// Fence notes the switch's first response after the claim.
 	Fence()
 }
-
-// Settle is how long a planned switchover gives the previous leader to commit the events that it
-// read before the new connection had all monitors.
-const Settle = 300 * time.Millisecond
 
 // Claim is what the leader knows of the previous active link.
 type Claim struct {

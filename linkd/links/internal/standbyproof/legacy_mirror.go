@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/phase"
 	"github.com/holdline/holdline/linkd/links/mirror"
 )
 
@@ -172,7 +173,7 @@ func (b *mirrorBuffer) Commit(f *fsmpb.Fact) {
 
 func (b *mirrorBuffer) AddUnread(u driver.Unread) bool { return b.ArriveUnread(u) }
 func (b *mirrorBuffer) Sweep(*fsm.State)               { b.Mirror.Sweep() }
-func (b *mirrorBuffer) Unsettled() bool                { return b.WaitsSince(time.Now().Add(-Settle)) }
+func (b *mirrorBuffer) Unsettled() bool                { return b.WaitsSince(time.Now().Add(-phase.SettleTime)) }
 func (b *mirrorBuffer) Fence()                         { b.fenced = true }
 func (b *mirrorBuffer) Drained() bool                  { return b.fenced }
 

@@ -1,0 +1,184 @@
+package links
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdline/holdline/linkd/links/internal/phase"
+)
+
+// tenure takes a connection from its selection to its end. It observes, asks phase.State.Next for the
+// next step, and carries out that step's actions; it decides nothing itself. The actions before the
+// claim are in takeover.go, and the later ones in drive.go.
+//
+// One goroutine at a time owns a tenure: the switchLeader's, and from phase.Draining on one of its own.
+type tenure struct {
+	*activeLink
+	state phase.State
+	// err is the result of the last action that can fail.
+	err error
+
+	// earlier is the sink of the connection's earlier epoch, if it was selected while draining.
+	earlier *factSink
+	// previous is the switch's last active link, as of the selection.
+	previous previousLink
+	// attached is true once the connection delivers its facts to sink.
+	attached bool
+	// monitorsUp is the result of the last phase.StartMonitors.
+	monitorsUp bool
+	// reselected is closed, under the link's lock, when a later tenure takes the draining connection.
+	reselected chan struct{}
+}
+
+// run returns once the leader may select its next link. A draining connection goes on in the background.
+// ctx ends with the leader's term.
+func (t *tenure) run(ctx context.Context) {
+	defer t.previous.stopWatching()
+	for t.state.Phase != phase.Standby && t.state.Phase != phase.Closed {
+		t.advance(ctx)
+		if t.state.Phase == phase.Draining {
+			t.m.draining.Add(1)
+			t.m.wg.Go(t.drain)
+			return
+		}
+	}
+}
+
+// drain takes the steps of phase.Draining, which outlasts the leader's term.
+func (t *tenure) drain() {
+	for t.state.Phase == phase.Draining {
+		t.advance(t.m.run)
+	}
+	t.m.draining.Add(-1)
+	t.m.wake()
+}
+
+// advance takes one step. If the phase stays the same, it then waits for a reason to take the next.
+func (t *tenure) advance(ctx context.Context) {
+	applied := t.m.o.Replica.Changed()
+	from := t.state.Phase
+	step := t.state.Next(t.observe(ctx), time.Now())
+	if step.Phase != phase.Selected && !t.link.publish(t, step.Phase) {
+		return // it was reselected since the observation, which the next one will show
+	}
+	t.state = step.State
+	for _, action := range step.Actions {
+		t.perform(ctx, action)
+	}
+	if step.Phase == from {
+		t.wait(ctx, applied, step.WakeAt)
+	}
+}
+
+// observe collects what the present phase reads.
+func (t *tenure) observe(ctx context.Context) phase.Observation {
+	v := t.m.o.Replica.View()
+	o := phase.Observation{Result: resultOf(t.err), Deposed: ctx.Err() != nil, Broken: t.conn.Err() != nil}
+	switch t.state.Phase {
+	case phase.Selected:
+		o.Previous = t.previous.observe(v)
+		o.NeedsOverlap = t.proof.NeedsOverlap()
+	case phase.Confirming:
+		o.Previous = t.previous.observe(v)
+		o.Doubted = t.link.doubted()
+		o.Young = t.young()
+	case phase.AwaitingOffer, phase.Overlapping, phase.Settling:
+		t.runPosted()
+		o.Previous = t.previous.observe(v)
+		o.MonitorsUp = t.monitorsUp
+		o.BufferFull = isClosed(t.sink.overflow)
+		o.Unsettled = t.state.Phase == phase.Settling && t.proof.Unsettled()
+	case phase.Assessing:
+		o.MayLose = t.mayLose(v)
+	case phase.Active:
+		o.Superseded = t.superseded(v)
+	case phase.Draining:
+		o.Superseded = t.superseded(v) || t.sink.stream.Err() != nil || ctx.Err() != nil
+		o.Reselected = isClosed(t.reselected) // last, because the next tenure closes the stream
+	}
+	return o
+}
+
+func resultOf(err error) phase.Result {
+	switch {
+	case err == nil:
+		return phase.Succeeded
+	case errors.Is(err, errChangeover):
+		return phase.Replaced
+	}
+	return phase.Failed
+}
+
+func (t *tenure) perform(ctx context.Context, action phase.Action) {
+	switch action {
+	case phase.FlushEpoch:
+		t.err = t.flushEpoch(ctx)
+	case phase.BufferEvents:
+		t.bufferEvents()
+	case phase.ProbePath:
+		t.link.probeIfQuiet()
+	case phase.WatchPrevious:
+		t.previous.watch(ctx, t.mailbox)
+	case phase.StartMonitors:
+		t.startMonitors()
+	case phase.Prepare:
+		t.previous.stopWatching()
+		t.proof.Prepare(t.handover(t.m.o.Replica.View()))
+	case phase.Consult:
+		t.err = t.consult(ctx)
+	case phase.Claim:
+		t.err = t.claim(ctx)
+	case phase.Serve:
+		t.err = t.serve(ctx)
+	case phase.Deselect:
+		t.deselect()
+	case phase.AwaitResponses:
+		t.awaitResponses(ctx)
+	case phase.AbandonRequests:
+		t.requests.abandon(ctx)
+	case phase.Offer:
+		t.offer()
+	case phase.Release:
+		t.release()
+	case phase.EndEpoch:
+		t.endEpoch(nil)
+	case phase.RestoreStandby:
+		t.err = t.restoreStandby()
+	case phase.Discard:
+		t.discard(ctx, cmp.Or(t.err, t.conn.Err()))
+	default:
+		panic(fmt.Sprintf("links: unknown action %s", action))
+	}
+}
+
+// wait returns when the observation may have changed, or at the given time.
+func (t *tenure) wait(ctx context.Context, applied <-chan struct{}, until time.Time) {
+	var sinkEnded <-chan struct{}
+	switch t.state.Phase {
+	case phase.AwaitingOffer, phase.Overlapping, phase.Settling:
+		sinkEnded = t.sink.overflow
+	case phase.Draining:
+		sinkEnded = t.sink.stream.Dead()
+	}
+	select {
+	case <-applied:
+	case <-t.wake:
+	case <-sinkEnded:
+	case <-t.reselected:
+	case <-t.conn.Done():
+	case <-time.After(time.Until(until)):
+	case <-ctx.Done():
+	}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}

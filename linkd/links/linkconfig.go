@@ -1,0 +1,73 @@
+package links
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// config is a link's replicated configuration. It is replaced, never changed.
+type config struct {
+	*fsm.Link
+	sw       *fsm.Switch
+	settings Settings
+	siblings []*fsm.Link // all links of the switch, including this one
+	way      string      // see Manager.wayTo
+}
+
+// configure sets the link's configuration. A standby is reopened for a new address or new settings. The
+// active link keeps its settings, and is replaced only for a new address or new encryption.
+func (l *link) configure(sw *fsm.Switch, stored *fsm.Link, siblings []*fsm.Link) {
+	before := l.config.Load()
+	c := &config{Link: stored, sw: sw, siblings: siblings, way: l.m.wayTo(sw)}
+	sameSettings := before != nil && sameOptions(before.sw.Settings, sw.Settings) && sameOptions(before.Settings, stored.Settings)
+	if sameSettings {
+		c.settings = before.settings
+	} else {
+		settings, err := settingsOf(l.m.o.Drivers, sw, stored)
+		if err != nil {
+			l.m.log.Error("invalid link setting: using its default", "error", err)
+		}
+		c.settings = settings
+	}
+	l.config.Store(c)
+	switch {
+	case before != nil && before.way != c.way:
+		l.retryNow()
+		l.poke()
+	case !sameSettings || before.Address != c.Address || before.Disabled != c.Disabled:
+		l.poke()
+	}
+}
+
+// sameConnection reports whether a connection that was opened with o also suits c.
+func (c *config) sameConnection(o *config) bool {
+	own := func(c *config) []*fsmpb.Option {
+		return slices.DeleteFunc(options(c.sw, c.Link), func(o *fsmpb.Option) bool { return slices.Contains(leadersOptions, o.Name) })
+	}
+	return c.Address == o.Address && sameOptions(own(c), own(o))
+}
+
+// sameTLS reports whether two configs encrypt the link alike.
+func (c *config) sameTLS(o *config) bool {
+	own := func(c *config) []*fsmpb.Option {
+		return slices.DeleteFunc(options(c.sw, c.Link), func(o *fsmpb.Option) bool { return !slices.Contains(tlsOptions, o.Name) })
+	}
+	return sameOptions(own(c), own(o))
+}
+
+func sameOptions(a, b []*fsmpb.Option) bool {
+	return slices.EqualFunc(a, b, func(a, b *fsmpb.Option) bool { return a == b || proto.Equal(a, b) })
+}
+
+// sibling reports whether the named link leads to the same switch.
+func (l *link) sibling(name string) bool {
+	return slices.ContainsFunc(l.config.Load().siblings, func(o *fsm.Link) bool { return o.Name == name })
+}
+
+func (l *link) priority() int32 { return l.config.Load().Priority }
+
+// cold reports whether only the leader may open the link.
+func (l *link) cold() bool { return l.config.Load().settings.Standby == Cold }

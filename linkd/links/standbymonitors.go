@@ -1,0 +1,189 @@
+package links
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+const (
+	// standbyRetry is the pause before a standby repeats a monitor that the switch refused.
+	standbyRetry = 10 * time.Second
+	// passGapEach, times the number of monitors, is the least time between two passes over them.
+	passGapEach = 20 * time.Microsecond
+)
+
+// standbyMonitors keeps a hot standby's monitors equal to those that clients want. A pass compares all
+// of them with the state, so passes are made only when something has changed.
+type standbyMonitors struct {
+	conn     driver.Conn
+	results  *mailbox // of the switch's responses
+	released *released
+
+	jobs jobs
+	// up counts the jobs whose monitor runs, and starting those that await their first response.
+	up, starting int
+	// dueAt is when a pass is due although nothing has changed; zero: never.
+	dueAt time.Time
+
+	// The remaining fields describe the last pass.
+
+	pass   uint64
+	passAt time.Time
+	// demand and active are the wanted monitors, and those of the active link.
+	demand, active fsm.Tally
+	// nextRelease is closed at the first release of monitors since then.
+	nextRelease <-chan struct{}
+	// queued counts the monitors that wait for the active link to get its own.
+	queued int
+	// limited is true if a monitor was refused or released.
+	limited bool
+}
+
+// step makes a pass if one is due. It reports whether that was postponed, because the last was too recent.
+func (m *standbyMonitors) step(v *fsm.State, name string) (postponed bool) {
+	sw, _ := v.Switch(name)
+	demand, active := v.Demand(name), v.MonitorsIn(name, fsm.MonitorEpoch(sw))
+	switch {
+	case demand != m.demand:
+	case isClosed(m.nextRelease):
+	case !m.dueAt.IsZero() && !time.Now().Before(m.dueAt):
+	case m.conn.Info().Monitors < m.up: // the switch has ended one
+	case m.queued > 0 && (active != m.active || !sw.GetLinkUp()):
+	default:
+		return false
+	}
+	if time.Since(m.passAt) < time.Duration(len(m.jobs)+m.queued)*passGapEach {
+		return true
+	}
+	m.pass++
+	m.passAt, m.dueAt = time.Now(), time.Time{}
+	m.demand, m.active = demand, active
+	m.nextRelease = m.released.change()
+	m.queued, m.limited = 0, false
+	for d := range v.Devices(name) {
+		m.keepIfWanted(v, sw, d)
+	}
+	m.stopUnwanted()
+	return false
+}
+
+// complete reports whether the switch has responded for every monitor that can be started.
+func (m *standbyMonitors) complete(v *fsm.State, name string) bool {
+	sw, _ := v.Switch(name)
+	return m.starting == 0 && v.Demand(name) == m.demand && (m.queued == 0 || sw.GetReady())
+}
+
+// keepIfWanted marks a device's monitor as wanted in this pass, and starts it if necessary.
+func (m *standbyMonitors) keepIfWanted(v *fsm.State, sw *fsm.Switch, d *fsm.Device) {
+	j := m.jobs[d.Id]
+	if !v.Wanted(d) && (d.ReleaseMs == 0 || j == nil) {
+		return
+	}
+	if end := m.released.end(sw.GetName(), d.Id); !end.IsZero() {
+		m.limited = true
+		m.passBy(end)
+		return
+	}
+	if sw.GetLinkUp() && !v.Reported(d) && !m.started(d.Id) {
+		m.queued++
+		return
+	}
+	j = m.jobs.of(d.Id)
+	j.pass = m.pass
+	if !j.up && !j.again.IsZero() {
+		m.limited = true
+	}
+	sameData := bytes.Equal(j.data, d.MonitorData)
+	switch {
+	case j.open:
+		j.stale = j.stale || !sameData
+	case j.up && sameData && m.conn.Watches(d.Id):
+	case m.passAt.Before(j.again):
+		m.passBy(j.again)
+	default:
+		m.start(d, j)
+	}
+}
+
+func (m *standbyMonitors) started(device string) bool {
+	j := m.jobs[device]
+	return j != nil && (j.open || m.conn.Watches(device))
+}
+
+// stopUnwanted stops the monitors that this pass has not marked.
+func (m *standbyMonitors) stopUnwanted() {
+	for device, j := range m.jobs {
+		switch {
+		case j.pass == m.pass:
+		case j.open:
+			j.stale = true
+		default:
+			m.stop(device, j)
+		}
+	}
+}
+
+// passBy asks for a pass at t, or sooner.
+func (m *standbyMonitors) passBy(t time.Time) {
+	if m.dueAt.IsZero() || t.Before(m.dueAt) {
+		m.dueAt = t
+	}
+}
+
+func (m *standbyMonitors) start(d *fsm.Device, j *job) {
+	device, first := d.Id, !j.up && j.again.IsZero()
+	if first {
+		m.starting++
+	}
+	m.setUp(j, false)
+	j.open, j.stale, j.data = true, false, d.MonitorData
+	m.conn.Watch(device, func(bool) {
+		up := m.conn.Watches(device)
+		m.results.post(func() {
+			if first {
+				m.starting--
+			}
+			j.open = false
+			m.setUp(j, up)
+			if !up {
+				j.again = time.Now().Add(standbyRetry)
+				m.passBy(j.again)
+			}
+			if j.stale {
+				m.passBy(time.Now())
+			}
+		})
+	})
+}
+
+func (m *standbyMonitors) stop(device string, j *job) {
+	m.setUp(j, false)
+	j.open = true
+	m.conn.Unwatch(device, func() {
+		m.results.post(func() {
+			delete(m.jobs, device)
+			if j.pass == m.pass { // it is wanted again
+				m.passBy(time.Now())
+			}
+		})
+	})
+}
+
+// adopt takes charge of a monitor that a tenure has started.
+func (m *standbyMonitors) adopt(device string) {
+	m.setUp(m.jobs.of(device), m.conn.Watches(device))
+	m.passBy(time.Now())
+}
+
+func (m *standbyMonitors) setUp(j *job, up bool) {
+	switch {
+	case up && !j.up:
+		m.up++
+	case !up && j.up:
+		m.up--
+	}
+	j.up = up
+}
