@@ -166,7 +166,7 @@ func kindOf(err error) failure {
 	switch {
 	case errors.Is(err, driver.ErrDenied):
 		return denied
-	case errors.Is(err, errNotReached):
+	case errors.Is(err, errNotReached) || errors.As(err, new(passwordError)):
 		return unreached
 	}
 	return dropped

@@ -75,7 +75,7 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 			reached.Store(reached.Load() || err == nil)
 			return nc, err
 		},
-		Password: func() (string, error) { return l.m.o.Password(c.Switch) },
+		Password: func() (string, error) { return l.m.password(c.Switch) },
 		State:    driverState{l.m, c.Switch, l.name}, Odd: func(what string) { l.m.metrics.frames.WithLabelValues(l.name, what).Inc() }, Logger: l.m.log,
 	}
 	own.Relay, own.MayOverhear = &linkRelay{l: l}, l.m.mayOverhear(c.Switch)
@@ -100,10 +100,23 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 		own.TokenFile = l.m.o.TokenFile(c.Switch)
 	}
 	conn, err := d.Open(ctx, own)
-	if err != nil && !reached.Load() {
+	if err != nil && !reached.Load() && !errors.As(err, new(passwordError)) {
 		return nil, fmt.Errorf("%w: %w", errNotReached, err)
 	}
 	return conn, err
+}
+
+// passwordError is a password that this node cannot read. It says nothing about the path to the switch.
+type passwordError struct{ error }
+
+func (e passwordError) Unwrap() error { return e.error }
+
+func (m *Manager) password(sw string) (string, error) {
+	password, err := m.o.Password(sw)
+	if err != nil {
+		return "", passwordError{err}
+	}
+	return password, nil
 }
 
 // siblingConns returns the open connections of the switch's other links.
