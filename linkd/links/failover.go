@@ -83,6 +83,7 @@ func (t *tenure) observe(ctx context.Context) phase.Observation {
 		o.NeedsOverlap = t.proof.NeedsOverlap()
 	case phase.Confirming:
 		o.Previous = t.previous.observe(v)
+		o.NeedsOverlap = t.proof.NeedsOverlap()
 		o.Doubted = t.link.doubted()
 		o.Young = t.young()
 	case phase.AwaitingOffer, phase.Overlapping, phase.Settling:

@@ -168,7 +168,7 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 	}
 	event, heard := v.activity()
 	p = placement.Path{Activity: placement.Activity{Event: age(event), Heard: age(heard)}, Tunnelled: l.info.Via != ""}
-	if len(v.rtts) > 0 {
+	if len(v.rtts) > 0 && !v.proof.Traits().CostlyProbes { // a failover's round trips are not typical
 		p.RTT = slices.Min(v.rtts)
 	}
 	if !v.standing.IsZero() {
@@ -210,6 +210,12 @@ func (l *link) doubted() bool {
 	}
 	l.vitals.activity()
 	return !l.vitals.asked.IsZero()
+}
+
+func (l *link) costlyProbes() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.conn != nil && l.vitals.proof.Traits().CostlyProbes
 }
 
 // probeIfQuiet probes the link unless it has just received something.

@@ -25,7 +25,11 @@ func TestLossOfLeaderAndLinkLosesNothing(t *testing.T) {
 					synctest.Test(t, func(t *testing.T) {
 						r := stillRig(t, protocol, "a", "b", "c")
 						defer r.close()
-						r.leadWithSurveys(func(*rigNode, *Options) {})
+						r.leadWithSurveys(func(_ *rigNode, o *Options) {
+							if how == "silent" { // nothing proves the end of a process on a dead host
+								o.Unheard, o.Ended = o.Ended, func(string) bool { return false }
+							}
+						})
 						from := r.end()
 						r.nodes["a"].kill()
 						for id := range r.nodes {
@@ -38,7 +42,7 @@ func TestLossOfLeaderAndLinkLosesNothing(t *testing.T) {
 						r.do(switchsim.Move{Action: "clearcall", Call: call})
 						r.settle()
 						r.nodes[elected].lead()
-						r.await(8*time.Second, "the claim of l2", func(v *fsm.State) bool { return linkUp("l2")(v) && ready(v) })
+						r.await(3*time.Second, "the claim of l2", func(v *fsm.State) bool { return linkUp("l2")(v) && ready(v) })
 						got, gaps := r.told(from)["1900"], r.reportedGaps(from)
 						if !slices.Equal(got, []string{"delivered", "connectionCleared"}) || len(gaps) > 0 {
 							t.Errorf("1900 had the events %v, and there are gaps at %v", got, gaps)

@@ -58,7 +58,7 @@ func (m *Manager) surveyed(s placement.Survey) placement.Report {
 		if heard, ok := s.Driven[sw]; ok {
 			l.overlaps(heard)
 		}
-		if slices.Contains(s.Probe, sw) {
+		if slices.Contains(s.Probe, sw) && (slices.Contains(s.Needed, sw) || !l.costlyProbes()) {
 			l.probe()
 		}
 	}

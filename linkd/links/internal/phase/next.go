@@ -44,7 +44,7 @@ func (s State) selected(o Observation, now time.Time) Step {
 	switch {
 	case s.Setup.Origin == Draining:
 		return s.enter(Resuming, now, FlushEpoch)
-	case o.Previous.Reading != NotRead && o.NeedsOverlap:
+	case o.Previous.Reading != NotRead && (o.NeedsOverlap || o.Previous.Unheard):
 		return s.enterUntil(Confirming, now, now.Add(s.Setup.ConnectTimeout), BufferEvents, ProbePath)
 	}
 	return s.assess(s.Handover, now)
@@ -56,7 +56,7 @@ func (s State) confirming(o Observation, now time.Time) Step {
 		return s.giveUp(o, now)
 	case o.Doubted && !s.expired(now):
 		return s.stay(now.Add(confirmPoll))
-	case o.Previous.Unheard:
+	case o.Previous.Unheard || !o.NeedsOverlap:
 		return s.assess(Abrupt, now)
 	case o.Young:
 		return s.enterUntil(AwaitingOffer, now, now.Add(youngOfferWait), WatchPrevious)

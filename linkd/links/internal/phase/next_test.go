@@ -31,16 +31,19 @@ func TestWaysToTheClaim(t *testing.T) {
 		"crash":               {func(o *Observation, _ time.Duration) { o.Previous.Reading = NotRead }, "", Abrupt, 0},
 		"redelivering switch": {func(o *Observation, _ time.Duration) { o.NeedsOverlap = false }, "", Abrupt, 0},
 		"dead host":           {func(o *Observation, _ time.Duration) { o.Previous.Unheard = true }, "Confirming", Abrupt, 0},
-		"silent path":         {func(o *Observation, _ time.Duration) { o.Doubted = true }, planned, Overlapped, 2300 * ms},
-		"no offer":            {func(o *Observation, _ time.Duration) { o.Previous.Reading = MayBeRead }, "Confirming AwaitingOffer", Abrupt, 250 * ms},
-		"no offer, young":     {func(o *Observation, _ time.Duration) { o.Previous.Reading, o.Young = MayBeRead, true }, "Confirming AwaitingOffer", Abrupt, 1000 * ms},
-		"slow monitors":       {func(o *Observation, d time.Duration) { o.MonitorsUp = d >= 5000*ms }, planned, Overlapped, 5300 * ms},
-		"missing monitors":    {func(o *Observation, _ time.Duration) { o.MonitorsUp = false }, "Confirming AwaitingOffer Overlapping", Complete, 20250 * ms},
-		"never anchored":      {func(o *Observation, _ time.Duration) { o.Unsettled = true }, planned, Overlapped, 4000 * ms},
-		"full buffer":         {func(o *Observation, d time.Duration) { o.BufferFull = d >= 100*ms }, planned, Complete, 100 * ms},
-		"freeze after offer":  {func(o *Observation, d time.Duration) { o.Previous.Silent = d >= 100*ms }, planned, Complete, 300 * ms},
-		"late probe":          {func(o *Observation, d time.Duration) { o.Previous.ProbedAt = start.Add(d - 700*ms) }, planned, Overlapped, 700 * ms},
-		"outdated offer":      {func(o *Observation, _ time.Duration) { o.Previous.Outdated = true }, planned, Complete, 300 * ms},
+		"lost site of a softswitch": {func(o *Observation, _ time.Duration) {
+			o.Previous.Unheard, o.NeedsOverlap, o.Doubted = true, false, true
+		}, "Confirming", Abrupt, 2000 * ms},
+		"silent path":        {func(o *Observation, _ time.Duration) { o.Doubted = true }, planned, Overlapped, 2300 * ms},
+		"no offer":           {func(o *Observation, _ time.Duration) { o.Previous.Reading = MayBeRead }, "Confirming AwaitingOffer", Abrupt, 250 * ms},
+		"no offer, young":    {func(o *Observation, _ time.Duration) { o.Previous.Reading, o.Young = MayBeRead, true }, "Confirming AwaitingOffer", Abrupt, 1000 * ms},
+		"slow monitors":      {func(o *Observation, d time.Duration) { o.MonitorsUp = d >= 5000*ms }, planned, Overlapped, 5300 * ms},
+		"missing monitors":   {func(o *Observation, _ time.Duration) { o.MonitorsUp = false }, "Confirming AwaitingOffer Overlapping", Complete, 20250 * ms},
+		"never anchored":     {func(o *Observation, _ time.Duration) { o.Unsettled = true }, planned, Overlapped, 4000 * ms},
+		"full buffer":        {func(o *Observation, d time.Duration) { o.BufferFull = d >= 100*ms }, planned, Complete, 100 * ms},
+		"freeze after offer": {func(o *Observation, d time.Duration) { o.Previous.Silent = d >= 100*ms }, planned, Complete, 300 * ms},
+		"late probe":         {func(o *Observation, d time.Duration) { o.Previous.ProbedAt = start.Add(d - 700*ms) }, planned, Overlapped, 700 * ms},
+		"outdated offer":     {func(o *Observation, _ time.Duration) { o.Previous.Outdated = true }, planned, Complete, 300 * ms},
 	} {
 		s, now := selectedState(), start
 		var phases []string

@@ -12,7 +12,8 @@ const (
 	Selected Phase = "Selected"
 	// Resuming is the previous link itself, and commits the rest of its earlier epoch.
 	Resuming Phase = "Resuming"
-	// Confirming probes its own path, because a claim closes the previous link.
+	// Confirming probes its own path, because a claim closes the previous link, and because the path may
+	// have been lost with that link's site.
 	Confirming Phase = "Confirming"
 	// AwaitingOffer waits for the previous link's node to offer a planned switchover.
 	AwaitingOffer Phase = "AwaitingOffer"

@@ -24,8 +24,11 @@ type Continuity interface {
 type Traits struct {
 	// OwnMonitors: the connection receives only the events of monitors that it has started itself.
 	OwnMonitors bool
-	// Probed: a status request is a cheap test of the path to the switch.
+	// Probed: a status request tests the path to the switch.
 	Probed bool
+	// CostlyProbes: the switch logs each such request and reports it to all its clients, so only a failover
+	// justifies one.
+	CostlyProbes bool
 }
 
 // Evidence reports what a claim would achieve now.

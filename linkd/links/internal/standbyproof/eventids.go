@@ -29,6 +29,8 @@ func newEventIDs(l Link) Continuity {
 	return &eventIDs{redelivery: redelivery{l}, keeper: keeper, opened: time.Now()}
 }
 
+func (*eventIDs) Traits() Traits { return Traits{Probed: true, CostlyProbes: true} }
+
 func (e *eventIDs) hasOverlapped() bool { return e.overlapped.Load() || e.keeper.Overlapped() }
 
 // lacksEvents reports whether events may be missing between the previous link and this connection.
