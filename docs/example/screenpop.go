@@ -8,8 +8,13 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"log"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -17,31 +22,83 @@ import (
 	"time"
 )
 
+// A node sends a heartbeat every second. A dead host closes no connection, so only silence reveals it.
+const maxSilence = 2500 * time.Millisecond
+
+var client = http.Client{Transport: &http.Transport{DialContext: (&net.Dialer{Timeout: time.Second}).DialContext}}
+
 func main() {
-	dn, nodes, cursor := os.Args[1], os.Args[2:], ""
-	for i := 0; ; i++ {
-		req, _ := http.NewRequest("GET", nodes[i%len(nodes)]+"/v1/events?dn="+url.QueryEscape(dn), nil)
-		req.Header.Set("Last-Event-ID", cursor)
-		if token := os.Getenv("HOLDLINE_TOKEN"); token != "" {
-			req.Header.Set("Authorization", "Bearer "+token)
+	if len(os.Args) < 3 {
+		log.Fatal("usage: screenpop DN URL...")
+	}
+	pop := screenPop{dn: os.Args[1]}
+	for {
+		pause := time.After(time.Second) // at most one round of attempts per second
+		for _, node := range os.Args[2:] {
+			err := pop.follow(node)
+			log.Printf("%s: %v", node, err)
 		}
-		if res, err := http.DefaultClient.Do(req); err == nil {
-			silent := time.AfterFunc(30*time.Second, func() { res.Body.Close() }) // a node sends heartbeats
-			for lines := bufio.NewScanner(res.Body); lines.Scan(); silent.Reset(30 * time.Second) {
-				var e struct {
-					ID, Type, Device string
-					Call             struct{ ID, Calling string }
-				}
-				if res.StatusCode != http.StatusOK {
-					fmt.Fprintln(os.Stderr, lines.Text())
-				} else if data, ok := strings.CutPrefix(lines.Text(), "data: "); ok && json.Unmarshal([]byte(data), &e) == nil {
-					if cursor = e.ID; e.Type == "call.ringing" && e.Device == dn {
-						fmt.Printf("call %s: https://crm.example/search?phone=%s\n", e.Call.ID, url.QueryEscape(e.Call.Calling))
-					}
-				}
-			}
-			res.Body.Close()
+		<-pause
+	}
+}
+
+type screenPop struct {
+	dn     string
+	cursor string // the ID of the last event, after which any node resumes
+}
+
+// follow reads a node's event stream until it fails.
+func (p *screenPop) follow(node string) error {
+	ctx, cancel := context.WithCancelCause(context.Background())
+	defer cancel(nil)
+	silence := time.AfterFunc(maxSilence, func() { cancel(errors.New("no heartbeat")) })
+	defer silence.Stop()
+
+	req, err := http.NewRequestWithContext(ctx, "GET", node+"/v1/events?dn="+url.QueryEscape(p.dn), nil)
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Last-Event-ID", p.cursor)
+	if token := os.Getenv("HOLDLINE_TOKEN"); token != "" {
+		req.Header.Set("Authorization", "Bearer "+token)
+	}
+	res, err := client.Do(req)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		problem, _ := io.ReadAll(res.Body)
+		return fmt.Errorf("%s: %s", res.Status, problem)
+	}
+
+	lines, id := bufio.NewReader(res.Body), ""
+	for {
+		silence.Reset(maxSilence)
+		line, err := lines.ReadString('\n')
+		if err != nil {
+			return err
 		}
-		time.Sleep(500 * time.Millisecond)
+		field, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		switch field {
+		case "id":
+			id = value
+		case "data":
+			p.show(value)
+			p.cursor = id
+		}
+	}
+}
+
+func (p *screenPop) show(data string) {
+	var e struct {
+		Type, Device string
+		Call         struct{ ID, Calling string }
+	}
+	err := json.Unmarshal([]byte(data), &e)
+	if err != nil {
+		log.Printf("skipping an event: %v", err)
+	} else if e.Type == "call.ringing" && e.Device == p.dn {
+		fmt.Printf("call %s: https://crm.example/search?phone=%s\n", e.Call.ID, url.QueryEscape(e.Call.Calling))
 	}
 }

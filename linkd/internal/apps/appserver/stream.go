@@ -24,8 +24,8 @@ import (
 const (
 	eventStream  = "text/event-stream"
 	retryMS      = 500              // a client's pause before it reconnects
-	checkEvery   = 2 * time.Second  // that the node still serves and the client still has its rights
-	heartbeat    = 10 * time.Second // of silence
+	checkEvery   = time.Second      // between heartbeats, and checks of the node's state and the client's rights
+	cursorEvery  = 10 * time.Second // without an event, until a cursor event is sent
 	cursorWait   = 5 * time.Second  // for a node that is behind a reader's cursor
 	catchUpBatch = 2000             // entries read from one view, so that a slow reader pins no old state
 )
@@ -44,7 +44,7 @@ type stream struct {
 	topics []topic
 	at     appevent.Cursor // how far it has read the journal
 	sent   appevent.Cursor // the place of its last event
-	wrote  time.Time
+	sentAt time.Time       // the time of that event, or of the stream's start
 	err    error
 }
 
@@ -95,7 +95,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 func (s *Server) prepare(q *request, w http.ResponseWriter, cancel context.CancelFunc) (parts []*stream, p *problem) {
 	m := new(merger)
 	for q := range q.each() {
-		t := &stream{s: s, q: q, w: w, cancel: cancel, hub: s.sources.of(q.sw).hub, wrote: time.Now()}
+		t := &stream{s: s, q: q, w: w, cancel: cancel, hub: s.sources.of(q.sw).hub, sentAt: time.Now()}
 		if t.reset, p = t.prepare(); p != nil {
 			return nil, p
 		}
@@ -347,7 +347,7 @@ func (t *stream) follow(ctx context.Context, tap *tap, tick <-chan time.Time) {
 			if !slices.Equal(t.s.permitted(v, t.q), t.q.permitted) { // the cluster has another switch
 				t.err = cmp.Or(t.err, errStale)
 			}
-			if t.check(v) && time.Since(t.wrote) >= heartbeat {
+			if t.check(v) {
 				t.beat(tap)
 			}
 		case <-ctx.Done():
@@ -358,10 +358,10 @@ func (t *stream) follow(ctx context.Context, tap *tap, tick <-chan time.Time) {
 
 // beat shows that the stream is alive, and advances the cursor of a reader whose DNs are idle.
 func (t *stream) beat(tap *tap) {
-	if at, ok := t.hub.passed(tap); ok && at.Number > t.sent.Number {
-		t.at, t.sent = at, at
+	if at, ok := t.hub.passed(tap); ok && at.Number > t.sent.Number && time.Since(t.sentAt) >= cursorEvery {
+		t.at, t.sent, t.sentAt = at, at, time.Now()
 		t.write(frame(nil, &appevent.Event{ID: at.String(), Type: "cursor", Time: appevent.Time(t.s.nowMS(t.s.d.Replica.View())), Switch: t.q.sw}))
-	} else {
+	} else if t.part == 0 { // one heartbeat serves all switches of the request
 		t.write([]byte(": heartbeat\n\n"))
 	}
 	t.flush()
@@ -389,7 +389,7 @@ func (t *stream) send(v *fsm.State, e *entry) {
 		text = render()
 	}
 	if t.at = e.at; len(text) > 0 {
-		t.sent = e.at
+		t.sent, t.sentAt = e.at, time.Now()
 		t.write(text)
 	}
 }
@@ -404,8 +404,7 @@ func (t *stream) write(b []byte) {
 	defer t.merger.mu.Unlock()
 	for chunk := range slices.Chunk(t.merger.relabel(t.part, b), 64<<10) {
 		if t.err == nil {
-			t.wrote = time.Now()
-			_ = http.NewResponseController(t.w).SetWriteDeadline(t.wrote.Add(t.s.o.WriteTimeout))
+			_ = http.NewResponseController(t.w).SetWriteDeadline(time.Now().Add(t.s.o.WriteTimeout))
 			_, t.err = t.w.Write(chunk)
 		}
 	}

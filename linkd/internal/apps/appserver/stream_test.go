@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -45,8 +47,22 @@ func TestRestrictedStreamEndsACallThatHasLeftIt(t *testing.T) {
 		r.want(own.text, `"outcome":"answered"`, `!"1002"`)
 		r.wantEvents(other, "reset:start")
 
-		pass(2 * heartbeat)
+		pass(2 * cursorEvery)
 		r.wantEvents(other, "reset:start cursor:")
+	})
+}
+
+func TestIdleStreamHasAHeartbeatEverySecond(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		idle := r.stream("?dn=1001")
+		r.call("x", "1002")
+		for seconds := 1; seconds <= 5; seconds++ {
+			pass(time.Second)
+			r.wantEvents(idle, "reset:start")
+			if got := strings.Count(idle.text, ": heartbeat"); got != seconds {
+				t.Errorf("%d heartbeats after %d s", got, seconds)
+			}
+		}
 	})
 }
 
@@ -206,7 +222,14 @@ func TestScreenPopFollowsTheCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := newRig(t, l)
-	cmd := exec.CommandContext(t.Context(), program, "1001", "http://"+l.Addr().String())
+	dying := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		fmt.Fprint(w, "id: torn\ndata: {")
+		_ = http.NewResponseController(w).Flush()
+		<-q.Context().Done()
+	}))
+	t.Cleanup(dying.Close)
+	cmd := exec.CommandContext(t.Context(), program, "1001", dying.URL, "http://"+l.Addr().String())
+	complaints, _ := cmd.StderrPipe()
 	out, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -233,6 +256,8 @@ func TestScreenPopFollowsTheCluster(t *testing.T) {
 		}
 	}
 	awaitTaps(1)
+	complaint, _ := bufio.NewReader(complaints).ReadString('\n')
+	r.want(complaint, dying.URL+": no heartbeat")
 	r.call("x", "1001")
 	wantPop(1)
 	r.cutOff.Store(true)

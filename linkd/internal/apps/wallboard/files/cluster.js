@@ -2,7 +2,8 @@
 // the wallboard, so another page can copy it.
 
 const requestMS = 4000; // a node that takes longer is taken for frozen
-const silenceMS = 30000; // a healthy stream has a heartbeat every 10 s
+const silenceMS = 2500; // a healthy stream has a heartbeat every second
+const headStartMS = 250; // of each node over the next, in the search for one that responds
 
 /** A Problem is a node's error response. */
 export class Problem extends Error {
@@ -31,10 +32,11 @@ export class Cluster {
    * stream. When either fails, it calls onError and continues on the next node.
    */
   async run({onEvent, poll, onError}) {
-    for (let url = this.origin, failures = 0; ; url = this.urls[(this.urls.indexOf(url) + 1) % this.urls.length]) {
+    for (let url = "", failures = 0; ; ) {
       const session = new AbortController(), began = performance.now();
       const get = (path, query) => this.get(url, session, path, query);
       try {
+        url = await this.nextNode(url);
         await this.findNodes(get);
         await Promise.race([this.stream(url, session, onEvent), poll(get), this.watchNodes(get)]);
       } catch (error) {
@@ -45,6 +47,33 @@ export class Cluster {
       // The jitter keeps all screens of a lost node from arriving at once.
       await sleep((failures <= this.urls.length ? 100 : 1000) * (1 + Math.random()));
     }
+  }
+
+  /**
+   * nextNode returns the first URL that responds, starting after the failed one. The attempts overlap,
+   * because a lost site can have several nodes, and a lost host several URLs.
+   */
+  async nextNode(failed) {
+    if (this.urls.length == 1) return this.origin;
+    const next = this.urls.indexOf(failed) + 1, search = new AbortController(), errors = [];
+    const timeout = setTimeout(() => search.abort(), requestMS + this.urls.length * headStartMS);
+    let found = "";
+    await Promise.race([
+      new Promise(done => search.signal.addEventListener("abort", done)),
+      Promise.all([...this.urls.slice(next), ...this.urls.slice(0, next)].map(async (url, i) => {
+        await sleep(i * headStartMS);
+        try {
+          await this.open(url + "/v1/nodes", {}, search);
+          found = url;
+          search.abort();
+        } catch (error) {
+          errors.push(error);
+        }
+      })),
+    ]);
+    clearTimeout(timeout);
+    if (!found) throw errors.find(e => e instanceof Problem) || new Error("no node responds");
+    return found;
   }
 
   async findNodes(get) {
