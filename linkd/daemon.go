@@ -347,6 +347,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 func (d *Daemon) register(ctx context.Context) {
 	d.wait("is waiting for a leader")
 	if err := d.node.Register(ctx); err == nil {
+		d.drainWitness(ctx)
 		d.log.Info("ready", "leader", d.node.Role().Leader())
 		d.wait()
 		v, err := d.node.Replica().WaitFor(ctx, func(v *fsm.State) bool { return v.ClusterID() != "" && !v.Seeding() })

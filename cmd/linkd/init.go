@@ -17,18 +17,22 @@ func initCommand() *cli.Command {
 		Name:  "init",
 		Usage: "generate the cluster secret and each node's configuration file",
 		Description: "At a terminal it prompts for settings that the flags omit. It prints the next steps, and overwrites no file.\n" +
-			"The default is one node on this host. Lists are separated by commas.\n\nExamples:\n" +
+			"The default is one node on this host. Lists are separated by commas.\n" +
+			"Write a host or a link as SITE=HOST to name its site.\n\nExamples:\n" +
 			"  linkd init --asterisk 127.0.0.1 --user admin --password-file ami.secret --probe\n" +
 			"  linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040 --dns 1000-1999 --clients 10.0.1.11\n" +
+			"  linkd init --hosts east=10.1.0.1,west=10.2.0.1,north=10.3.0.1 --csta east=10.1.0.5:1040,west=10.2.0.5:1040\n" +
+			"  linkd init --hosts east=10.1.0.1,west=10.2.0.1 --witness north=10.3.0.1 --asterisk 10.1.0.5\n" +
 			"  linkd init --from /etc/holdline/linkd.hcl --edges 10.0.1.12 --listeners csta,app\n" +
 			"  linkd init --from /etc/holdline/linkd.hcl --replace n2=10.0.0.9",
 		Flags: []cli.Flag{
 			list(&o.Hosts, "hosts", "run one voting node on each of these `HOSTS`"),
+			list(&o.Witness, "witness", "for two sites: run a node that only votes on this `HOST` at a third site"),
 			&cli.IntFlag{Name: "nodes", Usage: "run `N` voting nodes on this host", DefaultText: "1", Destination: &o.Nodes},
 			list(&o.Edges, "edges", "run one edge node (non-voting, serves local clients) on each of these `HOSTS`"),
 			text(&o.From, "from", "add nodes to an existing cluster, given a node's configuration `FILE`"),
 			text(&o.Replace, "replace", "with --from: write the files for a voter's new host, given as `ID[=HOST]`"),
-			text(&o.Site, "site", "with --from: `NAME` of the new nodes' site"),
+			text(&o.Site, "site", "`NAME` of the site of the new nodes that name none"),
 			text(&o.Switch, "switch", "with --from: `NAME` of the switch for --listeners, if there are several"),
 			text(&o.Dir, "dir", "write to `DIR` (default: ./holdline; for root and nodes on this host /etc/holdline)"),
 			list(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface"),

@@ -48,8 +48,9 @@ type Node struct {
 	// ID names the node for ever; not its address, nor its disk. Containers that share a file
 	// are told apart by the variable.
 	ID string `hcl:"id,required" form:"name" env:"HOLDLINE_NODE"`
-	// Role is fixed when the node joins. An edge serves clients, and never votes or holds a link.
-	Role string `hcl:"role" oneof:"voter|edge" default:"voter"`
+	// Role: a witness is a voter that drains itself when it starts. An edge serves clients, and never
+	// votes or holds a link; whether a node is an edge is fixed when it joins.
+	Role string `hcl:"role" oneof:"voter|witness|edge" default:"voter"`
 	// Site is the place where the node runs.
 	Site string `hcl:"site" form:"name" default:"default"`
 	// DataDir holds the Raft log and snapshots; made with mode 0700.

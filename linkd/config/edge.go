@@ -5,6 +5,9 @@ import "github.com/holdline/holdline/linkd/clients"
 // IsEdge reports whether the node has role = "edge".
 func (c *Config) IsEdge() bool { return c.Node.Role == "edge" }
 
+// IsWitness reports whether the node has role = "witness".
+func (c *Config) IsWitness() bool { return c.Node.Role == "witness" }
+
 // checkEdge rejects the settings that contradict the role.
 func (d *decoder) checkEdge(c *Config) {
 	id := c.Node.ID

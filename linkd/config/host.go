@@ -26,6 +26,7 @@ func (d *decoder) host(c *Config) {
 	d.checkPorts(c, data.Running)
 	d.checkAdmission(c)
 	d.checkFileModes(c)
+	d.checkCertificateNames(c)
 	d.checkTokenTransport(c, data.Used)
 	if dir := filepath.Dir(c.Node.APISocket); c.Node.APISocket != "" && dir != filepath.Clean(c.Node.DataDir) {
 		if _, err := os.Stat(dir); err != nil {
@@ -179,33 +180,13 @@ func (d *decoder) checkFileModes(c *Config) {
 	if c.TLS != nil {
 		files = append(files, c.TLS.Key)
 	}
-	if c.HTTPS != nil {
-		files = append(files, c.HTTPS.Key)
-	}
-	for _, l := range c.ClientPorts() {
-		if l.TLS != nil {
-			files = append(files, l.TLS.Key)
-		}
-	}
-	for _, l := range c.IVRs {
-		if l.TLS != nil {
-			files = append(files, l.TLS.Key)
-		}
-	}
-	for _, l := range c.Apps {
-		if l.TLS != nil {
-			files = append(files, l.TLS.Key)
-		}
+	for _, cert := range c.ServerCertificates() {
+		files = append(files, cert.Key)
 	}
 	for _, w := range c.Webhooks {
 		files = append(files, w.SecretFile)
 		if info, err := os.Stat(d.file); err == nil && w.URLHasSecret() && info.Mode().Perm()&0o026 != 0 {
 			d.warnf(fileStart, "the url of webhook %q holds a secret, but other users can read or change this file (mode %04o): chmod 640, with the service's group", w.Name, info.Mode().Perm())
-		}
-	}
-	for _, l := range c.SIP {
-		if l.TLS != nil {
-			files = append(files, l.TLS.Key)
 		}
 	}
 	for i := range c.Switches {

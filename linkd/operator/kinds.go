@@ -65,6 +65,7 @@ const (
 	Overloaded
 	DiskSlow
 	DiskStalled
+	CertificateMismatch
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -100,6 +101,7 @@ var kinds = [...]struct{ name, cause string }{
 	DiskSlow:             {"disk_slow", "performanceDegraded"},
 	DiskStalled:          {"disk_stalled", "underlyingResourceUnavailable"},
 	CertificateEnds:      {"certificate_ends", "keyExpired"},
+	CertificateMismatch:  {"certificate_mismatch", "configurationOrCustomizationError"},
 	TokenEnds:            {"token_ends", "keyExpired"},
 	ListenerUseless:      {"listener_useless", "configurationOrCustomizationError"},
 	ClientRefused:        {"client_refused", "configurationOrCustomizationError"},

@@ -40,7 +40,9 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 			"(leader) rejects %s %s, whose data is from before a restore, a recovery or its removal", what, r.ID)
 		f.Edge, out = r.Edge, append(out, f)
 	}
-	if d.Node.Drained(id) {
+	if d.Node.Drained(id) && d.Config.IsWitness() {
+		say(operator.NodeDrained, operator.OK, "", "is a witness: it votes, but neither leads nor serves clients")
+	} else if d.Node.Drained(id) {
 		say(operator.NodeDrained, operator.OK, "linkctl members undrain "+id+" returns it to service", "is drained: it neither leads nor serves clients")
 	}
 	if served := d.Served(); served.Island() != nil {

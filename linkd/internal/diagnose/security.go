@@ -77,23 +77,17 @@ func (d *Checks) certificates() (out []*apipb.Finding) {
 	if t := d.Config.TLS; t != nil {
 		look("tls", t.Cert, t.Key, t.CA)
 	}
-	if h := d.Config.HTTPS; h != nil {
-		look("https", h.Cert, h.Key, "")
-	}
-	for _, l := range d.Config.ClientPorts() {
-		if l.TLS != nil {
-			look(l.Block+" "+l.Name, l.TLS.Cert, l.TLS.Key, "")
+	for _, cert := range d.Config.ServerCertificates() {
+		look(cert.Block, cert.Cert, cert.Key, "")
+		mismatch := cert.Mismatch()
+		if mismatch == "" {
+			continue
 		}
-	}
-	for _, l := range d.Config.Apps {
-		if l.TLS != nil {
-			look("app_listener "+l.Name, l.TLS.Cert, l.TLS.Key, "")
+		health := operator.OK
+		if cert.ForApplications && len(d.Config.Cluster.Peers) > 1 { // a failover to this node would fail
+			health = operator.Degraded
 		}
-	}
-	for _, l := range d.Config.IVRs {
-		if l.TLS != nil {
-			look("ivr_listener "+l.Name, l.TLS.Cert, l.TLS.Key, "")
-		}
+		out = append(out, operator.CertificateMismatch.Finding(health, d.Config.Node.ID+" "+cert.Block, cert.Remedy(), "has %s", mismatch))
 	}
 	return out
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -125,6 +126,28 @@ func TestOneNodeGrowsToThree(t *testing.T) {
 		stop(syscall.SIGKILL)
 		if now := c.await("n2", 3, 3, false); now != id || id == "" {
 			t.Errorf("cluster %q became %q", id, now)
+		}
+	})
+}
+
+func TestGrownClusterHasItsSitesAndADrainedWitness(t *testing.T) {
+	testbed.Run(t, func(t *testing.T, b *testbed.Bed) {
+		c := newCluster(t, b)
+		c.init("one", setup.Options{Seed: c.seed})
+		stop := c.start("one")
+		c.await("one", 1, 1, true)
+		c.init(".", setup.Options{From: c.path("one/linkd.hcl"), Hosts: "east=127.0.0.1,west=127.0.0.1", Witness: "north=127.0.0.1"})
+		stop(syscall.SIGTERM)
+		for _, dir := range []string{"n1", "n2", "n3"} {
+			c.start(dir)
+		}
+		c.await("n2", 3, 3, true)
+
+		var out strings.Builder
+		ctl.RunOn(c.Context(), b.Dialer(""), ctl.Std{In: strings.NewReader(""), Out: &out, Err: &out},
+			[]string{"linkctl", "--endpoints", c.path("n2/data/linkd.sock"), "members"})
+		if want := `n1 +east .*\nn2 +west .*\nn3 +north .*drained`; !regexp.MustCompile(want).MatchString(out.String()) {
+			t.Errorf("the members do not match %s:\n%s", want, &out)
 		}
 	})
 }

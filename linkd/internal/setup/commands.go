@@ -59,7 +59,7 @@ func (d *draft) printNext(ctx context.Context) {
 	}
 	for _, kind := range d.listeners {
 		var addresses []string
-		for _, n := range l.nodes {
+		for _, n := range l.serving() {
 			addresses = append(addresses, joinAddress(d.sys.hostFor(ctx, n.host, d.clients), kind.Port+n.shift))
 		}
 		d.printf("%s connect to %s.\n", kind.Purpose, strings.Join(addresses, ", "))

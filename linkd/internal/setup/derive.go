@@ -33,6 +33,7 @@ type derivation struct {
 	layout *layout
 	node   *node
 	files  []file
+	names  []string // of the files that the configuration names, whether they are copied or not
 }
 
 // derive returns the files that a node's configuration names, and then the configuration.
@@ -44,7 +45,7 @@ func derive(l *layout, n *node, base []byte) ([]file, error) {
 	d := &derivation{layout: l, node: n}
 	for _, block := range parsed.Body().Blocks() {
 		switch kind := block.Type(); {
-		case n.edge && slices.Contains(notOnEdges, kind):
+		case n.role == edge && slices.Contains(notOnEdges, kind):
 			parsed.Body().RemoveBlock(block)
 			continue
 		case kind == "node":
@@ -59,7 +60,7 @@ func derive(l *layout, n *node, base []byte) ([]file, error) {
 		}
 	}
 	text := parsed.Bytes()
-	if n.edge {
+	if n.role == edge {
 		text = append(bytes.TrimSpace(blankLines.ReplaceAll(text, []byte("\n\n"))), '\n')
 	}
 	text = hclwrite.Format(text)
@@ -77,15 +78,15 @@ func (d *derivation) setNode(body *hclwrite.Body) {
 	}
 	set(body, "raft_listen", joinAddress(d.bindHost(host), n.port))
 	body.RemoveAttribute("raft_advertise")
+	if n.site != "" {
+		setWithComment(body, "site", n.site, "Nodes and links of one site are assumed to fail together.")
+	}
 	if n == d.layout.existing {
 		return
 	}
 	set(body, "id", n.id)
 	set(body, "data_dir", n.dataDir)
 	body.RemoveAttribute("api_socket")
-	if d.layout.site != "" {
-		set(body, "site", d.layout.site)
-	}
 	for _, l := range [][2]string{{"api_listen", ":7500"}, {"http_listen", ":7600"}} {
 		if address := get(body, l[0]); address != "" {
 			set(body, l[0], d.listenAddress(address))
@@ -93,11 +94,12 @@ func (d *derivation) setNode(body *hclwrite.Body) {
 			set(body, l[0], d.listenAddress(l[1]))
 		}
 	}
-	if n.edge {
-		body.RemoveAttribute("role")
-		body.AppendNewline()
-		body.AppendUnstructuredTokens(hclwrite.Tokens{{Type: hclsyntax.TokenComment, Bytes: []byte("# An edge serves this host's clients, and never votes or holds a link.\n")}})
-		set(body, "role", "edge")
+	body.RemoveAttribute("role")
+	switch n.role {
+	case witness:
+		setWithComment(body, "role", string(witness), "A witness votes, but neither leads nor serves clients. It needs no path to the switch.")
+	case edge:
+		setWithComment(body, "role", string(edge), "An edge serves this host's clients, and never votes or holds a link.")
 		set(body, "raft_advertise", n.address())
 	}
 }
@@ -136,21 +138,26 @@ func (d *derivation) relocate(top *hclwrite.Block, body *hclwrite.Body) error {
 	if top.Type() == "app_listener" {
 		body.RemoveAttribute("url") // it leads to the base configuration's node
 	}
-	if d.node.edge && get(body, "serve") == "leader" {
+	if d.node.role == edge && get(body, "serve") == "leader" {
 		set(body, "serve", "any")
 	}
+	certificateSuits := d.checkCertificate(top, body)
 	for _, setting := range fileSettings {
 		source := get(body, setting)
 		if source == "" {
+			continue
+		}
+		name := d.nameFor(top, setting)
+		d.names = append(d.names, name)
+		set(body, setting, path.Join(filepath.ToSlash(d.node.runDir), name))
+		if !certificateSuits && (setting == "cert" || setting == "key") {
 			continue
 		}
 		content, err := os.ReadFile(source)
 		if err != nil {
 			return fmt.Errorf("copy %s: %w", setting, err)
 		}
-		name := d.nameFor(top, setting)
 		d.files = append(d.files, file{filepath.Join(d.node.dir, name), content})
-		set(body, setting, path.Join(filepath.ToSlash(d.node.runDir), name))
 	}
 	for _, block := range body.Blocks() {
 		if err := d.relocate(top, block.Body()); err != nil {
@@ -167,7 +174,7 @@ func (d *derivation) nameFor(top *hclwrite.Block, setting string) string {
 	}
 	stem := append(top.Labels(), top.Type())[0] + "." + strings.TrimSuffix(setting, "_file")
 	name := stem
-	for i := 2; slices.ContainsFunc(d.files, func(f file) bool { return filepath.Base(f.path) == name }); i++ {
+	for i := 2; slices.Contains(d.names, name); i++ {
 		name = fmt.Sprint(stem, i)
 	}
 	return name
@@ -192,4 +199,13 @@ func get(body *hclwrite.Body, name string) string {
 // set quotes the text itself, because hclwrite would normalise its Unicode and so change a path.
 func set(body *hclwrite.Body, name, text string) {
 	body.SetAttributeRaw(name, hclwrite.Tokens{{Type: hclsyntax.TokenIdent, Bytes: []byte(config.Quote(text))}})
+}
+
+// setWithComment is set that puts a comment above a new setting.
+func setWithComment(body *hclwrite.Body, name, text, comment string) {
+	if body.GetAttribute(name) == nil {
+		body.AppendNewline()
+		body.AppendUnstructuredTokens(hclwrite.Tokens{{Type: hclsyntax.TokenComment, Bytes: []byte("# " + comment + "\n")}})
+	}
+	set(body, name, text)
 }

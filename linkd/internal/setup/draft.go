@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,9 +47,10 @@ type draft struct {
 	*run
 	layout *layout
 
-	protocol string
-	links    []string        // addresses, the best first
-	settings []probe.Setting // that the probe recommends
+	protocol  string
+	links     []string        // addresses, the best first
+	linkSites []string        // the site of each link, or empty
+	settings  []probe.Setting // that the probe recommends
 
 	password  string
 	generated bool // password
@@ -133,15 +135,13 @@ func (d *draft) setProfile(name string) error {
 }
 
 func (d *draft) setLinks(text string) error {
-	d.links = nil
+	d.links, d.linkSites = nil, nil
 	for _, item := range list(text) {
-		host, port, err := parseAddress(item)
+		at, err := parseLocation(item)
 		if err != nil {
 			return err
 		}
-		if port == 0 {
-			port = products[d.protocol].port
-		}
+		host, port := at.host, cmp.Or(at.port, products[d.protocol].port)
 		if port == 0 {
 			return invalid("%s has no port: write it as in %s", item, joinAddress(host, 1040))
 		}
@@ -150,6 +150,7 @@ func (d *draft) setLinks(text string) error {
 			return invalid("%v: use an address that every node can reach", err)
 		}
 		d.links = append(d.links, address)
+		d.linkSites = append(d.linkSites, at.site)
 	}
 	if len(d.links) == 0 {
 		return invalid("the switch needs an address")

@@ -24,7 +24,7 @@ type extension struct {
 func (r *run) extend(ctx context.Context) (err error) {
 	seed := r.Seed
 	if seed.Clients, seed.Listeners = "", ""; !reflect.ValueOf(seed).IsZero() {
-		return invalid("--from takes the switch from its file: specify only --hosts, --nodes, --edges, --replace, --site, --listeners, --switch, --clients and --dir")
+		return invalid("--from takes the switch from its file: specify only --hosts, --witness, --nodes, --edges, --replace, --site, --listeners, --switch, --clients and --dir")
 	}
 	e := &extension{run: r, clients: parseClients(r.Clients, nameByAddress)}
 	if e.from, err = config.Check(r.From); err != nil {
@@ -78,8 +78,8 @@ func (e *extension) checkOptions() error {
 		return invalid("--replace cannot be combined with --hosts, --nodes or --edges")
 	case e.Replace != "" && c.IsEdge():
 		return invalid("%s is an edge's file, which lacks the switch: use a voter's", e.From)
-	case e.Replace != "" && c.Node.Site != "default" && e.Site == "":
-		return invalid("this cluster has sites: specify the new host's with --site")
+	case e.Replace != "" && e.Witness != "" && strings.Contains(e.Replace, "="):
+		return invalid("name the witness's new host once, as in --replace n3 --witness north=10.3.0.9")
 	}
 	for _, k := range e.clients {
 		for _, address := range k.Addresses {
@@ -114,6 +114,7 @@ func (e *extension) base() ([]byte, error) {
 func (e *extension) printNext(ctx context.Context) {
 	l := e.layout
 	e.printf("\n")
+	e.printMissingCertificates(l)
 	if n := l.replaced; n != nil {
 		e.printf("Switch the old host of %s off, and do not start its node again.\n\n", n.id)
 	}
@@ -159,7 +160,7 @@ func (e *extension) printClients(ctx context.Context, listeners []placed) {
 	e.printf("\n")
 	for _, l := range listeners {
 		var addresses []string
-		for _, n := range e.layout.written() {
+		for _, n := range e.layout.serving() {
 			addresses = append(addresses, l.addressOn(e.sys.hostFor(ctx, n.host, e.clients), n.shift))
 		}
 		e.printf("%s_listener %s serves switch %s at %s.\n", l.kind, l.Name, l.Switch, strings.Join(addresses, ", "))

@@ -58,7 +58,7 @@ func (r *run) write(ctx context.Context, l *layout, base []byte, files []file) (
 		return err
 	}
 	r.printFiles(files)
-	for _, warning := range warnings {
+	for _, warning := range slices.Concat(warnings, l.siteWarnings(), l.certificateWarnings()) {
 		r.printf("Warning: %s\n", warning)
 	}
 	return nil

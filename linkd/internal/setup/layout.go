@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/servercert"
 )
 
 const (
@@ -21,12 +22,20 @@ const (
 	maxSocketPath = 103
 )
 
+// role is the value of node.role in a node's file.
+type role string
+
+const (
+	voter   role = "" // the default, which is not written
+	witness role = "witness"
+	edge    role = "edge"
+)
+
 // node is one member of the cluster.
 type node struct {
-	id   string
-	edge bool
-	host string
-	port int // of Raft
+	id       string
+	role     role
+	location // with the Raft port
 	// shift is added to the ports of the base configuration, so that nodes can share a host.
 	shift int
 
@@ -34,6 +43,9 @@ type node struct {
 	file    string // its configuration, in dir
 	runDir  string // that has its files when it runs
 	dataDir string
+
+	// missingCertificates are named by its configuration, but left to the operator to supply.
+	missingCertificates []servercert.Certificate
 }
 
 func (n *node) address() string { return joinAddress(n.host, n.port) }
@@ -47,7 +59,6 @@ type layout struct {
 	existing *node
 	// replaced is the voter that gets a new host, if any.
 	replaced *node
-	site     string // of the new nodes; empty: as in the base configuration
 	// inPlace: all nodes run on this host, from dir. Otherwise each host's service gets a copy of its files.
 	inPlace bool
 	// service: dir is the service's configuration directory, and each node runs as a service.
@@ -57,11 +68,19 @@ type layout struct {
 func (r *run) askLayout(ctx context.Context) (l *layout, err error) {
 	o := r.Options
 	if r.interview && o.Hosts == "" && o.Nodes == 0 {
-		r.printf("Press Enter to accept the answer in brackets. No file is written before the last question.\n\n")
+		r.printf("Press Enter to accept the answer in brackets. No file is written before the last question.\n")
+		r.printf("For a cluster across sites, write each address as SITE=HOST. Two sites need a witness at a third.\n\n")
 		if err := r.ask(ctx, question{prompt: "Nodes: the addresses of three hosts, or 1 or 3 for that many nodes on this host", fallback: "1", accept: func(answer string) (err error) {
 			if o.Nodes, o.Hosts = 0, answer; !strings.Contains(answer, ".") && isNumeric(answer) && answer != "0" {
 				o.Nodes, _ = strconv.Atoi(answer)
 				o.Hosts = ""
+			}
+			o.Witness = r.Witness
+			if o.Witness == "" && len(list(o.Hosts)) == 2 && strings.Contains(o.Hosts, "=") {
+				o.Witness, err = r.sys.Terminal(ctx, "Witness: the address of a host at a third site: ", false)
+				if err != nil {
+					return err
+				}
 			}
 			l, err = newLayout(o, r.sys, nil)
 			return err
@@ -82,28 +101,31 @@ func (r *run) askLayout(ctx context.Context) (l *layout, err error) {
 
 // newLayout plans a new cluster, or the extension of the cluster of from.
 func newLayout(o Options, sys *System, from *config.Config) (*layout, error) {
-	l := &layout{site: o.Site}
+	l := new(layout)
 	if err := l.addVoters(o, from); err != nil {
 		return nil, err
 	}
 	for _, text := range list(o.Edges) {
-		host, port, err := parseAddress(text)
+		at, err := parseLocation(text)
 		if err != nil {
 			return nil, err
 		}
 		// Named after the host, so that an edge added later cannot take another's ID.
-		name := fmt.Sprintf("edge-%.55s", strings.ReplaceAll(host, ":", "-"))
+		name := fmt.Sprintf("edge-%.55s", strings.ReplaceAll(at.host, ":", "-"))
 		id := name
 		for i := 2; l.has(id); i++ {
 			id = fmt.Sprintf("%s-%d", name, i)
 		}
-		l.nodes = append(l.nodes, &node{id: id, edge: true, host: host, port: port})
+		l.nodes = append(l.nodes, &node{id: id, role: edge, location: at})
 	}
 	l.inPlace = !slices.ContainsFunc(l.nodes, func(n *node) bool { return !sys.isLocal(n.host) })
 	if err := l.assignPorts(from); err != nil {
 		return nil, err
 	}
-	return l, l.assignDirs(o, sys)
+	if err := l.assignDirs(o, sys); err != nil {
+		return nil, err
+	}
+	return l, l.assignSites(o, from)
 }
 
 func (l *layout) has(id string) bool {
@@ -111,7 +133,7 @@ func (l *layout) has(id string) bool {
 }
 
 func (l *layout) voters() []*node {
-	return slices.DeleteFunc(slices.Clone(l.nodes), func(n *node) bool { return n.edge })
+	return slices.DeleteFunc(slices.Clone(l.nodes), func(n *node) bool { return n.role == edge })
 }
 
 // written are the nodes that get files.
@@ -119,16 +141,29 @@ func (l *layout) written() []*node {
 	return slices.DeleteFunc(slices.Clone(l.nodes), func(n *node) bool { return n.dir == "" })
 }
 
+// serving are the nodes that get files and accept clients.
+func (l *layout) serving() []*node {
+	return slices.DeleteFunc(l.written(), func(n *node) bool { return n.role == witness })
+}
+
 func (l *layout) addVoters(o Options, from *config.Config) error {
-	hosts, here := list(o.Hosts), "127.0.0.1"
+	hosts, here := append(list(o.Hosts), list(o.Witness)...), "127.0.0.1"
 	count := cmp.Or(len(hosts), o.Nodes)
 	switch {
+	case o.Witness != "" && len(list(o.Witness)) != 1:
+		return invalid("--witness takes one host")
+	case o.Replace != "":
+		return l.keepVoters(from, o)
+	case o.Witness != "" && (count == 1 || count%2 == 0):
+		return invalid("--witness adds a voter to an even number of --hosts, as in --hosts east=10.1.0.1,west=10.2.0.1 --witness north=10.3.0.1")
+	case len(hosts) == 2:
+		return invalid("a cluster must have 1, 3, 5 or 7 voters, not 2: add a third host, or a --witness at a third site")
 	case len(hosts) > 0 && o.Nodes != 0 && o.Nodes != len(hosts):
 		return invalid("--hosts names %d hosts, and --nodes is %d: specify only one of them", len(hosts), o.Nodes)
-	case from != nil && count == 0 && o.Edges+o.Replace == "":
+	case from != nil && count == 0 && o.Edges == "":
 		return invalid("--from needs --hosts or --nodes to add voters, --edges, or --replace; to add a listener or a client, use linkd edit or linkctl client add")
 	case from != nil && count == 0:
-		return l.keepVoters(from, o.Replace)
+		return l.keepVoters(from, o)
 	case count != 0 && !slices.Contains([]int{1, 3, 5, 7}, count):
 		return invalid("a cluster must have 1, 3, 5 or 7 voters, not %d: three tolerate the failure of one", count)
 	case from != nil && (len(from.Cluster.Peers) > 1 || from.Cluster.Peers[0].ID != from.Node.ID):
@@ -142,11 +177,14 @@ func (l *layout) addVoters(o Options, from *config.Config) error {
 		hosts = slices.Repeat([]string{here}, max(count, 1))
 	}
 	for i, text := range hosts {
-		host, port, err := parseAddress(text)
+		at, err := parseLocation(text)
 		if err != nil {
 			return err
 		}
-		n := &node{host: host, port: port}
+		n := &node{location: at}
+		if o.Witness != "" && i == len(hosts)-1 {
+			n.role = witness
+		}
 		if i == 0 && from != nil {
 			n.id, l.existing = from.Node.ID, n
 		}
@@ -159,10 +197,10 @@ func (l *layout) addVoters(o Options, from *config.Config) error {
 }
 
 // keepVoters takes the voters of a running cluster, one of which may get a new host.
-func (l *layout) keepVoters(from *config.Config, replace string) (err error) {
+func (l *layout) keepVoters(from *config.Config, o Options) (err error) {
 	var moved config.Peer
-	if replace != "" {
-		if moved, err = parsePeer(replace, from); err != nil {
+	if o.Replace != "" {
+		if moved, err = parsePeer(o.Replace, from); err != nil {
 			return err
 		}
 	}
@@ -174,7 +212,13 @@ func (l *layout) keepVoters(from *config.Config, replace string) (err error) {
 		n.host, n.port = splitAddress(p.Address)
 		l.nodes = append(l.nodes, n)
 	}
-	return nil
+	if o.Witness == "" {
+		return nil
+	}
+	at, err := parseLocation(list(o.Witness)[0])
+	at.site, at.port = cmp.Or(at.site, o.Site), cmp.Or(at.port, l.replaced.port)
+	l.replaced.role, l.replaced.location = witness, at
+	return err
 }
 
 func (l *layout) assignPorts(from *config.Config) error {
@@ -219,7 +263,7 @@ func (l *layout) assignDirs(o Options, sys *System) (err error) {
 	}
 	l.service = canServe && l.dir == sys.configDir
 	for i, n := range l.nodes {
-		if o.From != "" && l.existing == nil && n != l.replaced && !n.edge {
+		if o.From != "" && l.existing == nil && n != l.replaced && n.role != edge {
 			continue
 		}
 		if n.dir = filepath.Join(l.dir, n.id); single || l.service && i == 0 {

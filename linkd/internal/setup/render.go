@@ -39,7 +39,7 @@ func (d *draft) render() ([]byte, error) {
 	}
 	var links []config.Link
 	for i, address := range d.links {
-		links = append(links, config.Link{Name: fmt.Sprint(switchName, "-", i+1), Address: address, Priority: len(d.links) - i})
+		links = append(links, config.Link{Name: fmt.Sprint(switchName, "-", i+1), Address: address, Site: d.linkSites[i], Priority: len(d.links) - i})
 	}
 	context, domain := d.Context, d.Domain
 	switch d.protocol {

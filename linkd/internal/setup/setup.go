@@ -16,11 +16,13 @@ type Options struct {
 	Dir   string // that receives the files
 	From  string // file of an existing node, whose cluster gets more nodes
 	Nodes int    // on this host
-	Hosts string
-	Edges string
+	// Hosts, Witness and Edges have items of the form [SITE=]HOST[:PORT].
+	Hosts   string
+	Witness string
+	Edges   string
 	// Replace is ID[=HOST[:PORT]] of the voter that gets a new host.
 	Replace string
-	Site    string // of the nodes that are added; empty: that of From
+	Site    string // of the new nodes that name none
 	Switch  string // of the listeners that are added; empty: the only one of From
 	Seed
 }
@@ -66,8 +68,8 @@ func Run(ctx context.Context, o Options, sys *System) (err error) {
 	if r.From != "" {
 		return r.extend(ctx)
 	}
-	if r.Replace+r.Site+r.Switch != "" {
-		return invalid("--replace, --site and --switch apply only with --from")
+	if r.Replace+r.Switch != "" {
+		return invalid("--replace and --switch apply only with --from")
 	}
 	if r.interview = r.Asterisk+r.FreeSWITCH+r.CSTA+r.BroadWorks == ""; r.interview && sys.Terminal == nil {
 		return invalid("no switch is specified, and there is no terminal to prompt at: use --asterisk, --freeswitch, --csta or --broadworks, as in\n" +
@@ -110,6 +112,7 @@ func (r *run) create(ctx context.Context) error {
 	if err := r.write(ctx, l, base, extra); err != nil {
 		return err
 	}
+	d.printUnknownLinkSites()
 	d.printNext(ctx)
 	return nil
 }
