@@ -14,39 +14,42 @@ import (
 	"github.com/holdline/holdline/linkd/drill/tserver"
 )
 
+// runHAProxy runs one of the manual's configurations, and waits until it listens at address. changes
+// are pairs of a text in the file and its replacement.
+func runHAProxy(t *testing.T, program, name, address string, changes ...string) {
+	t.Helper()
+	manual, err := os.ReadFile("../../docs/deploy/haproxy/" + name)
+	must(t, err)
+	file := filepath.Join(t.TempDir(), name)
+	must(t, os.WriteFile(file, []byte(strings.NewReplacer(changes...).Replace(string(manual))), 0o600))
+	cmd := exec.Command(program, "-db", "-f", file)
+	cmd.Stderr = t.Output()
+	must(t, cmd.Start())
+	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for sleep(ctx, 50*time.Millisecond) == nil {
+		conn, err := net.Dial("tcp", address)
+		if err == nil {
+			conn.Close()
+			return
+		}
+	}
+	t.Fatalf("HAProxy does not listen at %s", address)
+}
+
 // startHAProxy runs the manual's configuration in front of the cluster, and returns its address.
 func (s *stage) startHAProxy(program string) string {
 	s.t.Helper()
-	manual, err := os.ReadFile("../../docs/deploy/haproxy/haproxy.cfg")
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	port, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	defer port.Close()
-	inherited, err := port.(*net.TCPListener).File()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	defer inherited.Close()
-	changes := []string{"bind :1040", "bind fd@3"}
+	address, err := s.Cluster.Platform.Reserve()
+	must(s.t, err)
+	changes := []string{"bind :1040", "bind " + address}
 	for i, n := range s.Cluster.Nodes {
 		_, health, _ := net.SplitHostPort(n.HTTP)
 		changes = append(changes, fmt.Sprintf("10.0.0.%d:1040 port 7600", i+1), n.CSTA["tservers"]+" port "+health)
 	}
-	file := filepath.Join(s.t.TempDir(), "haproxy.cfg")
-	if err := os.WriteFile(file, []byte(strings.NewReplacer(changes...).Replace(string(manual))), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
-	cmd := exec.Command(program, "-db", "-f", file)
-	cmd.ExtraFiles, cmd.Stderr = []*os.File{inherited}, s.t.Output()
-	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	s.t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	return port.Addr().String()
+	runHAProxy(s.t, program, "haproxy.cfg", address, changes...)
+	return address
 }
 
 // The client has no keepalive and is authorised by its own address, so it depends on the health check
