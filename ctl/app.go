@@ -3,6 +3,7 @@ package ctl
 import (
 	"context"
 	"io"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -33,42 +34,22 @@ const dialerKey = "dialer"
 
 func newApp(std Std) *cli.App {
 	app := &cli.App{
-		Name:                 "linkctl",
-		Usage:                "administer a Holdline cluster",
-		Description:          exitTable,
-		Version:              api.Version(),
-		Reader:               std.In,
-		Writer:               std.Out,
-		ErrWriter:            std.Err,
-		HideHelpCommand:      true,
-		EnableBashCompletion: false, // see completion.go
-		Flags:                globalFlags(true),
-		Commands: []*cli.Command{
-			statusCommand(),
-			alarmsCommand(),
-			membersCommand(),
-			leaderCommand(),
-			failoverCommand(),
-			linksCommand(),
-			callsCommand(),
-			dnCommand(),
-			applyCommand(),
-			exportCommand(),
-			sitesCommand(),
-			sessionsCommand(),
-			monitorsCommand(),
-			intentsCommand(),
-			resyncCommand(),
-			watchCommand(),
-			traceCommand(),
-			logCommand(),
-			debugCommand(),
-			auditCommand(),
-			clientCommand(),
-			tokenCommand(),
-			secretCommand(),
-			completionCommand(),
-		},
+		Name:                  "linkctl",
+		Usage:                 "administer a Holdline cluster",
+		CustomAppHelpTemplate: helpTemplate(),
+		Version:               api.Version(),
+		Reader:                std.In,
+		Writer:                std.Out,
+		ErrWriter:             std.Err,
+		HideHelpCommand:       true,
+		EnableBashCompletion:  false, // see completion.go
+		Flags:                 globalFlags(true),
+		Commands: slices.Concat(
+			group("Cluster", statusCommand(), alarmsCommand(), membersCommand(), leaderCommand(), failoverCommand(), linksCommand(), sitesCommand()),
+			group("Configuration", dnCommand(), applyCommand(), exportCommand(), clientCommand(), tokenCommand(), secretCommand(), completionCommand()),
+			group("Live state", callsCommand(), sessionsCommand(), monitorsCommand(), intentsCommand(), resyncCommand(), watchCommand()),
+			group("Troubleshooting", traceCommand(), logCommand(), debugCommand(), auditCommand()),
+		),
 	}
 	guard(app)
 	return app

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"syscall"
 
 	"github.com/holdline/holdline/transport/api"
 )
@@ -62,7 +63,11 @@ func exit(ctx context.Context, w io.Writer, err error) int {
 		fmt.Fprintln(w, "linkctl:", said)
 		return exitInterrupted
 	}
-	fmt.Fprintln(w, "linkctl:", told(err))
+	text := told(err)
+	if errors.Is(err, api.ErrUnreachable) && errors.Is(err, syscall.ECONNREFUSED) {
+		text += ". See journalctl -u holdline, or run linkctl on another node's host"
+	}
+	fmt.Fprintln(w, "linkctl:", text)
 	var (
 		usage  usageError
 		status statusError

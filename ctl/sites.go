@@ -26,7 +26,7 @@ func sites(ctx context.Context, c *cmd) error {
 	}
 	return c.out.show(&listing[*apipb.SiteInfo]{
 		applied: appliedOf(r.Applied), name: "sites", rows: r.Sites,
-		titles: "SITE STATE NODES SWITCHES DNS OUT-OF-SERVICE CALLS",
+		titles: "SITE STATE NODES SWITCHES DNs OUT-OF-SERVICE CALLS",
 		row: func(i *apipb.SiteInfo, _ when) []string {
 			state := "reachable"
 			if i.CutOff {

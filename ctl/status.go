@@ -3,6 +3,7 @@ package ctl
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -117,8 +118,12 @@ func (v *statusView) verdict() error {
 	case "no_leader":
 		return statusError{exitNoLeader, "no leader"}
 	}
-	return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.Health, plural(len(v.Findings), "problem"))}
+	problems := slices.DeleteFunc(slices.Clone(v.Findings), isNote)
+	return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.Health, plural(len(problems), "problem"))}
 }
+
+// isNote reports whether a finding leaves the cluster healthy.
+func isNote(f *apipb.Finding) bool { return f.Health == "ok" }
 
 // versionInEffect adds the cluster's version to a node's while an upgrade is unfinished. Version
 // 0.N has feature level N.
@@ -176,7 +181,11 @@ func (v *statusView) text(s *screen) {
 		s.gap()
 	}
 	for _, f := range v.Findings {
-		s.linef("! %s", f.Text)
+		mark := "!"
+		if isNote(f) {
+			mark = "note:"
+		}
+		s.linef("%s %s", mark, f.Text)
 		if f.Todo != "" {
 			s.linef("  %s", f.Todo)
 		}

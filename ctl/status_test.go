@@ -38,6 +38,21 @@ func TestHealth(t *testing.T) {
 	}
 }
 
+func TestStatusCountsNoNoteAsAProblem(t *testing.T) {
+	f := newFake()
+	down(f)
+	f.status.Findings = append(f.status.Findings, &apipb.Finding{Health: "ok", Text: "n2 is a witness"})
+	r := run(t, []string{serve(t, f)}, "status")
+	r.want(t, exitUnhealthy, "degraded: 1 problem")
+	if !strings.Contains(r.out, "\nnote: n2 is a witness\n") {
+		t.Errorf("the note is not marked as one:\n%s", r.out)
+	}
+}
+
+func TestStoppedNodeLeadsToItsLog(t *testing.T) {
+	run(t, []string{loopback.Address(t)}, "status").want(t, exitUnreachable, "journalctl -u holdline")
+}
+
 // One member down: the answer is complete all the same.
 func TestStatusWithAMemberDown(t *testing.T) {
 	f := newFake()

@@ -47,6 +47,9 @@ func reference(page *strings.Builder, help func(io.Writer, []string), command ..
 	page.WriteString("\n" + level + " " + name + "\n\n```text\n" + text + "\n```\n")
 	if list := commandList.FindStringSubmatch(out.String()); list != nil {
 		for line := range strings.Lines(list[1]) {
+			if strings.HasSuffix(line, ":\n") { // the heading of a group
+				continue
+			}
 			reference(page, help, slices.Concat(command, strings.Fields(line)[:1])...)
 		}
 	}

@@ -2,6 +2,7 @@ package group
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -34,6 +35,13 @@ func (l Terse) Error(text string, args ...any) { l.write(l.Logger.Error, text, a
 func (l Terse) write(as func(string, ...any), text string, args []any) {
 	if slices.Contains(repeated, text) {
 		as = l.Debug
+	}
+	args = slices.Clone(args)
+	for i, arg := range args {
+		switch arg.(type) {
+		case *raft.Raft, raft.ConfigurationChangeCommand: // JSON would have {} and a number
+			args[i] = fmt.Sprint(arg)
+		}
 	}
 	as(text, args...)
 }

@@ -270,9 +270,21 @@ func (j *judgement) contact(m *apipb.Member) string {
 		if len(parts) == 0 {
 			parts = append(parts, "responds")
 		}
-		parts = append(parts, fmt.Sprintf("%s cannot reach it at %s%s", strings.Join(from, " and "), why.Address, because(why.Error)))
+		text := fmt.Sprintf("%s cannot reach it at %s", enumerate(from), why.Address)
+		if why.Error != m.Error {
+			text += because(why.Error)
+		}
+		parts = append(parts, text)
 	}
 	return strings.Join(parts, "; ")
+}
+
+// enumerate joins names as in "n1, n2 and n3".
+func enumerate(names []string) string {
+	if last := len(names) - 1; last > 1 {
+		return strings.Join(names[:last], ", ") + " and " + names[last]
+	}
+	return strings.Join(names, " and ")
 }
 
 // remedy is what helps if two nodes don't understand each other, or otherwise.
@@ -312,7 +324,7 @@ func (j *judgement) switches() {
 		case "initializing", "enabled", "messagesLost", "overloadImminent", "overloadReached", "overloadRelieved":
 			j.say("", SwitchImpaired.Finding(Degraded, s.Name, "linkctl links", "switch %s is %s%s", s.Name, status, because(s.Reason)))
 		default:
-			j.say("", SwitchOutOfService.Finding(Unhealthy, s.Name, j.backToLinks(s.Name), "switch %s is %s%s", s.Name, status, because(s.Reason)))
+			j.say("", SwitchOutOfService.Finding(Unhealthy, s.Name, j.backToLinks(s.Name), "switch %s is out of service (%s)%s", s.Name, status, because(s.Reason)))
 		}
 		if i := slices.IndexFunc(j.Links, func(l *apipb.LinkInfo) bool { return l.Switch == s.Name && leadsElsewhere(l) }); i >= 0 {
 			j.say("", ServersDiffer.Finding(Degraded, s.Name, "configure each server as its own switch",
@@ -380,7 +392,7 @@ func (j *judgement) links() {
 		if state == "" {
 			state = "in an unknown state"
 		}
-		f := LinkLost.Finding(Degraded, l.Name, "correct the cause, then retry at once: "+strings.Join(retries, "; "), "link %s of switch %s on %s is %s%s", l.Name, l.Switch, strings.Join(nodes, " and "), state, because(l.LastError))
+		f := LinkLost.Finding(Degraded, l.Name, "correct the cause, then retry at once: "+strings.Join(retries, "; "), "link %s of switch %s on %s is %s%s", l.Name, l.Switch, enumerate(nodes), state, because(l.LastError))
 		if len(nodes) == 1 {
 			f.Node = l.Node
 		}

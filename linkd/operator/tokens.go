@@ -3,6 +3,7 @@ package operator
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -100,7 +101,10 @@ func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.Cr
 	token := api.NewToken(pin)
 	hash := sha256.Sum256(token.Secret)
 	put := &fsm.Token{Name: q.Name, Role: fsmpb.Role(role), Application: application, Hash: hash[:], Secrets: s.o.Secrets.ForNewToken(v), EndsMs: time.Now().UnixMilli() + int64(q.Days)*(24*time.Hour).Milliseconds()}
-	if _, err := s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutToken{PutToken: &fsmpb.PutToken{Token: put}}}); err != nil {
+	_, err = s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutToken{PutToken: &fsmpb.PutToken{Token: put}}})
+	if refusal, ok := errors.AsType[*fsm.Refusal](err); ok {
+		return nil, api.Refused("%s", refusal.Text) // its CSTA error code means nothing for a token
+	} else if err != nil {
 		return nil, connect.NewError(connect.CodeFailedPrecondition, err)
 	}
 	put.MadeMs = time.Now().UnixMilli()

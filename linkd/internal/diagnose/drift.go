@@ -63,7 +63,7 @@ func (d *Checks) drift(v *fsm.State) (text, todo string) {
 	if c.differs == "" {
 		return "", ""
 	}
-	return "differs from the cluster's configuration, which takes precedence: " + c.differs, "no action is needed if the file is only outdated: linkctl export shows the cluster's configuration, and linkctl apply replaces it with a file's"
+	return "differs from the cluster's configuration, which takes precedence. Applying the file would " + c.differs, "no action is needed if the file is only outdated: linkctl export shows the cluster's configuration, and linkctl apply replaces it with a file's"
 }
 
 func differences(v *fsm.State, file *config.Shared) string {
