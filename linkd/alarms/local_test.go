@@ -102,3 +102,21 @@ func TestMessages(t *testing.T) {
 		}
 	})
 }
+
+func TestStalledDiskIsSentWithoutALeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		defer r.stopAll()
+		disk := &role{changed: make(chan struct{})}
+		go r.nodes[0].RunDiskStalled(t.Context(), disk.Isolated, disk.Changed)
+		disk.set(true)
+		time.Sleep(time.Minute)
+		r.want("during the stall", "disk_stalled n1 critical")
+		disk.set(false)
+		time.Sleep(time.Minute)
+		r.want("after it", "disk_stalled n1 critical", "disk_stalled n1 cleared")
+		if own := r.nodes[0].DiskStalled(); own.GetClearedMs() <= own.GetRaisedMs() {
+			t.Errorf("the node's own alarm is %v", own)
+		}
+	})
+}

@@ -70,11 +70,21 @@ func (s *Session) certainRefusal(ask *fsmpb.ClientCommand) error {
 // stranded reports whether this node is an edge that has lost the cluster.
 func (s *Session) stranded() bool { return s.c.l.d.Edge && !s.c.l.d.Role.Live() }
 
-// failOverdue fails a session's overdue requests while it is stranded or has no leader. A pending
+// commitsBlocked reports whether the Raft log may not deliver a request's timeout in time. A leader
+// whose disk is stalled stays in office, and shows as an overload.
+func (s *Session) commitsBlocked() bool {
+	return s.stranded() || s.c.Leaderless() || s.c.l.d.Pressure.Level() == OverloadReached
+}
+
+// failOverdue fails a session's overdue requests while commits are blocked. A pending
 // request may have been committed, so it gets the error for an unknown outcome. Monitor and routing
 // commands have no deadline, and keep waiting for the cluster.
 func (s *Session) failOverdue(now time.Time) {
-	if s.requestsDue = (time.Time{}); len(s.pending) == 0 || !s.stranded() && !s.c.Leaderless() {
+	if now.Before(s.requestsDue) { // later requests are due later
+		return
+	}
+	s.requestsDue = time.Time{}
+	if s.requests == 0 || !s.commitsBlocked() {
 		return
 	}
 	life := time.Duration(s.c.View().Settings().IntentMs) * time.Millisecond

@@ -163,6 +163,8 @@ func (s *Session) Admit(r Right, reads bool) error {
 		return nil
 	case s.ID == 0 && s.state == unattached:
 		work = Attaching
+	case r == MayRoute: // a router does not repeat its choice, so the caller would wait for the default route
+		return nil
 	}
 	if s.c.l.d.Pressure.Refuses(work) {
 		s.c.Count.shed.Inc()
