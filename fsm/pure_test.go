@@ -98,8 +98,9 @@ func TestLayersArePureAndImportDownwards(t *testing.T) {
 	}
 	checkPackage(t, ".", lower)
 
+	tools := []string{"fsmtest", "replay"} // no part of the state machine
 	err := filepath.WalkDir("internal", func(path string, d fs.DirEntry, err error) error {
-		if dir := filepath.Base(filepath.Dir(path)); strings.HasSuffix(path, ".go") && dir != "fsmtest" && !slices.Contains(lower, dir) {
+		if dir := filepath.Base(filepath.Dir(path)); strings.HasSuffix(path, ".go") && !slices.Contains(tools, dir) && !slices.Contains(lower, dir) {
 			t.Errorf("%s is in no layer: add its package to layers", path)
 		}
 		return err

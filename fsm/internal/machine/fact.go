@@ -41,6 +41,9 @@ func (t *Layers) applyFact(src *callmodel.Source, f *fsmpb.Fact) {
 	verdict := t.dispatchFact(src, f)
 	t.Relay.Forward(f, subject, verdict)
 	src.ReportLosses()
+	if t.FactApplied != nil {
+		t.FactApplied(f, verdict)
+	}
 }
 
 // dispatchFact gives a fact to its owner. Only a call event has a verdict.

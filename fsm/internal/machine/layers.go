@@ -39,6 +39,9 @@ type Layers struct {
 	Provisioning *admin.Provisioning
 	Journals     *journal.Journals
 
+	// FactApplied, if set, observes each fact that takes effect from feature level 11 on. Nodes leave it nil.
+	FactApplied func(*fsmpb.Fact, callmodel.Verdict)
+
 	src      callmodel.Source // of the fact being applied; kept here so that a fact allocates none
 	released []*fsmpb.Fact    // the waiting facts that the present command has applied
 }
