@@ -10,7 +10,7 @@ import (
 )
 
 // singleFaults are the failures that hot standby and a quorum must hide.
-var singleFaults = []Kind{Crash, Crash, Restart, Pause, Isolation, Isolation, Partition, TornWrite, SwitchCut, Drain, Transfer, Comeback, LinkReset}
+var singleFaults = []Kind{Crash, Crash, Restart, Pause, Isolation, Isolation, Partition, TornWrite, SwitchCut, Drain, Transfer, Comeback, LinkReset, SlowDisk, StalledDisk, SlowStorage, StalledStorage}
 
 // drawSingleFaults returns a run with hot standby, every kind of client, and one fault per episode.
 func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Options {
@@ -31,6 +31,9 @@ func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Optio
 	if o.links() > 1 {
 		from = append(from, LinkDrop, LinkMute)
 	}
+	if o.has(Sites) {
+		from = append(from, slices.Repeat([]Kind{SiteReset, SiteSilent}, 4)...)
+	}
 	if names := os.Getenv("SIM_KINDS"); names != "" {
 		from = nil
 		for name := range strings.FieldsSeq(names) {
@@ -43,6 +46,7 @@ func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Optio
 		if rnd.IntN(5) == 0 || f.Kind == Transfer {
 			f.Node = 1 + rnd.IntN(2)
 		}
+		f.prolong(rnd)
 		o.Episodes = append(o.Episodes, Episode{f})
 	}
 	return o

@@ -20,14 +20,18 @@ import (
 // segmentBytes is small, so that a short run rotates and deletes segment files.
 const segmentBytes = 64 << 10
 
-// entry identifies the content of a log entry.
+// entry is the content of a log entry.
 type entry struct {
 	term uint64
 	kind raft.LogType
-	sum  uint32
+	data string
 }
 
-func entryOf(l *raft.Log) entry { return entry{l.Term, l.Type, crc32.ChecksumIEEE(l.Data)} }
+func entryOf(l *raft.Log) entry { return entry{l.Term, l.Type, string(l.Data)} }
+
+func (e entry) String() string {
+	return fmt.Sprintf("%s of term %d with checksum %08x", e.kind, e.term, crc32.ChecksumIEEE([]byte(e.data)))
+}
 
 // disk is a node's data directory, with faults between the store and its real files.
 type disk struct {

@@ -9,9 +9,7 @@ import (
 )
 
 // logged counts the lines of the last episode that contain a text.
-func logged(r Result, text string) int {
-	return strings.Count(strings.Join(r.History[r.LastEpisode:], "\n"), text)
-}
+func logged(r Result, text string) int { return strings.Count(lastEpisode(r), text) }
 
 // SIM_PROTOCOL selects the switch, and SIM_STALL the length of the faults in milliseconds.
 func TestNodeExitsForItsDiskOnlyBesideAHealthyQuorum(t *testing.T) {
@@ -60,5 +58,16 @@ func TestLeadershipDoesNotReturnToASlowDisk(t *testing.T) {
 	}})
 	if exits, moves := logged(r, "node is exiting"), logged(r, "closer to the switches"); exits != 1 || moves != 0 {
 		t.Errorf("%d exits and %d moves for proximity, want 1 and 0", exits, moves)
+	}
+}
+
+// The edge's client needs a response to each request during the stall. The callers who arrive meanwhile
+// must be routed after it, while the nodes still report their lag.
+func TestRequestsAndRoutesOutlastAStall(t *testing.T) {
+	stall := []Episode{{{StalledStorage, 0, 300, 35000, 0}}}
+	mustHold(t, Options{Seed: 2, Brief: true, Traits: []Trait{Edge}, Episodes: stall})
+	r := mustHold(t, Options{Seed: 2, Protocol: Asterisk, With: []ClientKind{Router}, Episodes: stall})
+	if r.Routed == 0 {
+		t.Error("no caller was routed")
 	}
 }

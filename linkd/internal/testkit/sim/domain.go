@@ -137,7 +137,7 @@ func (d *domain) makeSwitch() (err error) {
 		if ports = append(ports, port); link == d.o.links() {
 			o.CSTA.ExemptLink = link + 1
 		} else {
-			d.links += fmt.Sprintf("\nlink \"%c\" { address = %q }", 'a'+2*d.number+link, d.linkAddress(link))
+			d.links += fmt.Sprintf("\nlink \"%c\" {\naddress = %q\n%s}", 'a'+2*d.number+link, d.linkAddress(link), d.linkPlace(link))
 		}
 	}
 	if d.o.Switch != nil {

@@ -51,6 +51,9 @@ const (
 	SlowStorage    Kind = "slow-storage"    // SlowDisk on all voters
 	StalledStorage Kind = "stalled-storage" // StalledDisk on all voters
 
+	SiteReset  Kind = "site-reset"  // the node and its site's link die, and their connections are reset
+	SiteSilent Kind = "site-silent" // the same without a reset, as after a power loss
+
 	Bandwidth Kind = "bandwidth" // each connection carries 8 to 256 kB/s
 	Comeback  Kind = "comeback"  // a crash, or in odd variants a restart, after which the node takes leadership
 
@@ -108,9 +111,12 @@ var kinds = map[Kind]kind{
 	LinkReset: {inject: resetLinks, gap: detected, apart: true},
 	Reconnect: {inject: reconnect, gap: planned, harmless: true},
 
-	StalledDisk:    {inject: stalledDisk, gap: timedOut, apart: true},
-	SlowStorage:    {inject: onAllVoters(slowDisk), shared: true, apart: true},
-	StalledStorage: {inject: onAllVoters(stalledDisk), shared: true, apart: true},
+	StalledDisk:    {inject: stalledDisk, gap: timedOut},
+	SlowStorage:    {inject: onAllVoters(slowDisk), shared: true},
+	StalledStorage: {inject: onAllVoters(stalledDisk), shared: true},
+
+	SiteReset:  {inject: loseSite(resetting), gap: detected, apart: true},
+	SiteSilent: {inject: loseSite(silent), gap: timedOut, apart: true},
 
 	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},
 	Comeback:  {inject: comeback, gap: detected + planned, apart: true},

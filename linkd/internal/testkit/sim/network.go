@@ -37,13 +37,14 @@ type network struct {
 	delays  map[route]time.Duration
 	perByte map[route]time.Duration // on each connection
 	conns   map[*conn]bool          // open ends
+	absent  map[absentee]int        // see remove
 	counter int
 
 	sendBuffer int // bytes; see awaitRoom
 }
 
 func newNetwork() *network {
-	return &network{ports: map[string]*port{}, cuts: map[route]int{}, delays: map[route]time.Duration{}, perByte: map[route]time.Duration{}, conns: map[*conn]bool{}}
+	return &network{ports: map[string]*port{}, cuts: map[route]int{}, delays: map[route]time.Duration{}, perByte: map[route]time.Duration{}, conns: map[*conn]bool{}, absent: map[absentee]int{}}
 }
 
 // cut blocks routes until heal is called. Cuts may overlap.
@@ -195,9 +196,9 @@ func (s *stack) connect(to string, there, back route) (*conn, error) {
 	switch {
 	case s.dead:
 		return nil, net.ErrClosed
-	case s.cuts[there]+s.cuts[back] > 0:
+	case s.cuts[there]+s.cuts[back] > 0, s.isAbsent(silent, s.ip, there.to, to):
 		return nil, nil
-	case p == nil || p.open.Err() != nil:
+	case p == nil || p.open.Err() != nil, s.isAbsent(resetting, there.to, to):
 		return nil, syscall.ECONNREFUSED
 	case len(p.backlog) == cap(p.backlog):
 		return nil, nil

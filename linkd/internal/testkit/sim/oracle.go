@@ -3,10 +3,13 @@ package sim
 import (
 	"bytes"
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clock"
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
@@ -70,6 +73,25 @@ func (w *world) compareLog(m *machine, from, commit uint64) uint64 {
 		}
 	}
 	return commit
+}
+
+// LogEntry is a committed Raft log entry, as fsm/internal/replay reads it from JSON.
+type LogEntry struct {
+	Index, Term uint64
+	Data        []byte // empty unless the entry has commands
+}
+
+// log returns the committed entries in order. Call it after watch has returned.
+func (o *oracle) log() (all []LogEntry) {
+	for _, index := range slices.Sorted(maps.Keys(o.committed)) {
+		stored := o.committed[index]
+		e := LogEntry{Index: index, Term: stored.term}
+		if stored.kind == raft.LogCommand {
+			e.Data = []byte(stored.data)
+		}
+		all = append(all, e)
+	}
+	return all
 }
 
 // sameStates reports whether all nodes have applied the same entries, and checks their states then.

@@ -48,7 +48,7 @@ func (want *expectation) spares(ip string) bool {
 	if want.episode.only(Transfer, LinkDrop, LinkMute, LinkReset, SwitchCut, Nothing) {
 		return true
 	}
-	return !slices.Contains(want.targets, ip) && !want.episode.has(Reconnect, Partial, Cut, Firewall, Outage)
+	return !slices.Contains(want.targets, ip) && !want.episode.has(Reconnect, Partial, Cut, Firewall, Outage, SlowStorage, StalledStorage)
 }
 
 func (e Episode) has(kinds ...Kind) bool {
@@ -65,7 +65,7 @@ func (e Episode) oneFailure() bool {
 
 // switchFails reports whether the switch restarts or loses events, or a link fails beside another fault.
 func (e Episode) switchFails() bool {
-	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && e.has(LinkDrop, LinkMute)
+	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && e.has(LinkDrop, LinkMute, SiteReset, SiteSilent)
 }
 
 // stallsCommits reports whether a request may time out although there is a quorum: a leader whose disk
@@ -112,6 +112,8 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	p.GapFrom = want.firstFault().Add(-inFlight - d.lag)
 	planned := len(e.harmed(len(d.w.machines))) == 0
 	switch {
+	case e.only(SlowStorage, StalledStorage): // the leader stays, and buffers the events
+		p.NoLoss, p.NoNotice = true, true
 	case !want.quorum || island || e.switchFails() || d.o.Gaps || d.o.has(SlowHeartbeat) && !planned:
 	case d.lag > 0 && (d.o.Hurried || !e.oneFailure()): // a young standby may not have found its anchors
 	case d.o.hot():
@@ -131,7 +133,7 @@ func (d *domain) promise(want *expectation) streams.Promise {
 // longer than requests wait for it.
 func (d *domain) lostPathToBroadWorks(want *expectation) bool {
 	e := want.episode
-	return d.o.Protocol == BroadWorks && (e.has(SwitchCut, LinkMute) || want.leaderStayed.Load() && e.has(Isolation, Cut))
+	return d.o.Protocol == BroadWorks && (e.has(SwitchCut, LinkMute, SiteSilent) || want.leaderStayed.Load() && e.has(Isolation, Cut))
 }
 
 // boundsGap reports whether Episode.allowedGap applies. Without a standby's monitors, only the

@@ -76,7 +76,7 @@ func (p Protocol) Supported(traits []Trait) []Trait {
 	if protocols[p] == nil || protocols[p].csta {
 		return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return t == SlowHeartbeat })
 	}
-	return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return t != Edge && !slices.Contains(protocols[p].traits, t) })
+	return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return t != Edge && t != Sites && !slices.Contains(protocols[p].traits, t) })
 }
 
 // hotLinks is the number of standbys of a whole cluster with hot standby.

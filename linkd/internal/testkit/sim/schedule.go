@@ -20,6 +20,13 @@ type Fault struct {
 	Variant int
 }
 
+// prolong makes one fault in ten last 15 to 60 s, which outlasts the keepalives and linger.
+func (f *Fault) prolong(rnd *rand.Rand) {
+	if rnd.IntN(10) == 0 {
+		f.For = 15000 + rnd.IntN(45001)
+	}
+}
+
 // Episode is the faults between two checks.
 type Episode []Fault
 
@@ -75,6 +82,9 @@ func Generate(seed uint64, nodes, episodes int, from []Kind) (all []Episode) {
 		for range []int{1, 3, 6, 9, 12}[rnd.IntN(5)] {
 			f := Fault{Kind: from[rnd.IntN(len(from))], Node: victims[rnd.IntN(len(victims))], At: rnd.IntN(1 + 500*len(e)), Variant: rnd.IntN(100)}
 			f.For = 100 + rnd.IntN([]int{500, 2000, 5000, 5000, 15000}[rnd.IntN(5)])
+			if len(e) == 0 {
+				f.prolong(rnd)
+			}
 			kind := kinds[f.Kind]
 			if kind.harmless {
 				f.Node = rnd.IntN(nodes)

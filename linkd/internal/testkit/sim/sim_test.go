@@ -18,7 +18,7 @@ import (
 )
 
 // simulate runs one cluster in a bubble of its own. With a log level in SIM_LOG, it prints
-// the whole history.
+// the whole history. If the test fails, the Raft log is kept.
 func simulate(t *testing.T, o Options) (r Result) {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "holdline-sim")
@@ -29,6 +29,11 @@ func simulate(t *testing.T, o Options) (r Result) {
 	o.Dir, o.LogLevel = dir, hclog.LevelFromString(os.Getenv("SIM_LOG"))
 	o.Trace = o.Trace || os.Getenv("SIM_TRACE") != ""
 	synctest.Test(t, func(*testing.T) { r = Run(o) })
+	t.Cleanup(func() {
+		if t.Failed() {
+			keepLog(t, r.Log)
+		}
+	})
 	if o.LogLevel != hclog.NoLevel {
 		t.Log(strings.Join(r.History, "\n"))
 	}

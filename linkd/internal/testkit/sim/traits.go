@@ -14,6 +14,7 @@ const (
 	Warm           Trait = "warm"  // standby mode; the default is hot
 	Cold           Trait = "cold"
 	TwoLinks       Trait = "two-links"
+	Sites          Trait = "sites"           // two links, and sites for them and the voters: see sites.go
 	OneAssociation Trait = "one-association" // per link
 	OneMonitor     Trait = "one-monitor"     // per device
 	TwoMonitors    Trait = "two-monitors"
@@ -72,7 +73,7 @@ func (o *Options) has(traits ...Trait) bool {
 }
 
 func (o *Options) links() int {
-	if _, p := o.product(); o.has(TwoLinks) || o.has(Relayed) && !p.OneLink {
+	if _, p := o.product(); o.has(TwoLinks, Sites) || o.has(Relayed) && !p.OneLink {
 		return 2
 	}
 	return 1
@@ -89,6 +90,9 @@ func (o *Options) switchKinds() (all []Kind) {
 	all = append(all, LinkReset)
 	if o.links() > 1 {
 		all = append(all, LinkDrop, LinkMute)
+	}
+	if o.has(Sites) {
+		all = append(all, SiteReset, SiteSilent)
 	}
 	if o.Protocol == BroadWorks {
 		all = append(all, ChannelFault, ChannelFault, ChannelFault)

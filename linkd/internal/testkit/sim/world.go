@@ -78,6 +78,7 @@ type Options struct {
 type Result struct {
 	Violations   []string               // of the first episode that had any; the run ends there
 	History      []string               // faults and log lines
+	Log          []LogEntry             // all committed entries, including those that the nodes have compacted
 	LastEpisode  int                    // where that episode begins in History
 	Injected     map[Kind]int           // faults by kind
 	InTraffic    map[Kind]int           // those that struck while calls were in progress
@@ -139,8 +140,10 @@ func Run(o Options) Result {
 	}
 	var result Result
 	w.count(func(r *Result) { result = *r }) // what stopping causes is not part of it
+	time.Sleep(step)                         // for watch to collect the last entries
 	stop()
 	running.Wait()
+	result.Log = w.oracle.log()
 	time.Sleep(time.Minute) // for goroutines that libraries leave to time out
 	return result
 }
@@ -231,6 +234,10 @@ func (w *world) file(m *machine) string {
 }
 
 func nodeBlock(m *machine, dataDir string) string {
+	site := ""
+	if m.site() != "" {
+		site = fmt.Sprintf("site = %q", m.site())
+	}
 	return fmt.Sprintf(`
 node {
   id          = %[1]q
@@ -238,9 +245,10 @@ node {
   raft_listen = "%[3]s:7400"
   api_listen  = "%[3]s:7500"
   http_listen = "%[3]s:7600"
+  %[4]s
   insecure    = true
 }
-`, m.id, dataDir, m.ip)
+`, m.id, dataDir, m.ip, site)
 }
 
 // leader returns the machine that leads in the highest term, or nil.
