@@ -19,6 +19,12 @@ type Delegation struct {
 	Destinations []string `json:"destinations,omitempty"` // beside the DNs
 }
 
+// delegated is a delegation with the client that has made it.
+type delegated struct {
+	Delegation
+	by Client
+}
+
 // OwnerOfToken returns the client that names a token, whatever its addresses and certificates are.
 // Its Setup is nil if there is none. file is as for Recognise.
 func OwnerOfToken(v *fsm.State, file []*fsm.Client, token string) Client {
@@ -31,7 +37,6 @@ func OwnerOfToken(v *fsm.State, file []*fsm.Client, token string) Client {
 }
 
 // Delegate returns the client as it is limited by a delegation, or the reason why it may not delegate.
-// The result has the client's destinations: check MayCallFor too.
 func (c Client) Delegate(v *fsm.State, sw string, d Delegation) (Client, error) {
 	if refusal := c.May(v, sw, MayDelegate, Object{Device: d.DN}); refusal != nil {
 		return Client{}, fmt.Errorf("%s", refusal.Text)
@@ -43,8 +48,9 @@ func (c Client) Delegate(v *fsm.State, sw string, d Delegation) (Client, error) 
 	if len(may) == 0 { // an empty list would allow everything
 		return Client{}, fmt.Errorf("%s may not %s", c.Name, strings.Join(d.May, " or "))
 	}
+	c.delegated = &delegated{Delegation: d, by: c}
 	c.Name = "the token for DN " + d.DN
-	c.Setup = &fsm.Client{Name: c.Name, May: may, Dns: []string{d.DN}, Destinations: c.Setup.Destinations, Groups: c.groups(v)}
+	c.Setup = &fsm.Client{Name: c.Name, May: may, Dns: []string{d.DN}, Destinations: c.Setup.Destinations, Groups: c.groups(v, sw)}
 	return c, nil
 }
 

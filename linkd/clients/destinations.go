@@ -28,11 +28,17 @@ func (c Client) MayCall(v *fsm.State, sw, destination string) *fsm.Refusal {
 // MayDial returns the refusal if a request makes the switch call a number that is not among the
 // client's destinations, or nil. A switch also calls the device that makes a call or joins a queue.
 func (c Client) MayDial(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal {
+	if r.Service == fsmpb.Service_ESCAPE && len(c.Setup.GetDestinations()) > 0 { // only the switch knows what it calls
+		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s has a destinations list, so it may not send Escape", c.Name)}
+	}
 	callsDevice := r.Service == fsmpb.Service_MAKE_CALL || r.Service == fsmpb.Service_SET_AGENT_STATE && !logsOff(r)
 	if callsDevice && !c.isDN(v, sw, r.Device) && c.MayCall(v, sw, r.Device) != nil {
 		return &fsm.Refusal{Category: "operation", Value: "privilegeViolationCallingDevice", Text: fmt.Sprintf("the device is not in the destinations list of %s: provision it if it is a DN", c.Name)}
 	}
-	return c.MayCall(v, sw, r.Destination)
+	if refusal := c.MayCall(v, sw, r.Destination); refusal != nil || c.delegated == nil {
+		return refusal
+	}
+	return c.delegated.by.MayCallFor(v, sw, c.delegated.Delegation, r.Destination)
 }
 
 // isDN reports whether an operator has declared a device a DN. A prefix in dns may cover external numbers too.
@@ -51,23 +57,3 @@ func IsPattern(numbers string) bool {
 
 // HasDestinations reports whether the client's destinations are restricted.
 func (c *Conn) HasDestinations() bool { return len(c.client.Setup.GetDestinations()) > 0 }
-
-// allowCall checks where a request sends a call. Only the switch knows that of an Escape.
-func (c *Conn) allowCall(r *fsmpb.Request) error {
-	if r.Service == fsmpb.Service_ESCAPE && c.HasDestinations() {
-		return c.refuseDestination(&fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s has a destinations list, so it may not send Escape", c.client.Name)})
-	}
-	return c.refuseDestination(c.client.MayDial(c.View(), c.l.place.Switch, r))
-}
-
-func (c *Conn) allowDestination(destination string) error {
-	return c.refuseDestination(c.client.MayCall(c.View(), c.l.place.Switch, destination))
-}
-
-func (c *Conn) refuseDestination(refusal *fsm.Refusal) error {
-	if refusal == nil {
-		return nil
-	}
-	c.l.refuse(c, "destinations", refusal.Text)
-	return refusal
-}

@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,7 +14,7 @@ import (
 )
 
 // An agent answers the callers of each queue that it joins. A client may join the queues in its groups.
-// Without that setting, it may join those in its dns, or any if dns names none.
+// Without that setting, it may join those in its dns, or any if dns names none of the switch's.
 
 // MayJoin returns the refusal if a request would log an agent on to a queue that is not the client's, or nil.
 func (c Client) MayJoin(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal {
@@ -27,15 +28,15 @@ func (c Client) MayJoin(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal 
 	if d, _ := v.Device(sw, queue); d.GetKind() != fsmpb.DeviceKind_ACD && sharesQueues(v, sw) {
 		return refuse("queue %.70q is not a queue of switch %s, which shares its server with another switch: provision it with kind = \"acd\" if it is", r.Group, sw)
 	}
-	if allowed := c.groups(v); len(allowed) > 0 && !Covers(v, sw, allowed, queue) {
+	if allowed := c.groups(v, sw); len(allowed) > 0 && !Covers(v, sw, allowed, queue) {
 		return refuse("%s may not join queue %.70q: add it to the groups of its client block", c.Name, r.Group)
 	}
 	return nil
 }
 
-// groups returns the queues that the client may join; none: all.
-func (c Client) groups(v *fsm.State) []string {
-	if len(c.Setup.GetGroups()) == 0 && len(c.Setup.GetDns()) > 0 && namesQueue(c.Setup.Dns, v.Queues()) {
+// groups returns the queues that the client may join on a switch; none: all.
+func (c Client) groups(v *fsm.State, sw string) []string {
+	if len(c.Setup.GetGroups()) == 0 && len(c.Setup.GetDns()) > 0 && namesQueue(c.Setup.Dns, sw, v.Queues()) {
 		return c.Setup.Dns
 	}
 	return c.Setup.GetGroups()
@@ -76,12 +77,26 @@ func sharesQueues(v *fsm.State, sw string) bool {
 	return false
 }
 
-func namesQueue(dns []string, queues []*fsm.Device) bool {
+// namesQueue reports whether some DNs include a queue of a switch. A queue without a Switch counts on each.
+func namesQueue(dns []string, sw string, queues []*fsm.Device) bool {
 	return slices.ContainsFunc(queues, func(q *fsm.Device) bool {
-		return slices.ContainsFunc(dns, func(numbers string) bool {
+		return cmp.Or(q.Switch, sw) == sw && slices.ContainsFunc(dns, func(numbers string) bool {
 			return setting.HasNumber(numbers, q.Id) || slices.Contains(q.Aliases, numbers)
 		})
 	})
+}
+
+// lacksQueue reports whether a client's dns names no queue on one of its switches.
+func lacksQueue(c *fsm.Client, queues []*fsm.Device) bool {
+	switches := c.Switches
+	if len(switches) == 0 || slices.Contains(switches, AllSwitches) {
+		switches = nil
+		for _, q := range queues {
+			switches = append(switches, q.Switch)
+		}
+		switches = slices.Compact(switches)
+	}
+	return len(queues) == 0 || slices.ContainsFunc(switches, func(sw string) bool { return !namesQueue(c.Dns, sw, queues) })
 }
 
 // OpenGroups describes the clients that are limited to some DNs and can yet join any queue, and the
@@ -91,7 +106,7 @@ func OpenGroups(all []*fsm.Client, queues []*fsm.Device) (condition, remedy stri
 	var names []string
 	for _, c := range all {
 		controls := len(c.May) == 0 || slices.Contains(c.May, string(MayControl))
-		if controls && len(c.Dns) > 0 && len(c.Groups) == 0 && !namesQueue(c.Dns, queues) {
+		if controls && len(c.Dns) > 0 && len(c.Groups) == 0 && lacksQueue(c, queues) {
 			names = append(names, fmt.Sprintf("%q", c.Name))
 		}
 	}
@@ -109,10 +124,5 @@ func OpenGroups(all []*fsm.Client, queues []*fsm.Device) (condition, remedy stri
 
 // AllowGroup returns the reason why the client may not join the queue that a request names, or nil.
 func (c *Conn) AllowGroup(r *fsmpb.Request) error {
-	refusal := c.client.MayJoin(c.View(), c.l.place.Switch, r)
-	if refusal == nil {
-		return nil
-	}
-	c.l.refuse(c, "groups", refusal.Text)
-	return refusal
+	return c.deny("groups", c.client.MayJoin(c.View(), c.l.place.Switch, r))
 }

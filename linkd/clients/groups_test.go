@@ -85,3 +85,13 @@ func TestDestinationsNeverPreventALogOff(t *testing.T) {
 		t.Error(refusal)
 	}
 }
+
+func TestWarningAboutOpenGroupsIgnoresOtherSwitchesQueues(t *testing.T) {
+	queues := []*fsm.Device{{Switch: "east", Id: "7000"}, {Switch: "west", Id: "1050"}}
+	for switches, warns := range map[string]bool{"west": false, "east": true, "*": true, "": true} {
+		c := &fsm.Client{Name: "crm", Dns: []string{"1000-1099"}, Switches: strings.Fields(switches)}
+		if warning, _ := OpenGroups([]*fsm.Client{c}, queues); (warning != "") != warns {
+			t.Errorf("switches %q: warning %q", switches, warning)
+		}
+	}
+}

@@ -25,6 +25,8 @@ type Client struct {
 	Name     string      // for people
 	Stranger bool        // neither its address nor a certificate says who it is
 	Setup    *fsm.Client // what operators say of it; nil: nothing
+
+	delegated *delegated // nil unless Delegate has made it
 }
 
 // Known is a client that the configuration names: who has all that is given of addresses,

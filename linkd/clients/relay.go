@@ -50,7 +50,7 @@ func (c *Conn) Allow(r Right, objects ...Object) error {
 func Objects(r *fsmpb.Request) []Object { return objects(r) }
 
 // Relay sends a client's message to the switch; body travels beside the log. The dialect has
-// called Allow for all that the message acts on.
+// called AllowRequest for all that the message acts on.
 func (s *Session) Relay(m Command, body []byte) {
 	if r := m.Ask.GetRequest(); r != nil {
 		r.Secret = true

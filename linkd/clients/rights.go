@@ -174,24 +174,14 @@ func (c *Conn) turnAway() {
 // allow says why the client may not do something with all of some objects; nil: it may.
 func (c *Conn) allow(r Right, objects ...Object) error {
 	refusal := c.allowed(r, objects...)
-	switch {
-	case refusal == nil:
-		return nil
-	case refusal.Value == "securityViolation":
-		c.l.refuse(c, string(r), refusal.Text)
-	case refusal.Text != "":
-		c.l.refuse(c, "dns", refusal.Text)
-	}
-	return refusal
+	return c.deny(reasonOf(r, refusal), refusal)
 }
 
 // allowed is allow for what the client didn't ask for now. A refusal for want of a right has a
 // text; else there is no such object.
 func (c *Conn) allowed(r Right, objects ...Object) *fsm.Refusal {
-	for _, o := range objects {
-		if refusal := c.outside(r, o); refusal != nil {
-			return refusal
-		}
+	if refusal := c.outOfScope(r, objects); refusal != nil {
+		return refusal
 	}
 	return c.client.May(c.View(), c.l.place.Switch, r, objects...)
 }
@@ -285,7 +275,8 @@ func (c *Conn) judge(ask *fsmpb.ClientCommand) error {
 	case *fsmpb.ClientCommand_StopMonitor, *fsmpb.ClientCommand_ChangeFilter:
 		return c.allow(MayMonitor)
 	case *fsmpb.ClientCommand_Request:
-		return c.allowRequest(b.Request)
+		n := c.client.needOf(c.View(), c.l.place.Switch, b.Request)
+		return c.AllowRequest(b.Request, n.right, n.objects...)
 	case *fsmpb.ClientCommand_SetCallData:
 		x := b.SetCallData.GetConnection()
 		return c.allow(MayControl, Object{Call: x.GetCall(), Device: x.GetDevice()})
@@ -295,7 +286,7 @@ func (c *Conn) judge(ask *fsmpb.ClientCommand) error {
 		if err := c.allow(MayRoute); err != nil { // for what it could register for
 			return err
 		}
-		return c.allowDestination(ask.GetRouteAnswer().GetDestination())
+		return c.deny("destinations", c.client.MayCall(c.View(), c.l.place.Switch, ask.GetRouteAnswer().GetDestination()))
 	}
 	return &fsm.Refusal{Category: "operation", Value: "serviceNotSupported"}
 }

@@ -57,6 +57,16 @@ func (c *Conn) HearsDevice(v *fsm.State, d *fsm.Device) bool {
 	return c.l.o.Scope != LocalScope || v.SiteOf(d) == c.l.d.Site
 }
 
+// outOfScope returns the refusal if one of some objects is beyond the listener's scope, or nil.
+func (c *Conn) outOfScope(r Right, objects []Object) *fsm.Refusal {
+	for _, o := range objects {
+		if refusal := c.outside(r, o); refusal != nil {
+			return refusal
+		}
+	}
+	return nil
+}
+
 // outside says why something is beyond the listener's scope; nil: it isn't. Any device may be
 // monitored: it may come to this site.
 func (c *Conn) outside(r Right, o Object) *fsm.Refusal {

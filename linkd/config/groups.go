@@ -28,13 +28,13 @@ func (s *Shared) queues() (all []*fsm.Device) {
 	for _, sw := range s.Switches {
 		for _, dn := range sw.DNs {
 			if dn.Kind == "acd" {
-				all = append(all, &fsm.Device{Id: dn.Number, Aliases: dn.Aliases})
+				all = append(all, &fsm.Device{Switch: sw.Name, Id: dn.Number, Aliases: dn.Aliases})
 			}
 		}
 		for _, r := range sw.Ranges {
 			from, _ := strconv.Atoi(r.From)
 			for i := 0; r.Kind == "acd" && i < r.Size(); i++ {
-				all = append(all, &fsm.Device{Id: fmt.Sprintf("%0*d", len(r.From), from+i)})
+				all = append(all, &fsm.Device{Switch: sw.Name, Id: fmt.Sprintf("%0*d", len(r.From), from+i)})
 			}
 		}
 	}

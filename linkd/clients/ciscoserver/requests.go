@@ -247,7 +247,13 @@ func (c *conn) control(m *ged188.Message) ged188.Status {
 	if status != ged188.NoError {
 		return status
 	}
-	c.Session.Control(clients.Request{Invoke: m.InvokeID, Name: m.Type.String(), Asked: m.Type}, r, s)
+	asked := clients.Request{Invoke: m.InvokeID, Name: m.Type.String(), Asked: m.Type, Work: true}
+	err := c.joinSkillGroups(r, skillGroups(m))
+	if err != nil {
+		c.Refuse(asked, err)
+		return ged188.NoError
+	}
+	c.Session.Control(asked, r, s)
 	return ged188.NoError
 }
 

@@ -58,7 +58,6 @@ func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	}
 	q.Query = what.Kind == relay.Query
 	r, right, objects := c.intentOf(in.msg, what, q)
-	r.Audited = right == clients.MayRecord || right == clients.MayListen
 	asked := clients.Request{Invoke: uint32(in.invoke), Name: in.msg.Name()}
 	admitted := c.Session.Admit(right, q.Query)
 	if _, ok := in.msg.(*csta.SnapshotDevice); ok && what.Standard {
@@ -70,7 +69,7 @@ func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	if admitted != nil && (asked.Asked == nil || c.Admit() != nil) {
 		return errorCode(admitted)
 	}
-	if err := c.Allow(right, objects...); err != nil {
+	if err := c.AllowRequest(r, right, objects...); err != nil {
 		return errorCode(err)
 	}
 	if err := c.allowGroups(r, what); err != nil {
@@ -103,7 +102,7 @@ func (c *conn) allowGroups(r *fsmpb.Request, what relay.Request) error {
 			return err
 		}
 	}
-	return c.AllowGroup(r)
+	return nil
 }
 
 // keepsDevice confirms the release of a session device ID that has a monitor at the switch, and reports

@@ -72,6 +72,8 @@ type Viewer struct {
 	Rights []string // the DNs that it may see, as a client block writes them; empty: all
 	// Devices and Agents narrow its view to calls that have one of them. Both empty: no filter.
 	Devices, Agents []string
+	// HistoryFromMS hides the calls that the DNs in Rights had left before this wall time. 0: none.
+	HistoryFromMS int64
 }
 
 // Unrestricted reports whether the viewer sees everything of the switch.
@@ -111,7 +113,7 @@ func (w Viewer) span(v *fsm.State, c *fsmpb.CallRecord) (first, last uint32) {
 // Call returns a record as the viewer may see it, or nil if none of its DNs has been in the call.
 func (w Viewer) Call(v *fsm.State, c *fsmpb.CallRecord) *Call {
 	first, last := w.span(v, c)
-	if first == 0 || first > c.Sequence {
+	if first == 0 || first > c.Sequence || w.leftBeforeHistory(v, c, last) {
 		return nil
 	}
 	name := w.names(v, c, last)

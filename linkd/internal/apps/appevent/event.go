@@ -93,6 +93,9 @@ func (w Viewer) Events(v *fsm.State, at Cursor, x *fsmpb.JournalEvent) []*Event 
 			return nil
 		}
 		e.Sequence, e.Device, e.Call = c.Sequence, w.names(v, c, last)(x.Device), w.Call(v, c)
+		if e.Call == nil {
+			return nil
+		}
 	case x.Agent != nil:
 		if !w.Has(v, x.Device, x.Agent.AgentId) {
 			return nil

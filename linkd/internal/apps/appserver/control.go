@@ -2,7 +2,6 @@ package appserver
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -91,7 +90,7 @@ func (s *Server) control(build plan) handler {
 // fails. Only the last has the request's key, so a retry continues with the commands that remain.
 func (s *Server) execute(ctx context.Context, q *request, steps []*fsmpb.KeyedRequest, key string, sum []byte) (o *fsmpb.KeyedOutcome, p *problem) {
 	for _, c := range steps {
-		if p = cmp.Or(q.allow(c), s.allowDestination(q, c)); p == nil {
+		if p = q.allow(c); p == nil {
 			p = s.limitData(q, c)
 		}
 		if p != nil {
@@ -162,9 +161,7 @@ func (s *Server) awaitCall(q *request, id uint64, ready func() bool) {
 func (q *request) allow(c *fsmpb.KeyedRequest) *problem {
 	refusal := q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Call: c.GetSetCallData().GetConnection().GetCall()})
 	if r := c.GetRequest(); r != nil {
-		if refusal = q.client.May(q.v, q.sw, clients.MayControl, clients.ObjectsOn(q.v, q.sw, r)...); refusal == nil {
-			refusal = cmp.Or(q.client.MayDial(q.v, q.sw, r), q.client.MayJoin(q.v, q.sw, r))
-		}
+		refusal = q.client.MayRequest(q.v, q.sw, r)
 	}
 	switch {
 	case refusal == nil:

@@ -27,6 +27,8 @@ type grant struct {
 	Switch    string `json:"switch"`
 	CreatedMS int64  `json:"created_ms"`
 	ExpiresMS int64  `json:"expires_ms"`
+
+	HistoryFromMS int64 `json:"history_from_ms,omitempty"` // see appevent.Viewer
 }
 
 // device tells the grant's DN from one with its number on another switch.

@@ -36,6 +36,9 @@ func (q *request) query(known ...string) (url.Values, *problem) {
 // request's further parameters.
 func (q *request) viewer(others ...string) (appevent.Viewer, *problem) {
 	w := appevent.Viewer{Switch: q.sw, Rights: q.client.Setup.GetDns()}
+	if q.grant != nil {
+		w.HistoryFromMS = q.grant.HistoryFromMS
+	}
 	values, p := q.query(append(others, "dn", "agent")...)
 	if p != nil {
 		return w, p

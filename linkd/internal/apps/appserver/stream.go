@@ -301,7 +301,7 @@ func (t *stream) catchUp(v *fsm.State, reset string) bool {
 		t.write([]byte(": this node is behind the cursor: try another node\n\n"))
 		t.err = cmp.Or(t.err, errStale)
 		return false
-	case t.at.Number < t.q.journal.Events.Floor:
+	case t.at.Number < t.q.journal.Events.Floor, !t.viewer.MayResume(v, t.at.Number):
 		reset = appevent.ReasonTooOld
 	}
 	if reset != "" {

@@ -41,6 +41,7 @@ type tokenRequest struct {
 	ExpiresIn    *int64   `json:"expires_in"` // seconds
 	May          []string `json:"may"`
 	Destinations []string `json:"destinations"`
+	HistoryFrom  *string  `json:"history_from"`
 }
 
 type createdToken struct {
@@ -48,6 +49,7 @@ type createdToken struct {
 	DN           string   `json:"dn"`
 	May          []string `json:"may"`
 	Destinations []string `json:"destinations,omitempty"`
+	HistoryFrom  string   `json:"history_from,omitempty"`
 	Expires      string   `json:"expires"`
 }
 
@@ -64,13 +66,40 @@ func (s *Server) createToken(q *request) (any, *problem) {
 	if p != nil {
 		return nil, p
 	}
+	historyFromMS, p := s.historyFrom(q, b.HistoryFrom)
+	if p != nil {
+		return nil, p
+	}
 	key, p := s.signingKey(q)
 	if p != nil {
 		return nil, p
 	}
 	now := time.Now().UnixMilli()
-	g := &grant{Delegation: d, Parent: q.token.Name, Switch: q.sw, CreatedMS: now, ExpiresMS: min(now+*b.ExpiresIn*1000, q.token.EndsMs)}
-	return createdToken{Token: g.sign(key), DN: d.DN, May: d.May, Destinations: d.Destinations, Expires: appevent.Time(g.ExpiresMS)}, nil
+	g := &grant{Delegation: d, Parent: q.token.Name, Switch: q.sw, CreatedMS: now, ExpiresMS: min(now+*b.ExpiresIn*1000, q.token.EndsMs), HistoryFromMS: historyFromMS}
+	return createdToken{
+		Token: g.sign(key), DN: d.DN, May: d.May, Destinations: d.Destinations, HistoryFrom: appevent.Time(historyFromMS), Expires: appevent.Time(g.ExpiresMS),
+	}, nil
+}
+
+// levelTokenHistory is the feature level from which every node obeys a token's history_from.
+const levelTokenHistory = 14
+
+// historyFrom reads the field history_from as a wall time. It returns 0 if the field is absent.
+func (s *Server) historyFrom(q *request, text *string) (ms int64, p *problem) {
+	if text == nil {
+		return 0, nil
+	}
+	from, err := time.Parse(time.RFC3339, *text)
+	nowMS := s.nowMS(q.v)
+	switch {
+	case err != nil:
+		return 0, invalid("history_from %.40q must be an RFC 3339 time with an offset, such as 2026-03-01T08:00:00Z", *text)
+	case from.Add(-clockSkew).UnixMilli() > nowMS:
+		return 0, invalid("history_from %s is in the future: the cluster's time is %s", *text, appevent.Time(nowMS))
+	case q.v.Level() < levelTokenHistory:
+		return 0, unavailable("the cluster runs as version 0.%d and history_from needs 0.%d: upgrade all nodes", q.v.Level(), levelTokenHistory)
+	}
+	return max(0, min(from.UnixMilli(), nowMS)), nil
 }
 
 // readTokenRequest returns a well-formed request, with its lifetime set.
@@ -199,18 +228,6 @@ func (s *Server) recognise(v *fsm.State, q *request) (clients.Client, *problem) 
 		return c, forbidden("the token exceeds the rights of its client: %s", err)
 	}
 	return c, nil
-}
-
-// allowDestination checks a command's destination against the request's short-lived token, if it has one.
-func (s *Server) allowDestination(q *request, c *fsmpb.KeyedRequest) *problem {
-	if q.grant == nil {
-		return nil
-	}
-	owner := clients.OwnerOfToken(q.v, s.known, q.grant.Parent)
-	if refusal := owner.MayCallFor(q.v, q.sw, q.grant.Delegation, c.GetRequest().GetDestination()); refusal != nil {
-		return forbidden("%s", refusal.Text)
-	}
-	return nil
 }
 
 // ownKey returns an idempotency key that no other DN's token, and not the client itself, can name.
