@@ -930,7 +930,7 @@ func (x *JournalEvent) GetMissedFrom() uint32 {
 	return 0
 }
 
-// Journal is the bounded list of a switch's events. It exists while a node subscribes to the switch.
+// Journal is the bounded list of a switch's events. The first subscription to the switch creates it.
 type Journal struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Switch            string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`

@@ -250,6 +250,7 @@ const (
 	DeadlineKind_SUSPENDED_RECORD   DeadlineKind = 42
 	DeadlineKind_FAILOVER           DeadlineKind = 33
 	DeadlineKind_RETENTION          DeadlineKind = 43
+	DeadlineKind_UNUSED_WEBHOOK     DeadlineKind = 44
 	DeadlineKind_WAITING_FACTS      DeadlineKind = 50
 )
 
@@ -277,6 +278,7 @@ var (
 		42: "SUSPENDED_RECORD",
 		33: "FAILOVER",
 		43: "RETENTION",
+		44: "UNUSED_WEBHOOK",
 		50: "WAITING_FACTS",
 	}
 	DeadlineKind_value = map[string]int32{
@@ -301,6 +303,7 @@ var (
 		"SUSPENDED_RECORD":   42,
 		"FAILOVER":           33,
 		"RETENTION":          43,
+		"UNUSED_WEBHOOK":     44,
 		"WAITING_FACTS":      50,
 	}
 )
@@ -10414,7 +10417,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xea\x02\n" +
+	"EVERYTHING\x10\x02*\xfe\x02\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -10442,7 +10445,8 @@ const file_state_proto_rawDesc = "" +
 	"\rJOURNAL_SWEEP\x10)\x12\x14\n" +
 	"\x10SUSPENDED_RECORD\x10*\x12\f\n" +
 	"\bFAILOVER\x10!\x12\r\n" +
-	"\tRETENTION\x10+\x12\x11\n" +
+	"\tRETENTION\x10+\x12\x12\n" +
+	"\x0eUNUSED_WEBHOOK\x10,\x12\x11\n" +
 	"\rWAITING_FACTS\x102*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -91,6 +92,9 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: text}.Error()}
 		return nil, nil
 	}
+	for _, text := range deletedRecords(v, now, to) {
+		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
+	}
 	changes, err := now.ChangesContext(ctx, to)
 	if err != nil || len(changes) == 0 {
 		return to, err
@@ -103,6 +107,22 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 		r.Changes = append(r.Changes, &apipb.SetupChange{Action: c.Action, What: c.What, How: cmp.Or(c.How, loses(v, c))})
 	}
 	return to, nil
+}
+
+// deletedRecords warns of the changes that delete call records.
+func deletedRecords(v *fsm.State, now, to *config.Shared) (warnings []string) {
+	was, is := now.Timers.CallRetention, to.Timers.CallRetention
+	for _, sw := range now.Switches {
+		j, _ := v.Journal(sw.Name)
+		switch {
+		case j.GetEnded().GetBytes() == 0:
+		case !slices.ContainsFunc(to.Switches, func(s config.Switch) bool { return s.Name == sw.Name }):
+			warnings = append(warnings, fmt.Sprintf("removing or renaming switch %q deletes its call records and undelivered webhook events", sw.Name))
+		case is != 0 && (was == 0 || is < was):
+			warnings = append(warnings, fmt.Sprintf("call_retention deletes the call records of switch %q that are older than %v", sw.Name, is))
+		}
+	}
+	return warnings
 }
 
 // loses says what the removal of a client or a switch would cut off.

@@ -19,11 +19,6 @@ func (t *Journals) markIsland() {
 	}
 }
 
-// keptForCluster reports whether this is an island that must keep a journal, whatever its node subscribes to.
-func (t *Journals) keptForCluster(j *fsmpb.Journal) bool {
-	return t.Island != nil && t.Level >= state.LevelIslandRecords && t.Switches.At(j.Switch).GetIsland() == t.Island.Node
-}
-
 // IslandRecords returns the records that an island hands over for a switch, given its node's copy of the
 // cluster's state.
 func IslandRecords(s, cluster *state.Data, sw string) (all []*fsmpb.IslandRecord) {

@@ -108,6 +108,7 @@ func TestOutcomes(t *testing.T) {
 			}
 
 			// Without a journal, the feed gives the same record.
+			fsmtest.Data(r.M).Level = state.LevelLastingJournals - 1
 			r.Apply(fsmtest.Subscribe("n1")...)
 			history := fsm.NewCallHistory(r.M.View())
 			_ = v.Feed().After(fsm.Position{}, func(x *fsm.Record) bool { history.Add(x); return true })
@@ -175,9 +176,10 @@ func TestJournalStartsWithTheLiveCallsAndSurvivesASnapshot(t *testing.T) {
 	}
 }
 
-func TestSubscriptionsLastWhileAMemberHasThem(t *testing.T) {
+func TestLevel13KeepsAJournalOnlyWhileAMemberSubscribes(t *testing.T) {
 	hook := &fsmpb.Subscription{Switch: "pbx", Webhook: "crm", Backlog: 1000}
 	r := subscribed(t, hook, &fsmpb.Subscription{Switch: "pbx", Device: "X"})
+	fsmtest.Data(r.M).Level = state.LevelLastingJournals - 1
 	r.Apply(fsmtest.Subscribe("n2", hook)...)
 	if d, _ := r.M.View().Device("pbx", "X"); d.GetMonitors() != 1 {
 		t.Errorf("subscribed device: %v", d)
@@ -298,6 +300,7 @@ func TestCallOnAnIslandStartsAndEndsOnce(t *testing.T) {
 
 func TestClosedJournalIsDeletedInBatches(t *testing.T) {
 	r := subscribed(t)
+	fsmtest.Data(r.M).Level = state.LevelLastingJournals - 1 // so that it can be closed and opened at once
 	for t, n := r.Txn(), 0; n < 3*state.BatchLimit; n++ {
 		t.Journals.ReportGap("pbx")
 	}

@@ -8,8 +8,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Each node states what its listeners and webhooks need. A journal or a webhook's queue exists while
-// any member of the cluster needs it, so it outlasts restarts and a rolling change of the nodes' files.
+// Each node states what its listeners and webhooks need. That creates journals and webhook queues. A mistake
+// in a node's file must delete neither, so a journal lasts as long as its switch, and a queue outlasts its
+// last subscription by unusedWebhookLife.
+
+const unusedWebhookLife = 24 * 60 * state.Minute
 
 // Limits of a node's subscriptions.
 const (
@@ -88,7 +91,8 @@ func (t *Journals) dropStale() {
 			changed = true
 		}
 	}
-	if changed {
+	lacksSwitch := func(j *fsmpb.Journal) bool { return t.Switches.At(j.Switch) == nil }
+	if changed || t.Level >= state.LevelLastingJournals && state.Any(t.Journals.Values(), lacksSwitch) {
 		t.match()
 		t.Follow(before) // calls end with their last monitor
 	}
@@ -100,15 +104,10 @@ func (t *Journals) match() {
 	for c := range t.Subscriptions.Values() {
 		all = append(all, c.Items...)
 	}
-	for _, w := range slices.Collect(t.Webhooks.Values()) {
-		if !slices.ContainsFunc(all, func(x *fsmpb.Subscription) bool { return x.Webhook == w.Name && x.Switch == w.Switch }) {
-			t.tables.Webhooks.Delete(w.Name)
-		}
-	}
-	for _, j := range slices.Collect(t.Journals.Values()) {
-		if !slices.ContainsFunc(all, func(x *fsmpb.Subscription) bool { return x.Switch == j.Switch }) && !t.keptForCluster(j) {
-			t.close(j)
-		}
+	if t.Level >= state.LevelLastingJournals {
+		t.retireUnused(all)
+	} else {
+		t.deleteUnsubscribed(all)
 	}
 	for _, x := range all {
 		if !t.HasJournal(x.Switch) {
@@ -123,6 +122,36 @@ func (t *Journals) match() {
 			t.tables.Webhooks.Put(&fsmpb.Webhook{Name: x.Webhook, Switch: x.Switch, Backlog: x.Backlog, Position: t.Journals.At(x.Switch).Events.Last})
 		}
 	}
+}
+
+// retireUnused deletes the journals and queues of deleted switches, and lets a queue without a
+// subscription expire.
+func (t *Journals) retireUnused(all []*fsmpb.Subscription) {
+	for _, w := range slices.Collect(t.Webhooks.Values()) {
+		switch {
+		case t.Switches.At(w.Switch) == nil:
+			t.DeleteWebhook(w.Name)
+		case subscribesTo(all, w):
+			t.ClearDeadline(fsmpb.DeadlineKind_UNUSED_WEBHOOK, w.Name)
+		case !t.HasDeadline(fsmpb.DeadlineKind_UNUSED_WEBHOOK, w.Name):
+			t.SetDeadline(fsmpb.DeadlineKind_UNUSED_WEBHOOK, w.Name, t.TimeMS+unusedWebhookLife)
+		}
+	}
+	for _, j := range slices.Collect(t.Journals.Values()) {
+		if t.Switches.At(j.Switch) == nil {
+			t.close(j)
+		}
+	}
+}
+
+func subscribesTo(all []*fsmpb.Subscription, w *fsmpb.Webhook) bool {
+	return slices.ContainsFunc(all, func(x *fsmpb.Subscription) bool { return x.Webhook == w.Name && x.Switch == w.Switch })
+}
+
+// DeleteWebhook deletes a webhook's queue.
+func (t *Journals) DeleteWebhook(name string) {
+	t.tables.Webhooks.Delete(name)
+	t.ClearDeadline(fsmpb.DeadlineKind_UNUSED_WEBHOOK, name)
 }
 
 func (t *Journals) close(j *fsmpb.Journal) {

@@ -6,6 +6,9 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
+// LevelLastingJournals: a journal lasts as long as its switch, and a webhook's queue outlasts its subscriptions.
+const LevelLastingJournals = 14
+
 // JournalKey is the key of a switch's numbered journal entry or ended call.
 func JournalKey(sw string, number uint64) string {
 	var b [64]byte

@@ -206,7 +206,7 @@ type Notebook interface {
 
 // Scope is implemented by a State that can tell a softswitch's driver which calls to follow.
 type Scope interface {
-	// HasJournal reports whether a node has an application listener or a webhook for the switch.
+	// HasJournal reports whether the switch's calls are recorded for applications.
 	HasJournal() bool
 	// PublicNumbers returns the setting public_numbers.
 	PublicNumbers() []string

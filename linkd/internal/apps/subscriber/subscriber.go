@@ -86,7 +86,9 @@ func (s *Subscriber) Run(ctx context.Context) {
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
 	for err == nil {
-		if stored := s.propose(ctx); stored && s.fixed == nil {
+		v := s.state.View()
+		stored := s.propose(ctx, v)
+		if stored && s.fixed == nil && len(s.wanted(v)) == 0 {
 			return // it has no listener, so nothing can change
 		}
 		select {
@@ -99,8 +101,7 @@ func (s *Subscriber) Run(ctx context.Context) {
 }
 
 // propose reports whether the state has the node's subscriptions.
-func (s *Subscriber) propose(ctx context.Context) bool {
-	v := s.state.View()
+func (s *Subscriber) propose(ctx context.Context, v *fsm.State) bool {
 	want := s.wanted(v)
 	if slices.EqualFunc(want, v.Subscriptions(s.node).GetItems(), func(a, b *fsmpb.Subscription) bool { return proto.Equal(a, b) }) {
 		return true
@@ -135,6 +136,9 @@ func (s *Subscriber) wanted(v *fsm.State) []*fsmpb.Subscription {
 			x.Url = ""
 		}
 	}
+	if v.Level() < levelLastingJournals {
+		all = withStored(all, v.Subscriptions(s.node).GetItems())
+	}
 	for _, d := range slices.SortedFunc(maps.Keys(s.devices), func(a, b device) int { return cmp.Or(cmp.Compare(a.sw, b.sw), cmp.Compare(a.id, b.id)) }) {
 		all = append(all, &fsmpb.Subscription{Switch: d.sw, Device: v.DeviceID(d.sw, d.id)})
 	}
@@ -142,4 +146,21 @@ func (s *Subscriber) wanted(v *fsm.State) []*fsmpb.Subscription {
 		_, ok := v.Switch(x.Switch)
 		return !ok
 	})
+}
+
+// levelLastingJournals is the feature level from which call records and webhook queues outlast their
+// subscriptions. Below it, a node withdraws no subscription that they may depend on.
+const levelLastingJournals = 14
+
+// withStored adds the journals and webhook queues of a node's stored subscriptions to its present ones.
+func withStored(present, stored []*fsmpb.Subscription) []*fsmpb.Subscription {
+	for _, old := range stored {
+		covers := func(x *fsmpb.Subscription) bool {
+			return x.Switch == old.Switch && (old.Webhook == "" || x.Webhook == old.Webhook)
+		}
+		if !slices.ContainsFunc(present, covers) {
+			present = append(present, &fsmpb.Subscription{Switch: old.Switch, Webhook: old.Webhook, Backlog: old.Backlog})
+		}
+	}
+	return present
 }

@@ -35,13 +35,25 @@ func TestSubscriptionsWaitForTheLevelAndTheSwitch(t *testing.T) {
 	})
 }
 
-func TestNodeWithoutListenersDropsItsOldSubscriptions(t *testing.T) {
-	p := instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel)
-	p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: instant.Switch}}}}})
-	New("n1", nil, p.Member, p.Member, hclog.NewNullLogger()).Run(t.Context())
-	p.Wait("no journal", func(v *fsm.State) bool {
-		_, ok := v.Journal(instant.Switch)
-		return !ok
+func TestStartWithoutListenersDeletesNothingDuringAnUpgrade(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := instant.NewPBX(t, 0, levelLastingJournals-1)
+		items := []*fsmpb.Subscription{{Switch: instant.Switch, Url: "http://n1"}, {Switch: instant.Switch, Webhook: "crm", Backlog: 50_000}}
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: items}}})
+		go New("n1", nil, p.Member, p.Member, hclog.NewNullLogger()).Run(t.Context())
+		want := func(subscriptions int) {
+			t.Helper()
+			time.Sleep(2 * checkEvery)
+			_, journal := p.View().Journal(instant.Switch)
+			_, queue := p.View().Webhook("crm")
+			if got := p.View().Subscriptions("n1").GetItems(); !journal || !queue || len(got) != subscriptions {
+				t.Fatalf("journal %v, queue %v, subscriptions %v; want both and %d", journal, queue, got, subscriptions)
+			}
+		}
+		want(2)
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsm.Node{Id: "n1", Level: levelLastingJournals}}}})
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: levelLastingJournals}}})
+		want(0)
 	})
 }
 

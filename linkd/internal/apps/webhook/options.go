@@ -35,17 +35,17 @@ type Options struct {
 }
 
 // Parts returns a webhook for each of this one's switches. A part's name is that of its queue: the
-// webhook's, and for several switches also the switch's. A queue that exists keeps its name, so a change
-// between switch and switches loses no backlog.
+// webhook's, and the switch's too if it has several. A queue that exists keeps its name, so a change
+// of switch or switches loses no backlog.
 func (o *Options) Parts(v *fsm.State) (parts []Options) {
 	switches := []string{o.Switch}
 	if o.Switches != nil {
 		switches = clients.SwitchesIn(v, o.Switches)
 	}
-	plain, _ := v.Webhook(o.Name)
+	plain, taken := v.Webhook(o.Name)
 	for _, sw := range switches {
 		part := *o
-		if _, exists := v.Webhook(o.Name + "@" + sw); plain.GetSwitch() != sw && (exists || o.Switches != nil) {
+		if _, exists := v.Webhook(o.Name + "@" + sw); plain.GetSwitch() != sw && (exists || taken || o.Switches != nil) {
 			part.Name += "@" + sw
 		}
 		part.Switch, part.Switches = sw, nil

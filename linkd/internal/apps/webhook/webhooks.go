@@ -179,12 +179,22 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 		}
 	}
 	for q := range v.Webhooks() {
-		if leading && !slices.ContainsFunc(own, func(o Options) bool { return o.Name == q.Name && o.Switch == q.Switch }) {
+		if leading && isConfigured(v, q) && !slices.ContainsFunc(own, func(o Options) bool { return o.Name == q.Name && o.Switch == q.Switch }) {
 			all = append(all, Trouble{q.Name, fmt.Sprintf("(leader) lacks webhook %s, which other nodes have, so its events are not delivered", q.Name),
 				"put the webhook block into every voter's file, or remove it from all, and restart those nodes"})
 		}
 	}
 	return all
+}
+
+// isConfigured reports whether a node's file has a queue's webhook. If not, the queue is left to expire.
+func isConfigured(v *fsm.State, q *fsmpb.Webhook) bool {
+	for n := range v.Nodes() {
+		if slices.ContainsFunc(v.Subscriptions(n.Id).GetItems(), func(x *fsmpb.Subscription) bool { return x.Webhook == q.Name }) {
+			return true
+		}
+	}
+	return false
 }
 
 func overflowed(v *fsm.State, w *fsmpb.Webhook) bool {
