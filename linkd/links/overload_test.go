@@ -64,20 +64,40 @@ func TestMoveToAPreferredSiteWaitsForTheEndOfAnOverload(t *testing.T) {
 	})
 }
 
+func (r *rig) exceedUnappliedFacts() {
+	call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+	r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
+	for range unappliedFacts/4 + 1 { // four events each
+		r.do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
+		r.do(switchsim.Move{Action: "retrieve", Device: "1900", Call: call})
+	}
+}
+
+func TestLinkOutlastsAStallWhileItsBufferHasRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil, "a")
+		defer r.close()
+		r.begin("a")
+		r.nodes["a"].Lag(time.Minute)
+		r.exceedUnappliedFacts()
+		time.Sleep(2 * stallTimeout)
+		sw, _ := r.state().Switch("sw")
+		if l := r.nodes["a"].link(sw.Link); l.Losses != 0 || l.State != Active {
+			t.Errorf("after a stall of %s: %+v", 2*stallTimeout, l)
+		}
+	})
+}
+
 // Other entries commit, while the leader's events wait.
 func TestLinkOutlastsABacklogButNotAStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil, "a")
 		defer r.close()
+		r.configure("handover_events", "100") // no reserve beyond unappliedFacts
 		r.begin("a")
 		epoch := r.epoch()
 		r.nodes["a"].Lag(time.Minute)
-		call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
-		r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
-		for range unappliedFacts/4 + 1 { // four events each
-			r.do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
-			r.do(switchsim.Move{Action: "retrieve", Device: "1900", Call: call})
-		}
+		r.exceedUnappliedFacts()
 		sw, _ := r.state().Switch("sw")
 		for range 2 * stallTimeout / time.Second {
 			time.Sleep(time.Second)
