@@ -8,8 +8,10 @@ import (
 
 // An entry costs three nodes as much as ten events do, whatever it holds. Entries of events therefore have
 // a budget, which a short pause does not renew. Once it is used up, one entry is in flight, and the next
-// begins some milliseconds after it did. A request goes at once, and so do the events of a sender that
-// awaits each commit.
+// begins some milliseconds after it did. A request goes at once.
+//
+// Waiting gathers nothing from senders that await each commit. They show by their silence while an entry is
+// in flight, and the next entry then begins as soon as it has as many commands.
 const (
 	pace     = 4 * time.Millisecond  // from one entry to the next, once it has enough commands
 	slowPace = 20 * time.Millisecond // the same for a smaller entry, at most
@@ -38,13 +40,19 @@ func patient(c *fsmpb.Command) bool {
 func (p *Proposer) queued(it *item) {
 	p.urgent = p.urgent || !it.patient
 	p.gathered++
+	if p.gathered == 1 {
+		p.firstAt = it.at
+	}
 	if p.gathered == 1 || p.gathered == enough || !p.pacing(it.at) {
 		p.poke()
 	}
 }
 
 // pacing reports whether the waiting commands must wait for the budget. The caller holds mu.
-func (p *Proposer) pacing(now time.Time) bool { return !p.urgent && now.Before(p.budgetAt) }
+func (p *Proposer) pacing(now time.Time) bool {
+	complete := p.expected > 1 && p.gathered >= p.expected
+	return !p.urgent && !complete && now.Before(p.budgetAt)
+}
 
 // due reports whether the next entry may begin; Run is woken when it may. If the majority is
 // distant, it does not wait for the one before. The caller holds mu.
@@ -76,13 +84,18 @@ func (p *Proposer) begun(n int) {
 	}
 	p.flying++
 	p.began = now
+	p.expected = 0
 	p.urgent = p.waiting() > 0 // more than an entry holds
 }
 
-// landed notes how long an entry was in flight. The caller holds mu.
-func (p *Proposer) landed(took time.Duration) {
+// landed notes how long an entry of n commands was in flight. The caller holds mu.
+func (p *Proposer) landed(n int, took time.Duration) {
 	p.flying--
 	p.flight += (min(took, slowPace) - p.flight) / 8
+	silent := p.gathered == 0 || time.Since(p.firstAt) < took/4 // a sender can see the commit first
+	if silent && p.flying == 0 {
+		p.expected = n
+	}
 }
 
 // waiting is how many commands aren't on their way. The caller holds mu.

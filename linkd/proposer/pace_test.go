@@ -2,6 +2,7 @@ package proposer
 
 import (
 	"context"
+	"math/rand/v2"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -67,6 +68,32 @@ func TestPace(t *testing.T) {
 			}
 			if took := time.Since(began); took > 120*time.Millisecond {
 				t.Errorf("100 events in turn took %v, want about 1 ms each", took)
+			}
+		},
+		"nor are several such senders": func(t *testing.T, _ *fakeRaft, _ *Proposer, s Stream) {
+			for _, senders := range []uint64{2, 32, 8} {
+				began := time.Now()
+				for end := s.Last() + 200*senders; s.Last() < end; time.Sleep(10 * time.Microsecond) {
+					if s.Last()-s.Applied() < senders {
+						flow(t, s, 1, 0)
+					}
+				}
+				if took := time.Since(began); took > 300*time.Millisecond {
+					t.Errorf("200 events of each of %d senders took %v, want about 1 ms each", senders, took)
+				}
+			}
+		},
+		"random bursts do not pass for such senders": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
+			r.slower = 2 * time.Millisecond
+			random := rand.New(rand.NewPCG(1, 2))
+			for end := time.Now().Add(6 * time.Second); time.Now().Before(end); {
+				flow(t, s, 1+random.IntN(5), 20*time.Microsecond)
+				time.Sleep(time.Duration(random.ExpFloat64() * float64(2500*time.Microsecond)))
+			}
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if n := len(r.entries); n > 460 {
+				t.Errorf("1,200 events/s took %d entries in 6 s, want about one in five commit times, which is 400", n)
 			}
 		},
 		"relayed agent events share them too": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
