@@ -52,6 +52,9 @@ type Duty func(ctx context.Context, term uint64) error
 
 // Group is this process's member of a replicated group.
 type Group struct {
+	// attached has the nodes with a CSTA or Cisco client, as the leader last counted them. May be nil.
+	attached atomic.Pointer[map[string]bool]
+
 	o        Options
 	log      hclog.Logger
 	raft     *raft.Raft
@@ -122,7 +125,7 @@ func (g *Group) Start(ctx context.Context, t raft.Transport) error {
 		return fmt.Errorf("start Raft on node %s: %w", g.o.ID, err)
 	}
 	ctx, g.ended = context.WithCancel(context.WithoutCancel(ctx))
-	node.NotifyOfCommits(func(id raft.ServerID) bool { return g.replica.View().IsEdge(string(id)) })
+	node.NotifyOfCommits(g.servesClients)
 	g.raft = node.Raft()
 	g.late.node.Store(node)
 	g.late.raft.Store(g.raft)

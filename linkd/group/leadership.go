@@ -90,19 +90,6 @@ func (g *Group) gained(ctx context.Context) error {
 	return work.Wait()
 }
 
-// announceCommits tells distant followers and edges of each commit, until ctx ends.
-func (g *Group) announceCommits(ctx context.Context) {
-	for {
-		changed := g.replica.Changed()
-		g.late.node.Load().Committed()
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
 // holds waits until all that earlier leaders committed is applied, and tells whether a
 // term is still the present one: a duty must not run with a later one, which may be
 // another node's.

@@ -171,7 +171,7 @@ func (p *pipeline) announce() {
 	}
 }
 
-// Committed has the commit index sent to distant followers. Call it when entries were applied.
+// Committed has the commit index sent to each follower with a pipeline. Call it when entries were applied.
 func (n *Node) Committed() {
 	for p := range n.pipelines.Range {
 		select {
@@ -186,7 +186,9 @@ func (n *Node) Committed() {
 func (n *Node) Distant() bool {
 	var pipelined []raft.ServerID
 	for p := range n.pipelines.Range {
-		pipelined = append(pipelined, p.(*pipeline).id)
+		if id := p.(*pipeline).id; n.followers.distant(id) {
+			pipelined = append(pipelined, id)
+		}
 	}
 	if len(pipelined) == 0 {
 		return false
