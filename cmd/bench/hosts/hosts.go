@@ -16,7 +16,7 @@ var ErrNone = errors.New("no network namespaces")
 type Host struct {
 	Address string // IP address
 
-	start  func(*exec.Cmd) error
+	enter  func(func() error) error // runs a function in the host's network namespace
 	vanish func(gone bool) error
 }
 
@@ -24,13 +24,22 @@ type Host struct {
 func Loopback(n int) []*Host {
 	var out []*Host
 	for range n {
-		out = append(out, &Host{Address: "127.0.0.1", start: (*exec.Cmd).Start})
+		out = append(out, &Host{Address: "127.0.0.1", enter: func(f func() error) error { return f() }})
 	}
 	return out
 }
 
 // Start starts a process on the host.
-func (h *Host) Start(cmd *exec.Cmd) error { return h.start(cmd) }
+func (h *Host) Start(cmd *exec.Cmd) error { return h.enter(cmd.Start) }
+
+// Listen opens a TCP port of this process on the host.
+func (h *Host) Listen(port string) (l net.Listener, err error) {
+	err = h.enter(func() error {
+		l, err = net.Listen("tcp", net.JoinHostPort(h.Address, port))
+		return err
+	})
+	return l, err
+}
 
 // Vanish pulls the host's cable, Return plugs it in again.
 func (h *Host) Vanish() error { return h.cable(true) }

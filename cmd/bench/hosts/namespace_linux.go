@@ -130,7 +130,7 @@ func cabled(bridge netlink.Link, i int) (*Host, error) {
 	}
 	return &Host{
 		Address: ip,
-		start:   func(cmd *exec.Cmd) error { return within(own, cmd.Start) },
+		enter:   func(f func() error) error { return within(own, f) },
 		vanish: func(gone bool) error {
 			if gone {
 				return netlink.LinkSetDown(plug)

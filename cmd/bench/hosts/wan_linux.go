@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"os/exec"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -39,7 +38,7 @@ func Sites(ctx context.Context, n int, rtt time.Duration) (_ *WAN, err error) {
 		}
 		lines[ip], all = l, append(all, &Host{
 			Address: ip.String(),
-			start:   func(cmd *exec.Cmd) error { return within(ns, cmd.Start) },
+			enter:   func(f func() error) error { return within(ns, f) },
 			vanish:  func(gone bool) error { w.change(func() { w.gone[ip] = gone }); return nil },
 		})
 	}

@@ -12,11 +12,11 @@ import (
 
 // Switch is a running load switch.
 type Switch struct {
-	listener net.Listener
-	began    time.Time
-	stations []*station // by slot
-	byNumber map[string]*station
-	work     sync.WaitGroup
+	listeners []net.Listener
+	began     time.Time
+	stations  []*station // by slot
+	byNumber  map[string]*station
+	work      sync.WaitGroup
 
 	mu           sync.Mutex
 	associations map[*association]struct{}
@@ -57,19 +57,25 @@ func Number(slot int) string { return strconv.Itoa(FirstNumber + slot) }
 // Start serves links on the listener, with so many stations.
 func Start(listener net.Listener, stations int) *Switch {
 	s := &Switch{
-		listener: listener, began: time.Now(), byNumber: make(map[string]*station, stations), associations: make(map[*association]struct{}),
+		began: time.Now(), byNumber: make(map[string]*station, stations), associations: make(map[*association]struct{}),
 	}
 	for i := range stations {
 		st := &station{slot: i, number: Number(i), far: "+49305550" + strconv.Itoa(10000+i)}
 		s.stations = append(s.stations, st)
 		s.byNumber[st.number] = st
 	}
-	s.work.Go(s.accept)
+	s.AddLink(listener)
 	return s
 }
 
+// AddLink serves the same calls on a further listener. It must not run concurrently with Address or Close.
+func (s *Switch) AddLink(listener net.Listener) {
+	s.listeners = append(s.listeners, listener)
+	s.work.Go(func() { s.accept(listener) })
+}
+
 // Address is where links connect.
-func (s *Switch) Address() string { return s.listener.Addr().String() }
+func (s *Switch) Address() string { return s.listeners[0].Addr().String() }
 
 // Now is the switch's time: since it began.
 func (s *Switch) Now() time.Duration { return time.Since(s.began) }
@@ -77,9 +83,9 @@ func (s *Switch) Now() time.Duration { return time.Since(s.began) }
 // Since is a moment in the switch's time.
 func (s *Switch) Since(at time.Time) time.Duration { return at.Sub(s.began) }
 
-func (s *Switch) accept() {
+func (s *Switch) accept(listener net.Listener) {
 	for {
-		conn, err := s.listener.Accept()
+		conn, err := listener.Accept()
 		if err != nil {
 			return
 		}
@@ -105,7 +111,9 @@ func (s *Switch) Close() {
 		a.conn.Close()
 	}
 	s.mu.Unlock()
-	s.listener.Close()
+	for _, l := range s.listeners {
+		l.Close()
+	}
 	s.work.Wait()
 }
 

@@ -53,53 +53,64 @@ func cut(w *hosts.WAN, a string, others ...string) {
 	}
 }
 
-// TestSites runs each case in a copy of this process that has a network namespace of its own.
 func TestSites(t *testing.T) {
+	for name := range cases {
+		inNamespace(t, name, func(t *testing.T) { run(t, name) })
+	}
+}
+
+// inNamespace runs a subtest in a copy of this process that has a network namespace of its own.
+func inNamespace(t *testing.T, name string, test func(*testing.T)) {
 	if os.Getenv("SITES_LINKD") == "" {
 		t.Skip("make test-sites runs it")
 	}
-	for name := range cases {
-		t.Run(name, func(t *testing.T) {
-			if os.Getenv("SITES_INSIDE") != "" {
-				run(t, name)
-				return
-			}
-			cmd := exec.Command(os.Args[0], "-test.v", "-test.timeout=3m", "-test.run=^TestSites$/^"+name+"$")
-			cmd.Env = append(os.Environ(), "SITES_INSIDE=1")
-			if err := hosts.Inside(cmd); err != nil {
-				t.Fatal(err)
-			}
-			out, err := cmd.CombinedOutput()
-			if err != nil {
-				t.Fatalf("%v\n%s", err, out)
-			}
-			_, result, _ := strings.Cut(string(out), "result: ")
-			result, _, _ = strings.Cut(result, "\n")
-			t.Log(result)
-		})
+	only := "-test.run=^" + t.Name() + "$/^" + name + "$"
+	t.Run(name, func(t *testing.T) {
+		if os.Getenv("SITES_INSIDE") != "" {
+			test(t)
+			return
+		}
+		cmd := exec.Command(os.Args[0], "-test.v", "-test.timeout=5m", only)
+		cmd.Env = append(os.Environ(), "SITES_INSIDE=1")
+		must(t, hosts.Inside(cmd))
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		_, result, _ := strings.Cut(string(out), "result: ")
+		result, _, _ = strings.Cut(result, "\n")
+		t.Log(result)
+	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
+}
+
+func allStations() (numbers []string) {
+	for slot := range stations {
+		numbers = append(numbers, loadswitch.Number(slot))
+	}
+	return numbers
 }
 
 func run(t *testing.T, name string) {
 	c := cases[name]
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	wan, err := hosts.Sites(ctx, 3, roundTrip)
-	must(err)
+	must(t, err)
 	listener, err := net.Listen("tcp", net.JoinHostPort(hosts.WANSwitch, "0"))
-	must(err)
+	must(t, err)
 	sw := loadswitch.Start(listener, stations)
 	defer sw.Close()
 	cluster, err := holdline.Start(ctx, holdline.Options{Linkd: os.Getenv("SITES_LINKD"), Dir: t.TempDir(), Hosts: wan.Hosts, Link: sw.Address(), Stations: stations})
-	must(err)
+	must(t, err)
 	defer func() {
 		if cluster.Close(); t.Failed() {
 			for _, n := range cluster.Nodes {
@@ -108,19 +119,16 @@ func run(t *testing.T, name string) {
 			}
 		}
 	}()
-	var devices, addresses []string
-	for slot := range stations {
-		devices = append(devices, loadswitch.Number(slot))
-	}
+	var addresses []string
 	for _, n := range cluster.Nodes {
 		addresses = append(addresses, n.Any)
 	}
 	heard := tserver.NewHeard(sw.Sent)
-	client := tserver.NewAttached(addresses, devices, heard)
+	client := tserver.NewAttached(addresses, allStations(), heard)
 	running.Go(func() { client.Run(ctx) })
-	must(client.WaitReady(ctx))
+	must(t, client.WaitReady(ctx))
 	leader, err := cluster.Settled(ctx, nil)
-	must(err)
+	must(t, err)
 	var others []*holdline.Node
 	for _, n := range cluster.Nodes {
 		if n != leader {
@@ -129,7 +137,7 @@ func run(t *testing.T, name string) {
 	}
 	r := roles{leader.Host.Address, others[0].Host.Address, others[1].Host.Address}
 	if c.witness {
-		must(cluster.Drain(ctx, leader, others[1]))
+		must(t, cluster.Drain(ctx, leader, others[1]))
 		wan.Cut(r.third, hosts.WANSwitch)
 	}
 
@@ -141,7 +149,7 @@ func run(t *testing.T, name string) {
 			sw.Next(int(sent.Add(1))%stations, 0)
 		}
 	})
-	must(cluster.Covered(ctx, leader))
+	must(t, cluster.Covered(ctx, leader))
 	heard.Watch()
 	c.inject(wan, r)
 	time.Sleep(lasts)
@@ -156,7 +164,7 @@ func run(t *testing.T, name string) {
 	_, err = cluster.Settled(ctx, nil)
 	hangUp()
 	calling.Wait()
-	must(err)
+	must(t, err)
 	received, _ := heard.Counts()
 	for ; received < sent.Load() && ctx.Err() == nil; received, _ = heard.Counts() {
 		time.Sleep(eventGap)
