@@ -27,8 +27,11 @@ var errBusy = errors.New("wait until the cluster has recovered from the last fau
 // destroy breaks something, and returns at once.
 func (d *Demo) destroy(ctx context.Context, what string) error {
 	does := map[string]func(context.Context){"kill": d.kill, "link": d.pull, "forget": d.forget, "freeze": d.freeze}[what]
+	if i := slices.Index(siteFaults, what); i >= 0 {
+		does = func(ctx context.Context) { d.loseSite(ctx, i) }
+	}
 	if does == nil {
-		return errors.New("unknown fault: use kill, link, forget or freeze")
+		return errors.New("unknown fault: use east, west, north, kill, link, forget or freeze")
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -175,6 +178,10 @@ func (d *Demo) whole(ctx context.Context) {
 		return s.Applied.IsLeader && s.Switches[0].Status == "normal" && s.Switches[0].Unverified == 0
 	})
 	_ = d.await(limit, func(*apipb.StatusResponse) bool { return d.bothLinks(limit) })
+	_ = d.until(limit, func(node apipbconnect.OperatorClient) bool {
+		r, err := node.Status(limit, connect.NewRequest(new(apipb.StatusRequest)))
+		return err == nil && r.Msg.GetSurvival().GetSurvives()
+	})
 	d.set(func() { d.busy = len(d.away) > 0 })
 }
 

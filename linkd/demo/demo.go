@@ -34,8 +34,8 @@ type Demo struct {
 
 // outcome is what came of breaking something.
 type outcome struct {
-	What    string  `json:"what"`              // kill, link, forget or freeze; empty: nothing was broken yet
-	Object  string  `json:"object"`            // the node, the link, or how many calls
+	What    string  `json:"what"`              // site, kill, link, forget or freeze; empty: nothing was broken yet
+	Object  string  `json:"object"`            // the site, the node, the link, or how many calls
 	Seconds float64 `json:"seconds,omitempty"` // until all went on; 0: it is waited for
 	Waiting float64 `json:"waiting,omitempty"` // seconds, so far
 	began   time.Time
@@ -89,7 +89,7 @@ func (d *Demo) introduce(page net.Addr) {
 	}
 	_, port, _ := net.SplitHostPort(page.String())
 	sites := ""
-	if last := d.scene.Cluster.Nodes[2]; last.Site != "" {
+	if last := d.scene.Cluster.Nodes[2]; last.Cut != "" {
 		sites = fmt.Sprintf("  go run ./cmd/linkctl sites\n  touch %s    # partitions %s; rm heals the partition\n\n", last.Cut, last.Site)
 	}
 	fmt.Fprintf(d.out, `

@@ -23,6 +23,7 @@ const (
 
 // scenery is what the page shows.
 type scenery struct {
+	topology
 	Calls  int     `json:"calls"`
 	Lost   int     `json:"lost"`
 	Stuck  int     `json:"stuck"`
@@ -37,7 +38,8 @@ type scenery struct {
 
 type node struct {
 	ID    string `json:"id"`
-	State string `json:"state"` // leads, ready, dead, frozen or starting
+	Site  string `json:"site"`
+	State string `json:"state"` // leads, ready, dead, lost, frozen or starting
 }
 
 // edge is the edge node and its T-Server.
@@ -82,9 +84,11 @@ func (d *Demo) look(ctx context.Context) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
 	var (
-		before *drill.Truth
-		tally  drill.Tally
-		lost   int // a difference counts when it was found twice
+		// Calls are compared only with a reading of the switch that has reached all clients, so that a
+		// late call counts as neither lost nor stuck.
+		delivered, pending = new(drill.Truth), new(drill.Truth)
+		tally              drill.Tally
+		lost               int // a difference counts when it was found twice
 	)
 	for n := 0; ; n++ {
 		select {
@@ -99,16 +103,19 @@ func (d *Demo) look(ctx context.Context) {
 			}
 			if n%tallyEvery == 0 {
 				after, err := d.scene.Sides().Truth(ctx)
-				if err == nil && before != nil {
-					found := d.scene.Tally(before, after, held)
+				if err == nil {
+					if d.scene.CaughtUp(pending, after, held) {
+						delivered, pending = pending, after
+					}
+					found := d.scene.Tally(delivered, after, held)
 					lost, tally = min(tally.Lost, found.Lost), found
 				}
-				before = after
 			}
 			s.Lost, s.Stuck = lost, len(tally.Stuck)
 			for i := range s.Agents {
 				s.Agents[i].Stuck = tally.Stuck[s.Agents[i].Call]
 			}
+			s.topology = d.readTopology(ctx)
 			d.show(s)
 			break
 		}
@@ -142,7 +149,7 @@ func ask(ctx context.Context, from apipbconnect.OperatorClient) (s scenery, held
 		if m.Edge {
 			continue
 		}
-		n := node{ID: m.Id, State: "ready"}
+		n := node{ID: m.Id, Site: m.Site, State: "ready"}
 		if m.Id == status.Msg.Leader {
 			n.State = "leads"
 		}

@@ -102,7 +102,7 @@ func TestPage_BreaksWhatItSays(t *testing.T) {
 	b.until(`document.querySelector("#you .timer").textContent > "0:02"`)
 	began := callBegan(t, s, b.eval(yourCall))
 	for i := range times {
-		for _, what := range []string{"kill", "link", "forget", "freeze"} {
+		for _, what := range []string{"east", "west", "north", "kill", "link", "forget", "freeze"} {
 			button := `document.querySelector("[data-break=` + what + `]")`
 			b.until("!" + button + ".disabled")
 			b.eval(button + ".click()")
@@ -174,7 +174,12 @@ func TestPage_OfANode(t *testing.T) {
 		t.Error("what a switch says becomes markup")
 	}
 	b.eval(`location.hash = ""`)
-	b.until(`/Healthy/.test(view.innerText)`)
+	b.until(`/Healthy/.test(view.innerText) && view.querySelectorAll(".topology .node").length == 4`)
+	for name, width := range map[string]int{"overview": 1100, "overview-phone": 360} {
+		b.resize(width, 900)
+		b.until(`view.querySelector(".topology svg").clientWidth == view.clientWidth`)
+		b.picture(picture(t, name))
+	}
 	if text := b.eval("view.innerText"); strings.Contains(text, "Drain") {
 		t.Errorf("a reader is offered to change something: %s", text)
 	}
@@ -214,17 +219,20 @@ func TestPage_OfACall(t *testing.T) {
 	}
 }
 
-// The web UI renders during a failover.
+// The demo draws a lost site and the new path, and its bar has the measured length.
 func TestPage_Picture(t *testing.T) {
 	_, url := show(t, program(t))
 	b := openBrowser(t)
-	b.looks(1280, 1060, "light")
+	b.looks(1100, 700, "light")
 	b.open(url)
 	b.until(`parseInt(said.children[1].textContent) >= 50`)
-	b.eval(`document.querySelector("[data-break=kill]").click()`)
-	b.until(`/^Next event after [0-9.]+ s; \d+ calls, 0 lost, 0 stuck/.test(said.textContent) && /down/.test(chain.textContent)`)
-	name := filepath.Join(t.TempDir(), "page.png")
+	b.eval(`document.querySelector("[data-break=east]").click()`)
+	b.until(`/^Next event after [0-9.]+ s; \d+ calls, 0 lost, 0 stuck/.test(said.textContent)`)
+	b.until(`drawing.querySelector(".site.down")?.textContent == "east" && /link a down, link b active/.test(drawing.querySelector("svg").ariaLabel)`)
+	name := picture(t, "demo")
 	b.picture(name)
+	const widthOf = `document.querySelector(".bar.%s").getBoundingClientRect().width`
+	b.until(fmt.Sprintf("Math.abs("+widthOf+" - Math.max(1, "+widthOf+" * parseFloat(ours.textContent) / 150)) < 0.3", "ours", "theirs"))
 	if info, err := os.Stat(name); err != nil || info.Size() < 50_000 {
 		t.Errorf("the picture is empty: %v, %v", info, err)
 	}
@@ -232,4 +240,6 @@ func TestPage_Picture(t *testing.T) {
 	if width := b.eval(`document.documentElement.scrollWidth`); width != "360" {
 		t.Errorf("on a phone of 360 px, the page is %s px wide", width)
 	}
+	b.until(`drawing.querySelector("svg").clientWidth < 360`)
+	b.picture(picture(t, "demo-phone"))
 }

@@ -118,6 +118,7 @@ func view(ctx context.Context, t *testing.T, address, token string, i int, conne
 			ask("Rates", "{}")
 			ask("Failover", "{}")
 			ask("Sites", "{}")
+			ask("Sessions", "{}")
 		}
 	}
 }

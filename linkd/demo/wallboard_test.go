@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/linkd/drill"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -20,6 +21,12 @@ const (
 	statusText   = `document.getElementById("status").textContent`
 	totalOffered = `Number(document.querySelector("#totals .offered dd").textContent)`
 	missedText   = `document.getElementById("missed").textContent`
+
+	// wholeRows is true if no list ends in the middle of a row.
+	wholeRows = `[...document.querySelectorAll("#agents, .callers")].every(list => [...list.children].every(row => {
+		const end = list.getBoundingClientRect().bottom, box = row.getBoundingClientRect();
+		return box.bottom < end + 2 || box.top > end - 2;
+	}))`
 
 	// watchCounts notes every count that falls. A reload would lose the list.
 	watchCounts = `(() => {
@@ -119,8 +126,14 @@ func followsTheCluster(t *testing.T, s *drill.Scene, b *browser) {
 		} else {
 			check(node.Freeze())
 		}
-		counts(fmt.Sprintf("%s != %q", statusText, status))
-		t.Logf("%s %s: %s, %s offered", fault, node.ID, b.eval(statusText), b.eval(totalOffered))
+		began := time.Now()
+		b.until(fmt.Sprintf("%s && %s != %q", isLive, statusText, status))
+		took := time.Since(began)
+		if idleMachine() && took > 4*time.Second {
+			t.Errorf("the page left %s after %s", node.ID, took)
+		}
+		counts("true")
+		t.Logf("%s %s: %s after %s, %s offered", fault, node.ID, b.eval(statusText), took, b.eval(totalOffered))
 		for fault == "kill" && !node.Running() {
 			check(sleep(t.Context(), lookEvery))
 		}
@@ -131,7 +144,7 @@ func followsTheCluster(t *testing.T, s *drill.Scene, b *browser) {
 		check(n.Freeze())
 	}
 	b.until(statusText + `.startsWith("Data is stale")`)
-	b.picture(picture(t, "stale"))
+	b.picture(picture(t, "wallboard-stale"))
 	for _, n := range s.Cluster.Nodes {
 		check(n.Thaw())
 	}
@@ -174,7 +187,7 @@ func (b *browser) resize(width, height int) {
 }
 
 func picture(t *testing.T, name string) string {
-	return filepath.Join(cmp.Or(os.Getenv("PICTURES"), t.TempDir()), "wallboard-"+name+".png")
+	return filepath.Join(cmp.Or(os.Getenv("PICTURES"), t.TempDir()), name+".png")
 }
 
 func fitsATVAndAPhone(t *testing.T, _ *drill.Scene, b *browser) {
@@ -188,9 +201,10 @@ func fitsATVAndAPhone(t *testing.T, _ *drill.Scene, b *browser) {
 		fits := fmt.Sprintf("%s.scrollWidth <= %d && %s == 0", page, size.width, clipped)
 		if size.width > size.height {
 			fits += fmt.Sprintf(" && %s.scrollHeight <= %d", page, size.height)
+			fits += " && " + wholeRows
 		}
 		b.until(isLive + " && " + fits)
-		b.picture(picture(t, size.name))
+		b.picture(picture(t, "wallboard-"+size.name))
 	}
 	// An agent's tile that does not fit comes into view without a mouse.
 	b.until(`(list => list.scrollHeight <= list.clientHeight || list.scrollTop > 0)(document.getElementById("agents"))`)

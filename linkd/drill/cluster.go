@@ -141,6 +141,9 @@ switch "pbx" {
   link "{{.Name}}" {
     address  = "{{.Address}}"
     priority = {{.Priority}}
+    {{- with .Site}}
+    site     = "{{.}}"
+    {{- end}}
   }
 {{- end}}
   dn_range {
@@ -170,8 +173,8 @@ const edgeID = "e1"
 var linkNames = []string{"a", "b"}
 
 type clusterLink struct {
-	Name, Address string
-	Priority      int
+	Name, Address, Site string
+	Priority            int
 }
 
 // newCluster lays out the nodes, with links to some addresses: ports, folders,
@@ -227,8 +230,10 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 		}
 		n.Config, n.Log, n.Data = filepath.Join(o.Dir, n.ID+".hcl"), filepath.Join(o.Dir, n.ID+".log"), filepath.Join(o.Dir, n.ID)
 		n.command = []string{cmp.Or(o.Release, o.Linkd), "run", "--config", n.Config}
-		if o.Sites {
+		if o.Sites || o.located && id != edgeID {
 			n.Site = siteNames[i%len(siteNames)]
+		}
+		if o.Sites {
 			n.Cut = filepath.Join(o.Dir, n.Site+".cut")
 			n.command = append(n.command, "--cut-off", n.Cut)
 		}
@@ -265,7 +270,11 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 		}
 	}
 	for i, address := range links {
-		facts.Links = append(facts.Links, clusterLink{linkNames[i], address, 20 - 10*i})
+		link := clusterLink{Name: linkNames[i], Address: address, Priority: 20 - 10*i}
+		if o.located {
+			link.Site = siteNames[i]
+		}
+		facts.Links = append(facts.Links, link)
 	}
 	for _, n := range c.Members() {
 		var file bytes.Buffer

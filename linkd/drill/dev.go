@@ -77,7 +77,7 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 	o.Settings += fmt.Sprintf("dn %q { service_from = \"client\" }\n", AgentsDN)
 	if !o.Drill { // which has people who see names, and nodes that stand still
 		o.Patience, o.Named = 500*time.Millisecond, runtime.GOOS == "linux"
-		o.Edge, o.Apps = !o.Sites, true
+		o.Edge, o.Apps, o.located = !o.Sites, true, true
 		o.Extra += fmt.Sprintf("client \"wallboard\" {\n  tokens = [%q]\n  may    = [\"monitor\"]\n}\n", WallboardToken)
 		tune := o.Tune
 		o.Tune = func(s *switchsim.Options) {

@@ -63,7 +63,8 @@ type SceneOptions struct {
 	TServerLogger hclog.Logger
 	Platform      platform.Platform // for this module's tests on virtual time; nil: this machine
 
-	single bool // the cluster has one node
+	single  bool // the cluster has one node
+	located bool // the voters and the links name their sites
 }
 
 func (o SceneOptions) tServers() int {

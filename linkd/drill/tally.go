@@ -51,3 +51,25 @@ func (s *Scene) Tally(before, after *Truth, held []*apipb.CallInfo) Tally {
 	}
 	return t
 }
+
+// CaughtUp reports whether the node and all T-Servers have a call that began between two readings.
+// Events keep their order, so a difference from the first reading is then no mere delay.
+func (s *Scene) CaughtUp(before, after *Truth, held []*apipb.CallInfo) bool {
+	earlier, later := stableCalls(before, before, s.Devices), stableCalls(after, after, s.Devices)
+	newer := map[string]bool{} // by the cluster's call ID
+	for _, c := range held {
+		if id := later.find(c, after.Names); later.calls[id] != nil && earlier.byKey[id] == "" {
+			newer[fmt.Sprint(c.Id)] = true
+		}
+	}
+	for _, client := range s.TServers {
+		received := false
+		for _, p := range client.Told() {
+			received = received || newer[p.Call]
+		}
+		if !received {
+			return false
+		}
+	}
+	return len(newer) > 0
+}

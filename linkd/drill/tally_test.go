@@ -29,4 +29,12 @@ func TestTally(t *testing.T) {
 	if stuck := slices.Sorted(maps.Keys(got.Stuck)); got.Lost != 1 || !slices.Equal(stuck, []uint64{13, 15}) {
 		t.Errorf("%d lost, %v stuck; want 1, and 13 and 15", got.Lost, stuck)
 	}
+
+	scene, later := &Scene{Devices: []string{"1000"}}, truth(`{"calls":[{"id":"1",`+at+`},{"id":"6",`+at+`}]}`)
+	if scene.CaughtUp(after, later, held) {
+		t.Error("a node without the new call has caught up")
+	}
+	if !scene.CaughtUp(after, later, append(held, &apipb.CallInfo{Id: 16, Names: []*apipb.CallName{{Call: "6"}}})) {
+		t.Error("a node with the new call has not caught up")
+	}
 }

@@ -1,11 +1,11 @@
 // The page of `linkd dev`. It shows what GET /demo/look says, four times a second; the timers
 // of calls run here, and are only set right.
 import {$, clock, el, every} from "./page.js";
+import {topology} from "./topology.js";
 
 const names = ["Ada", "Ben", "Chloé", "Deniz", "Emil", "Fatou", "Goran", "Hana", "Ines", "Jonas", "Kofi", "Lena",
   "Marek", "Nadia", "Omar", "Pia", "Quinn", "Rosa", "Sami", "Tove", "Uma", "Viktor", "Wanda", "Yusuf"];
 const nameOf = dn => names[dn - 1000];
-const nodeOf = id => id.replace(/^n/, "Node ");
 
 /** who is somebody's number as people read it. */
 function who(number) {
@@ -51,27 +51,39 @@ function showYou(you) {
   $("transfer").disabled = !talks || transferring;
 }
 
-function showChain(look) {
-  const {edge} = look;
-  const words = {leads: "leader", ready: "follower", dead: "down", frozen: "frozen", starting: "restarting"};
-  const link = look.last.what == "link" && !look.whole && look.link == look.last.object ? "link down" : "link " + look.link;
-  $("chain").replaceChildren(
-    el("li", {class: link == "link down" ? "off" : "on"}, "PBX", el("small", {}, link)),
-    ...look.nodes.map(n => el("li", {class: {leads: "on", dead: "off", frozen: "off"}[n.state]}, nodeOf(n.id), el("small", {}, words[n.state]))),
-    el("li", {class: "on"}, "T-Servers", el("small", {}, "two")),
-    ...(edge ? [el("li", {class: edge.state == "ready" ? "on" : "off"}, "T-Server on an edge",
-      el("small", {}, edge.state == "ready" ? `${edge.reconnects} reconnects, ${edge.duplicates} duplicates` : words[edge.state]))] : []));
+const nodeStates = {leads: "leader", ready: "follower", dead: "down", lost: "lost", frozen: "frozen", starting: "restarting"};
+
+/** clientName tells a visitor which kind of client a session is. */
+const clientName = ({name = ""}) => (name.startsWith("application") ? "Cisco app" : name.replace("tserver", "T-Server ") || "client");
+
+function showCluster({nodes, edge, links, sessions = []}) {
+  const members = [...nodes, ...(edge ? [{id: "e1", edge: true, state: edge.state}] : [])]
+    .map(n => ({...n, state: nodeStates[n.state], error: !["leads", "ready"].includes(n.state)}));
+  const cluster = {members, switches: [{name: "pbx"}], links, sessions: sessions.map(s => ({...s, name: clientName(s)}))};
+  $("drawing").replaceChildren(topology(cluster, $("drawing").clientWidth));
+  $("edge").textContent = edge ? `T-Server on the edge: ${edge.reconnects} reconnects, ${edge.duplicates} duplicates` : "";
+}
+
+const fullBarSeconds = 150;
+
+/** showPause draws the last measured pause. One that is shorter than a pixel gets one pixel. */
+function showPause(last) {
+  const fault = {kill: "crash", freeze: "freeze", link: "lost link", site: "lost site"}[last.what];
+  if (!fault || !last.seconds) return;
+  $("ours").textContent = `${seconds(last.seconds)} (${fault})`;
+  $("bar").style.width = `max(1px, ${100 * last.seconds / fullBarSeconds}%)`;
 }
 
 /** story says what was broken, and what has come of it. */
 function story({what, object, seconds}, leader) {
   const after = {
-    kill: [`The leader process on ${nodeOf(object)} was killed.`, `${leader} took over with the same calls and monitors.`],
-    freeze: [`The leader, ${nodeOf(object)}, was frozen. Like a host failure, this is detected by a timeout.`, `${leader} took over.`],
+    site: [`Site ${object} went silent.`, `The other two sites continued with the same calls, and ${leader} leads.`],
+    kill: [`The leader process on ${object} was killed.`, `${leader} took over with the same calls and monitors.`],
+    freeze: [`The leader, ${object}, was frozen. Like a host failure, this is detected by a timeout.`, `${leader} took over.`],
     link: [`Link ${object} was disconnected.`, "The standby link took over."],
     forget: ["The PBX sent no events for them, so their agents appear busy.", "A resync cleared the stuck calls."],
   }[what];
-  if (!after) return "A simulated contact centre is running. Inject a fault and watch the call timers.";
+  if (!after) return "A simulated contact centre is running on three sites. Lose one, and watch the path and the call timers.";
   return seconds ? after.join(" ") : after[0];
 }
 
@@ -87,12 +99,12 @@ function headline({calls, lost, stuck, last}) {
 
 function show(look) {
   const {last} = look;
-  const leader = nodeOf(look.nodes.find(n => n.state == "leads")?.id ?? "Another node");
+  const leader = look.nodes.find(n => n.state == "leads")?.id ?? "another node";
   headline(look).forEach((line, i) => { $("said").children[i].textContent = line + " "; });
   $("why").textContent = story(last, leader);
-  if (last.seconds && last.what == "kill") $("ours").textContent = seconds(last.seconds);
+  showPause(last);
   for (const b of document.querySelectorAll("[data-break]")) b.disabled = !look.whole;
-  showChain(look);
+  showCluster(look);
   showYou(look.you);
   showAgents(look.agents);
 }

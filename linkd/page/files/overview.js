@@ -1,6 +1,7 @@
-// The first view: is all well, what needs a person, the switches, the nodes, the last failover.
+// The overview: health, a drawing of the cluster, findings, nodes, switches and the last failover.
 import {ask, hear, know, mayAct, seldom} from "./api.js";
 import {$, ago, count, el, nodeLink, number, table, time} from "./page.js";
+import {topology} from "./topology.js";
 
 const verdicts = {ok: "Healthy", degraded: "Degraded: in service, needs attention", unhealthy: "Unhealthy: service is affected",
   no_leader: "No leader", leader_lost: "The leader does not respond"};
@@ -12,7 +13,8 @@ function healthOf({health, leader, members}) {
 }
 
 export async function overview() {
-  const [status, {failover}, rates, {sites = []}] = await Promise.all([ask("Status"), seldom("Failover"), seldom("Rates"), seldom("Sites")]), may = mayAct();
+  const [status, {failover}, rates, {sites = []}, {sessions}] = await Promise.all([ask("Status"), ...["Failover", "Rates", "Sites", "Sessions"].map(seldom)]);
+  const may = mayAct();
   know(status.members.map(m => m.apiAddress));
   const health = healthOf(status);
   return [
@@ -20,9 +22,10 @@ export async function overview() {
       el("h1", {}, verdicts[health] ?? health),
       status.survival && el("p", {class: "survival"}, status.survival.text),
       el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}`)),
+    el("section", {}, topology({...status, sessions}, $("view").clientWidth)),
     (status.findings ?? []).map(finding),
-    (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),
     el("section", {}, el("h2", {}, "Nodes"), nodes(status, may)),
+    (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),
     sites.length > 1 && el("section", {}, el("h2", {}, "Sites"), table([], sites.map(aSite))),
     failover && failover.kind != "start" && lastFailover(failover),
   ];

@@ -44,3 +44,21 @@ export function turnPage(list) {
   const next = rows.find(row => row.getBoundingClientRect().bottom > box.bottom + 1);
   list.scrollTop = next ? list.scrollTop + next.getBoundingClientRect().top - box.top - (head ? head.offsetHeight : 0) : 0;
 }
+
+/** fillsTheScreen is true in the layout for a TV. In the others, the user scrolls. */
+export const fillsTheScreen = () => getComputedStyle($("board")).display == "grid";
+
+/** fitRows stretches the rows of a grid that overflows, so that it ends with a whole row. */
+export function fitRows(list) {
+  const scrolled = list.scrollTop;
+  list.style.gridAutoRows = "";
+  if (!fillsTheScreen() || list.scrollHeight <= list.clientHeight) return;
+  const gap = parseFloat(getComputedStyle(list).rowGap) || 0, room = list.getBoundingClientRect().height + gap;
+  const rows = Math.max(1, Math.floor(room / (list.lastElementChild.getBoundingClientRect().height + gap)));
+  const pitch = room / rows;
+  list.style.gridAutoRows = `${pitch - gap}px`;
+  list.scrollTop = Math.round(scrolled / pitch) * pitch;
+}
+
+/** grouped spaces a North American number. Other countries' groups vary by area, so their numbers stay as they are. */
+export const grouped = number => number.replace(/^\+1(\d{3})(\d{3})(\d{4})$/, "+1 $1 $2 $3");

@@ -1,5 +1,5 @@
 // Draws a Board.
-import {$, duration, el, fill, percent, setText, timeOfDay} from "./elements.js";
+import {$, duration, el, fill, fitRows, grouped, percent, setText, timeOfDay} from "./elements.js";
 
 const agentStates = {ready: "Ready", busy: "On a call", wrap_up: "Wrap-up", not_ready: "Paused", unavailable: "Phone offline", logged_on: "Logged on"};
 const minBars = 12;
@@ -40,6 +40,7 @@ export function draw(board, options) {
   drawAgents(board.agents(), now, name);
   drawPlot(board.plot);
   setText($("period"), figures.complete ? "Figures since midnight" : `Figures since ${timeOfDay(figures.counted_from)}: there are no earlier records`);
+  ["agents", "waiting", "missed"].map($).forEach(fitRows);
 }
 
 function list(id, none, items) {
@@ -48,7 +49,7 @@ function list(id, none, items) {
 
 /** caller isolates the name, whose characters could otherwise reverse the number beside it. */
 function caller(call, attempts) {
-  const number = el(/^\+?\d+$/.test(call.calling) ? "a" : "bdi", "", call.calling || (call.calling_withheld ? "Withheld" : "Unknown"));
+  const number = el(/^\+?\d+$/.test(call.calling) ? "a" : "bdi", "", grouped(call.calling || "") || (call.calling_withheld ? "Withheld" : "Unknown"));
   if (number.tagName == "A") number.href = "tel:" + call.calling;
   return el("span", "caller", number, attempts > 1 && el("em", "", `×${attempts}`), call.calling_name && el("bdi", "name", call.calling_name));
 }

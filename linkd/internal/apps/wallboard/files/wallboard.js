@@ -1,7 +1,7 @@
 // The wallboard's start: its options, its token, and the line that says whether its data is current.
 import {Board} from "./board.js";
 import {Cluster, Problem} from "./cluster.js";
-import {$, duration, setText, turnPage} from "./elements.js";
+import {$, duration, fillsTheScreen, setText, turnPage} from "./elements.js";
 import {draw} from "./view.js";
 
 const drawMS = 1000, pageMS = 8000;
@@ -72,8 +72,7 @@ function start(token, options) {
     draw(board, options);
   }, drawMS);
   setInterval(() => {
-    const fillsTheScreen = getComputedStyle($("board")).display == "grid"; // else its user scrolls
-    if (fillsTheScreen) document.querySelectorAll(".paged").forEach(turnPage);
+    if (fillsTheScreen()) document.querySelectorAll(".paged").forEach(turnPage);
   }, pageMS);
 }
 
