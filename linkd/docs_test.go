@@ -118,15 +118,15 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
-// The README's index leads to every page of the manual.
+// The index leads to every page of the manual.
 func TestIndexIsComplete(t *testing.T) {
 	all := pages(t)
 	for page := range all {
-		index := "README.md"
+		index, target := "docs/README.md", strings.TrimPrefix(page, "docs/")
 		if strings.HasPrefix(page, "docs/contributing/") {
-			index = "CONTRIBUTING.md"
+			index, target = "CONTRIBUTING.md", page
 		}
-		if strings.HasPrefix(page, "docs/") && !strings.Contains(all[index], "]("+page+")") {
+		if strings.HasPrefix(page, "docs/") && page != index && !strings.Contains(all[index], "]("+target+")") {
 			t.Errorf("%s has no link to %s", index, page)
 		}
 	}
