@@ -21,10 +21,10 @@ func throughputCommand() *cli.Command {
 			"Examples:\n" +
 			"  bench throughput                                                  everything, as `make bench` does\n" +
 			"  bench throughput --rounds 1 --subjects holdline,raft --steady 0   a quick look\n" +
-			"  bench throughput --subjects '' --bursts 0                         only the steady rate",
+			"  bench throughput --subjects '' --bursts 0 --light 0               only the steady rate",
 		Flags: append(common(),
 			&cli.StringFlag{Name: "subjects", Value: strings.Join(rounds.Subjects(), ","), Usage: "comma-separated `NAMES` of the systems to measure; empty runs only the steady rate and bursts"},
-			&cli.IntSliceFlag{Name: "parallel", Value: cli.NewIntSlice(1, 64, 1024), Usage: "calls in parallel, 1 to 1024; may be given more than once"},
+			&cli.IntSliceFlag{Name: "parallel", Value: cli.NewIntSlice(1, 8, 64, 1024), Usage: "calls in parallel, 1 to 1024; may be given more than once"},
 			&cli.IntFlag{Name: "rounds", Value: 3, Usage: "number of rounds; the report shows medians"},
 			&cli.DurationFlag{Name: "warm", Value: 500 * time.Millisecond, Usage: "warm-up before each measurement"},
 			&cli.DurationFlag{Name: "length", Value: 2500 * time.Millisecond, Usage: "duration of each measurement"},
@@ -33,6 +33,7 @@ func throughputCommand() *cli.Command {
 			&cli.IntFlag{Name: "steady", Value: 6000, Usage: "events/s of the steady rate; 0 skips it"},
 			&cli.DurationFlag{Name: "steady-min", Value: 20 * time.Second, Usage: "minimum duration of the steady rate"},
 			&cli.DurationFlag{Name: "steady-max", Value: 250 * time.Second, Usage: "maximum duration of the steady rate; nodes take a Raft snapshot 120 to 240 s after they start"},
+			&cli.DurationFlag{Name: "light", Value: 10 * time.Second, Usage: "duration of the light load, for a client on the leader and one on a follower; 0 skips it"},
 			&cli.IntFlag{Name: "burst", Value: 10000, Usage: "number of events per burst"},
 			&cli.IntFlag{Name: "bursts", Value: 3, Usage: "number of bursts; 0 skips them"},
 		),
@@ -78,6 +79,12 @@ func throughput(c *cli.Context) error {
 			return fmt.Errorf("measure steady load and bursts: %w", err)
 		}
 		r.Felt = &f
+	}
+	if length := c.Duration("light"); length > 0 {
+		r.Light, err = rounds.RunLight(c.Context, o, length)
+		if err != nil {
+			return fmt.Errorf("measure the light load: %w", err)
+		}
 	}
 	r.Finish()
 	return w.publish("throughput.json", r, r.Machine, r.Tables())

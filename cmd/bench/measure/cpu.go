@@ -13,6 +13,7 @@ type CPU struct {
 	load  time.Duration // by this process
 	ours  time.Duration
 	all   time.Duration
+	nodes [3]time.Duration
 	known bool
 }
 
@@ -20,6 +21,7 @@ type CPU struct {
 func StartCPU(pids []int) *CPU {
 	c := &CPU{pids: append([]int{os.Getpid()}, pids...), began: time.Now()}
 	c.load, c.ours = processTime(os.Getpid()), c.used()
+	c.nodes = c.usedByNodes()
 	c.all, c.known = machineTime()
 	return c
 }
@@ -32,11 +34,20 @@ func (c *CPU) used() time.Duration {
 	return sum
 }
 
+func (c *CPU) usedByNodes() (nodes [3]time.Duration) {
+	for i := range min(len(nodes), len(c.pids)-1) {
+		nodes[i] = processTime(c.pids[1+i])
+	}
+	return nodes
+}
+
 // Used are shares of the time that the machine's processors had.
 type Used struct {
 	Ours   float64 `json:"ours"`   // by the measured processes, load included
 	Load   float64 `json:"load"`   // of that, by the process that makes the load
 	Others float64 `json:"others"` // by everything else: it took from what was measured
+	// NodeSeconds is no share, but the CPU time of each of the first three measured processes.
+	NodeSeconds [3]float64 `json:"node_seconds"`
 }
 
 // Stop ends the measurement. Both shares are 0 where they aren't known.
@@ -48,5 +59,9 @@ func (c *CPU) Stop() Used {
 	had := time.Since(c.began).Seconds() * float64(runtime.NumCPU())
 	ours := (c.used() - c.ours).Seconds()
 	load := (processTime(os.Getpid()) - c.load).Seconds()
-	return Used{Ours: ours / had, Load: load / had, Others: max(0, (all-c.all).Seconds()-ours) / had}
+	used := Used{Ours: ours / had, Load: load / had, Others: max(0, (all-c.all).Seconds()-ours) / had}
+	for i, total := range c.usedByNodes() {
+		used.NodeSeconds[i] = (total - c.nodes[i]).Seconds()
+	}
+	return used
 }

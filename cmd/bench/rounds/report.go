@@ -20,6 +20,7 @@ type Report struct {
 	Result
 	Ratios  []Ratio         `json:"ratios"`
 	Felt    *Felt           `json:"felt,omitempty"`
+	Light   *Light          `json:"light,omitempty"`
 	Targets []report.Target `json:"targets"`
 }
 
@@ -55,9 +56,15 @@ func (r *Report) Finish() {
 			want(report.Target{What: "events/s at 1,024 in flight relative to NATS", Want: 1, Unit: " ×", Got: q.PerSecond})
 		case q.Parallel == 1024 && strings.HasSuffix(q.Peer, "-relay"):
 			want(report.Target{What: "events/s at 1,024 in flight relative to " + title(q.Peer), Want: 1.5, Unit: " ×", Got: q.PerSecond})
+		case q.Parallel == 8 && q.Peer == "nats-relay":
+			want(report.Target{What: "events/s at 8 in flight relative to " + title(q.Peer), Want: 0.8, Unit: " ×", Got: q.PerSecond})
 		case q.Parallel == 1 && q.Peer == "raft":
 			want(report.Target{What: "p50 at 1 in flight relative to raft, one entry per event", Want: 1.3, AtMost: true, Unit: " ×", Got: q.P50})
 		}
+	}
+	if l := r.Light; l != nil {
+		ratio := measure.Ratio(float64(l.Follower.P50), float64(l.Leader.P50))
+		want(report.Target{What: "p50 on a follower relative to the leader", Want: 1.5, AtMost: true, Unit: " ×", Got: ratio})
 	}
 	if f := r.Felt; f != nil {
 		if s := f.Steady; s.Events > 0 {
@@ -86,6 +93,12 @@ func (r *Report) Tables() []*report.Table {
 	}
 	if len(r.Ratios) > 0 {
 		out = append(out, r.ratios())
+	}
+	if len(r.Logs) > 0 {
+		out = append(out, r.cpu())
+	}
+	if r.Light != nil {
+		out = append(out, r.Light.table())
 	}
 	if r.Felt != nil {
 		out = append(out, r.felt())
@@ -144,6 +157,22 @@ func (r *Report) figures() *report.Table {
 		}
 		t.Notes = append(t.Notes, fmt.Sprintf("A Holdline event takes %.0f bytes in the Raft log on average, a peer's event %d; a Holdline entry holds %s events on average over all loads.",
 			measure.Median(size), r.Payload, report.Number(measure.Median(per))))
+	}
+	return t
+}
+
+func (r *Report) cpu() *report.Table {
+	t := &report.Table{Title: "Holdline's CPU time per event, in µs", Head: []string{"in flight", "leader", "follower", "follower"}}
+	for _, n := range r.loads() {
+		row := []string{fmt.Sprint(n)}
+		for node := range t.Head[1:] {
+			var perEvent []float64
+			for _, f := range r.of(Holdline, n).Rounds {
+				perEvent = append(perEvent, measure.Ratio(1e6*f.CPU.NodeSeconds[node], float64(f.Events)))
+			}
+			row = append(row, report.Number(measure.Median(perEvent)))
+		}
+		t.Row(row...)
 	}
 	return t
 }
