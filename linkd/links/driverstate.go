@@ -17,6 +17,9 @@ type driverState struct {
 
 func (s driverState) view() *fsm.State { return s.m.o.Replica.View() }
 
+// Cluster is for callgraph.Neighbours.
+func (s driverState) Cluster() (v *fsm.State, sw string) { return s.view(), s.sw }
+
 func (s driverState) device(id string) *fsm.Device {
 	d, _ := s.view().Device(s.sw, id)
 	return d

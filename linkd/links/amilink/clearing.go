@@ -13,7 +13,9 @@ import (
 
 // bystanders returns the channels of a call's parties that do not consult.
 func (p *picture) bystanders(c *callgraph.Call) []*callgraph.Channel {
-	return slices.DeleteFunc(slices.Clone(c.Members()), func(x *callgraph.Channel) bool { return x.IsWire() || x.Listens || p.HeldCall(x) != nil })
+	return slices.DeleteFunc(slices.Clone(c.Members()), func(x *callgraph.Channel) bool {
+		return x.IsWire() || x.Listens || p.HeldCall(x) != nil || !c.MayClear(x)
+	})
 }
 
 // clearsConsulters returns the consulting channels that a ClearCall or ClearConnection takes out of its
@@ -25,8 +27,11 @@ func (r *request) clearsConsulters() []*callgraph.Channel {
 	}
 	of, device := r.Picture.Calls[r.First.Call], r.Picture.Resolve(r.First.Device)
 	others := r.Picture.bystanders(of)
-	last := len(others) == 1 && others[0].Device == device
+	last := len(others) == 1 && of.Shown(others[0].Device) == device
 	return slices.DeleteFunc(r.Picture.Consulters(of), func(x *callgraph.Channel) bool {
+		if x.IsForeign() {
+			return true
+		}
 		return r.Request.Service == fsmpb.Service_CLEAR_CONNECTION && x.Device != device && !(last && x.Swapped && x.Call == of)
 	})
 }

@@ -1,6 +1,7 @@
 package amilink
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -80,6 +81,10 @@ func (d drawing) addChannels(bridges []*ami.Message) (idle []*callgraph.Channel)
 			r.Caller, r.Answered = !outgoing, outgoing
 		}
 		r.Dialled = strings.HasPrefix(app, "App") || outgoing && (r.Ringing || r.Answered)
+		if !r.Dialled {
+			r.Dialplan, _ = d.dialplanOf(m)
+			r.Origin = cmp.Or(d.Neighbours.OfNumber(r.Exten), r.Dialplan)
+		}
 		if c := d.listing.Add(r); r.Bridge.Kind == callgraph.AgentBridge {
 			idle = append(idle, c)
 		}

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/setting"
 )
 
 // Asterisk's names and IDs of channels.
@@ -20,6 +22,8 @@ func asterisk() callgraph.Dialect {
 func directoryOf(state driver.State, own *Settings) callgraph.Directory {
 	d := callgraph.NewDirectory(state, asterisk())
 	d.Context, d.Variables, d.AgentIDs = own.Context, own.Variables.Items(), own.AgentIDs
+	d.Neighbours = callgraph.NewNeighbours(state, func(o []*fsmpb.Option) string { return setting.Of[Settings](o).Context })
+	d.Owner = d.Neighbours.OfName
 	return d
 }
 

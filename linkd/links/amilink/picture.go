@@ -32,7 +32,7 @@ func (p *picture) Take(m *ami.Message) {
 	p.Apply(m.Time(), func() {
 		if f := handlers[m.Event()]; f != nil {
 			p.tenantID = p.tenantID || m.Event() == "Newchannel" && m.Get("Tenantid") != ""
-			p.known(m)
+			p.locate(p.known(m), m)
 			f(p, m)
 		}
 	})
@@ -93,6 +93,7 @@ var handlers = map[string]func(*picture, *ami.Message){
 func (p *picture) newChannel(m *ami.Message) {
 	if c := p.seen(m, ""); c != nil {
 		p.Create(c, m.Get("Context"), m.Get("Exten"), m.Get("Linkedid") == c.ID)
+		p.locate(c, m)
 	}
 }
 

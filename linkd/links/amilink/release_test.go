@@ -8,13 +8,21 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/ami"
 	"google.golang.org/protobuf/proto"
 )
 
-// digest is a checksum of the facts and notes that a recording produces at feature level 12.
-func digest(t *testing.T, name string) string {
-	events, _, _ := recorded(t, name)
-	p, sum := draw(before(t), everybody, nobody), sha256.New()
+// digest is a checksum of the facts and notes that a recording produces at a feature level.
+func digest(t *testing.T, name string, level uint32) string {
+	var events []*ami.Message
+	names := everybody
+	names.Level, names.Scope = func() uint32 { return level }, scope{}
+	if strings.Contains(name, "@") {
+		events, names = neighbourFlow(t, name, level)
+	} else {
+		events, _, _ = recorded(t, name)
+	}
+	p, sum := draw(before(t), names, nobody), sha256.New()
 	p.Emit = func(f *fsmpb.Fact) {
 		b, err := proto.MarshalOptions{Deterministic: true}.Marshal(f)
 		if err != nil {
@@ -30,16 +38,18 @@ func digest(t *testing.T, name string) string {
 }
 
 // During a rolling upgrade, nodes of both releases must derive the same facts and read each other's
-// checkpoints. The checksums were made by the driver of release 0.12, and never change.
-func TestLevel12HasTheFactsAndNotesOfItsRelease(t *testing.T) {
-	text, err := os.ReadFile("testdata/level12.sums")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, line := range words(string(text)) {
-		name, want, _ := strings.Cut(line, " ")
-		if got := digest(t, name); got != want {
-			t.Errorf("%s: checksum %s, want %s", name, got, want)
+// checkpoints. The checksums were made by each release's own driver, and never change.
+func TestClosedLevelsHaveTheFactsAndNotesOfTheirReleases(t *testing.T) {
+	for _, level := range []uint32{12, 13} {
+		text, err := os.ReadFile(fmt.Sprintf("testdata/level%d.sums", level))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, line := range words(string(text)) {
+			name, want, _ := strings.Cut(line, " ")
+			if got := digest(t, name, level); got != want {
+				t.Errorf("level %d, %s: checksum %s, want %s", level, name, got, want)
+			}
 		}
 	}
 }

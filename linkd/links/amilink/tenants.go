@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/transport/ami"
 )
 
 // Tenants of one Asterisk have the same extension numbers in different contexts. A number in a queue
@@ -128,6 +129,34 @@ func (p *picture) hasTenants() bool {
 		}
 	}
 	return false
+}
+
+// dialplanOf returns the tenant whose dialplan an event's or a row's channel runs. Another tenant's public
+// number may lead to contexts that are not configured, so that counts at once, and is returned too.
+func (p *picture) dialplanOf(m *ami.Message) (side callgraph.Side, number string) {
+	side, exten := p.Neighbours.OfContext(m.Get("Context")), m.Get("Exten")
+	if side == callgraph.ForeignSide || strings.HasSuffix(m.Get("Channel"), ";1") {
+		return side, ""
+	}
+	if p.Neighbours.OfNumber(exten) == callgraph.ForeignSide && p.DN(exten) == "" {
+		return callgraph.ForeignSide, exten
+	}
+	return side, ""
+}
+
+// locate takes the place in the dialplan of an event's channel, which may be nil. One that is bridged or
+// is being called runs no dialplan, and has a former place or its endpoint's context.
+func (p *picture) locate(c *callgraph.Channel, m *ami.Message) {
+	if !c.InCall() || c.Bridge != "" || c.Dialler != nil {
+		return
+	}
+	side, number := p.dialplanOf(m)
+	if side == callgraph.NoSide && c.Caller && !c.IsShared() { // another tenant may send the number to a carrier
+		side = p.Neighbours.OfNumber(m.Get("Exten"))
+	}
+	if c.IsWire() || c.Talks() {
+		p.Locate(c, side, number)
+	}
 }
 
 // tenantSign is the result of a search of all endpoints and members, which is too slow for each call.

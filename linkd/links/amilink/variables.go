@@ -113,6 +113,9 @@ func (r *request) assignments() (list []ami.Header, skipped bool) {
 func (r *request) setVariables(c *callgraph.Call) (list []ami.Action) {
 	set, _ := r.assignments()
 	for _, x := range c.Members() {
+		if x.IsShared() {
+			continue
+		}
 		for _, v := range set {
 			if !x.Hanging && r.Picture.HeldCall(x) == nil && (x.Talks() || x.Visit != nil) {
 				list = append(list, setvar(x.ID, v.Key, v.Value))

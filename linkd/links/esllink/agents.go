@@ -132,17 +132,17 @@ func (p *picture) callCenter(c *callgraph.Channel, e esl.Event) {
 		}
 	case (action == "member-queue-start" || action == "member-queue-resume") && advance(&caller.MoveEvent, e):
 		p.joinQueue(caller, queue, e)
-	case action == "member-queue-end" && e["CC-Cause"] == "Cancel" && caller.Queue == p.Resolve(queue) && advance(&caller.MoveEvent, e):
+	case action == "member-queue-end" && e["CC-Cause"] == "Cancel" && caller.Queue == p.QueueDevice(caller, queue) && advance(&caller.MoveEvent, e):
 		p.exitQueue(caller, e["CC-Cancel-Reason"])
 	}
 	p.concerned = p.concerned || own || a != nil
 }
 
 func (p *picture) joinQueue(c *callgraph.Channel, queue string, e esl.Event) {
-	if c.Queue != "" && c.Queue != p.Resolve(queue) { // the end of its last visit is still to come
+	if c.Queue != "" && c.Queue != p.QueueDevice(c, queue) { // the end of its last visit is still to come
 		p.exitQueue(c, "")
 	}
-	p.leavePeer(c, p.Resolve(queue))
+	p.leavePeer(c, p.QueueDevice(c, queue))
 	var waiting int32 = 1
 	for _, x := range p.Channels {
 		if x != c && x.Queue == p.Resolve(queue) {

@@ -118,6 +118,8 @@ func (p *picture) transferOnHangup(c *callgraph.Channel, e esl.Event) {
 	switch second := p.Touch(e[variable+"refer_uuid"]); {
 	case second != nil && second != c:
 		p.transfer(c, second, p.peer(c))
+	case c.IsForeign() && isReplaced(e):
+		p.BlindTransfer(c, external)
 	case e[variable+"transfer_disposition"] == "replaced":
 		if first := p.heldBy(c, p.Channels[strings.TrimPrefix(e[variable+"transfer_to"], "satt:")]); first != nil {
 			p.transfer(first, c, p.peer(first))

@@ -144,10 +144,11 @@ func (r *request) endConsultation() error {
 	return r.until(func(p *picture) bool { return r.Joined(p.Graph, active, held) }, commands...)
 }
 
-// hangUp returns the commands that end some channels, except one.
+// hangUp returns the commands that end some channels of a call, except one and those that are
+// another tenant's to end.
 func hangUp(channels []*callgraph.Channel, except *callgraph.Channel) (commands []esl.Command) {
 	for _, c := range channels {
-		if c != except {
+		if c != except && c.Call.MayClear(c) {
 			commands = append(commands, esl.API("uuid_kill %s", esl.ID(c.ID)))
 		}
 	}

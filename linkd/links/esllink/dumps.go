@@ -57,7 +57,7 @@ func (d drawing) selectRows() []esl.Event {
 	for count := -1; count < len(own); {
 		count = len(own)
 		for _, e := range all {
-			group := []string{e[channelID], d.diallerOf(e), d.peerOf(e), e[variable+"other_loopback_leg_uuid"]}
+			group := []string{e[channelID], d.diallerOf(e), d.peerOf(e), d.otherHalf(e)}
 			if slices.ContainsFunc(group, func(id string) bool { return own[id] }) || count == 0 && d.isOwn(e) {
 				for _, id := range slices.DeleteFunc(group, func(id string) bool { return id == "" }) {
 					own[id] = true
@@ -78,6 +78,20 @@ func (d drawing) diallerOf(e esl.Event) string {
 	id := diallerOf(e)
 	if id != "" && d.byID[id] == nil {
 		return d.heirs[id]
+	}
+	return id
+}
+
+// isForeignCaller reports whether a dump's channel is another tenant's loopback into the public context.
+func (d drawing) isForeignCaller(e esl.Event) bool {
+	return d.callsPublicNumber(e) && !d.isOwn(d.byID[e[variable+"other_loopback_leg_uuid"]])
+}
+
+// otherHalf returns the other channel of a dump's loopback, unless the graph ends between the two.
+func (d drawing) otherHalf(e esl.Event) string {
+	id := e[variable+"other_loopback_leg_uuid"]
+	if d.isForeignCaller(e) || d.isForeignCaller(d.byID[id]) {
+		return ""
 	}
 	return id
 }
@@ -124,8 +138,11 @@ func (d drawing) add(e esl.Event) {
 	outbound, answered := isOutbound(e), isAnswered(e)
 	r := callgraph.Row{
 		Sighting: d.sighting(e), Linked: d.callOf(e), Exten: e[variable+requestedTo], Bridge: d.bridgeOf(e), Held: e["Channel-Call-State"] == "HELD",
-		Caller: !outbound || answered && diallerOf(e) == "", Dialled: outbound, Answered: outbound && answered,
+		Caller: !outbound || answered && diallerOf(e) == "", Dialled: outbound, Answered: outbound && answered, Dialplan: d.dialplanOf(e),
 		Ringing: outbound && !answered && (e["Channel-Call-State"] == "RINGING" || e["Channel-Call-State"] == "EARLY"),
+	}
+	if d.isForeignCaller(e) {
+		r.Sighting = asForeignCaller(r.Sighting, e)
 	}
 	if !outbound {
 		r.Exten, r.Runs = dialled(e), r.Bridge.ID == "" && e[variable+"current_application"] != "bridge"
@@ -146,7 +163,7 @@ func (d drawing) add(e esl.Event) {
 
 // connect joins a channel with its bridge, its other half and its caller.
 func (d drawing) connect(c *callgraph.Channel, e esl.Event) {
-	d.Pair(c, d.Channels[e[variable+"other_loopback_leg_uuid"]])
+	d.Pair(c, d.Channels[d.otherHalf(e)])
 	d.listing.Bridged(c, false)
 	switch by := d.Channels[d.diallerOf(e)]; {
 	case c.Dialled && diallerOf(e) == "":

@@ -44,7 +44,7 @@ var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State C
 	dialed_user dialed_domain sip_gateway_name sip_req_user sip_term_status sip_hangup_disposition originator ent_originate_aleg_uuid
 	other_loopback_leg_uuid group_confirm_key endpoint_disposition originate_disposition transfer_destination transfer_disposition transfer_to refer_uuid
 	att_xfer_kill_uuid soft_holding_uuid bridge_uuid last_bridge_hangup_cause current_application current_application_data
-	cc_member_session_uuid cc_queue cc_agent`)...)
+	cc_member_session_uuid cc_queue cc_agent transfer_history loopback_hangup_cause`)...)
 
 func variables(names ...string) (list []string) {
 	for _, name := range strings.Fields(strings.Join(names, " ")) {
@@ -71,6 +71,7 @@ func newTenant(state driver.State, own *Settings) *tenant {
 		Parse: parseName, IsEndpoint: func(string) bool { return true }, Compare: strings.Compare, Predates: func(_, _ string) bool { return false },
 		Namespace: "urn:holdline:freeswitch", ListsHolds: true, ListsRegistered: true,
 	})}
+	t.names.Owner, t.names.Neighbours = t.ownerOf, callgraph.NewNeighbours(state, contextOf)
 	if t.names.Variables, t.scope = own.Variables.Items(), t.names.Scope; t.scope != nil {
 		t.names.Scope = wholeGraph{t.scope}
 	}
@@ -154,7 +155,7 @@ const external = "external"
 
 // sighting describes an event's channel. A checkpoint keeps only its name, so that is made for parseName.
 func (t *tenant) sighting(e esl.Event) callgraph.Sighting {
-	s, endpoint := callgraph.Sighting{ID: e[channelID], Phase: "Down"}, external
+	s, endpoint := callgraph.Sighting{ID: e[channelID], Phase: "Down", Origin: t.originOf(e)}, external
 	if isOutbound(e) { // its caller ID is the caller's
 		s.Number, _, _ = strings.Cut(e["Channel-Name"][strings.LastIndexByte(e["Channel-Name"], '/')+1:], "@")
 	} else {
@@ -167,6 +168,9 @@ func (t *tenant) sighting(e esl.Event) callgraph.Sighting {
 	case user == "":
 	case domain != t.domain:
 		s.Number = user + "@" + domain
+		if t.names.HasBoundaries() {
+			endpoint = s.Number
+		}
 	case callgraph.IsNumber(user) || isOutbound(e):
 		endpoint, s.Number = user, user
 	default: // it may be a trunk that authenticates

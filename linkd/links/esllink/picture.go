@@ -79,7 +79,7 @@ func (p *picture) change(c *callgraph.Channel, e esl.Event) {
 			p.RetrieveSoon(c)
 		}
 	case "CHANNEL_BRIDGE":
-		p.bridged(p.Touch(e["Bridge-A-Unique-ID"]), p.Touch(e["Bridge-B-Unique-ID"]), e)
+		p.bridged(p.Touch(e["Bridge-A-Unique-ID"]), p.bridgedPeer(c, e["Bridge-B-Unique-ID"]), e)
 	case "CHANNEL_EXECUTE":
 		p.execute(c, e)
 	case "CHANNEL_EXECUTE_COMPLETE":
@@ -114,11 +114,12 @@ func (p *picture) see(e esl.Event) *callgraph.Channel {
 		c = p.create(e)
 	}
 	p.Recover(c)
-	if c.Pair == nil && isLoopback(e) {
+	if c.Pair == nil && c.IsWire() {
 		p.Pair(c, p.Touch(e[variable+"other_loopback_leg_uuid"]))
 	}
 	c.Withheld = c.Withheld || !isOutbound(e) && withholds(e)
-	if c.InCall() && !c.Consulting && (c.Call.Caller() == c || c.Call.Caller() == nil) {
+	p.locate(c, e)
+	if hasCallData(c) {
 		for _, name := range p.Variables {
 			if value := e[variable+name]; value != "" {
 				p.SetData(c, name, value)
@@ -133,7 +134,10 @@ func (p *picture) see(e esl.Event) *callgraph.Channel {
 
 // owns reports whether a new channel is the tenant's, or is joined to one that is.
 func (p *picture) owns(e esl.Event) bool {
-	for _, id := range []string{diallerOf(e), e[variable+"other_loopback_leg_uuid"], e["Bridge-B-Unique-ID"]} {
+	if other := p.Channels[e[variable+"other_loopback_leg_uuid"]]; other != nil && other.IsWire() {
+		return true
+	}
+	for _, id := range []string{diallerOf(e), e["Bridge-B-Unique-ID"]} {
 		if p.Channels[id] != nil {
 			return true
 		}
@@ -147,7 +151,11 @@ func (p *picture) owns(e esl.Event) bool {
 }
 
 func (p *picture) create(e esl.Event) *callgraph.Channel {
-	c := p.See(p.sighting(e))
+	s := p.sighting(e)
+	if p.callsPublicNumber(e) && p.Channels[e[variable+"other_loopback_leg_uuid"]] == nil {
+		s = asForeignCaller(s, e)
+	}
+	c := p.See(s)
 	if !isOutbound(e) {
 		c.Withheld = withholds(e)
 		p.Create(c, e["Caller-Context"], dialled(e), true)
@@ -159,6 +167,7 @@ func (p *picture) create(e esl.Event) *callgraph.Channel {
 	case from != nil:
 		if e[variable+"cc_member_session_uuid"] != from.ID && !hasEnded(e) && advance(&from.MoveEvent, e) {
 			p.beforeDial(from, c)
+			p.Locate(from, p.dialplanOf(e), "") // its EXECUTE may still be on its way
 		}
 		if c.IsWire() { // any other channel's device is its number
 			to = e[destination]

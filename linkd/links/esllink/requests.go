@@ -191,7 +191,7 @@ func (r *request) dialVariables() *esl.Variables {
 func (r *request) setData(call *callgraph.Call) (list []esl.Command) {
 	for name, value := range r.data {
 		for _, x := range call.Members() {
-			if x.Talks() && !x.Consulting {
+			if x.Talks() && !x.Consulting && !x.IsShared() {
 				list = append(list, esl.API("uuid_setvar %s %s %s", esl.ID(x.ID), esl.Name(name), value))
 			}
 		}
@@ -275,7 +275,7 @@ func (r *request) clear() error {
 		call := p.Calls[r.First.GetCall()]
 		commands = hangUp(r.Channels(p.Graph), nil)
 		for _, x := range p.Consulters(call) {
-			if r.Request.Service == fsmpb.Service_CLEAR_CALL || x.Device == p.Resolve(r.First.Device) {
+			if !x.IsForeign() && (r.Request.Service == fsmpb.Service_CLEAR_CALL || x.Device == p.Resolve(r.First.Device)) {
 				commands = hangUp(call.Channels, x)
 			}
 		}

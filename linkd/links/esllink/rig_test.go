@@ -211,7 +211,7 @@ func (p *pbx) sent() (commands []string) {
 
 const requestTimeout = 3 * time.Second
 
-var dns = []string{"101", "102", "103", "104", "105", "600", "601", "602"}
+var dns = []string{"101", "102", "103", "104", "105", "111", "600", "601", "602"}
 
 // cluster is the replicated state of one switch: the facts, each once, and their notes.
 type cluster struct {
@@ -222,10 +222,11 @@ type cluster struct {
 	notes map[string]string
 	parts map[string][]driver.Part
 	epoch uint64
+	level uint32
 }
 
 func newCluster() *cluster {
-	return &cluster{heard: make(map[string]*fsmpb.Fact), notes: make(map[string]string), parts: make(map[string][]driver.Part)}
+	return &cluster{level: fsm.MaxLevel, heard: make(map[string]*fsmpb.Fact), notes: make(map[string]string), parts: make(map[string][]driver.Part)}
 }
 
 func locked[T any](k *cluster, f func() T) T {
@@ -237,7 +238,7 @@ func locked[T any](k *cluster, f func() T) T {
 func (k *cluster) Wanted(device string) bool { return slices.Contains(dns, device) }
 func (k *cluster) Aliases(string) []string   { return nil }
 func (k *cluster) Compared(uint64) bool      { return false }
-func (k *cluster) Level() uint32             { return fsm.LevelFreeSWITCH }
+func (k *cluster) Level() uint32             { return k.level }
 func (k *cluster) KeepsNotes() bool          { return true }
 func (k *cluster) HasJournal() bool          { return true }
 func (k *cluster) PublicNumbers() []string   { return nil }

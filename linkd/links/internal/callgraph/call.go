@@ -30,6 +30,11 @@ type Call struct {
 	sinceMS   int64 // while it is tentative: when its caller was first seen
 	direction fsmpb.Course_Direction
 
+	outer         Part     // stands for the foreign parties; without a Device, none has been reported
+	withheldOuter string   // the outer party's device, if the caller after whom it is named has withheld that
+	exit          string   // the public number by which a channel has last left for another tenant, if known
+	foreignData   []string // digests of the values that other tenants have set on its channels
+
 	Variables map[string]string // attached data on its channels
 	unsent    []string          // variables that no event has carried yet
 }
@@ -151,6 +156,9 @@ func (g *Graph) update(c *Call, device string, w detail) {
 	if was == is {
 		return
 	}
+	if !isForeign(device) && c.isHidden() {
+		g.admit(c, "")
+	}
 	back := was == fsmpb.ConnectionState_NULL && slices.Contains(c.left, device)
 	typ := eventOf(was, is, w.to != nil, c.Calling == device && !back)
 	if typ != fsmpb.EventType_ORIGINATED && typ != fsmpb.EventType_CONNECTION_CLEARED { // a hang-up has begun it already
@@ -166,6 +174,7 @@ func (g *Graph) update(c *Call, device string, w detail) {
 		c.Parts = append(c.Parts, x)
 	}
 	x.State = is
+	g.settleLater(c)
 	first := was == fsmpb.ConnectionState_NULL && g.Wanted(device) && g.watched(c, device) == ""
 	if first && !g.AsReleased() { // the state ignores variables that are set while no party is monitored
 		c.unsent = slices.Sorted(maps.Keys(c.Variables))
@@ -237,6 +246,10 @@ var causes = map[fsmpb.EventType]string{
 
 // report produces an event of a call, if a monitored device is or was in it, or if it is followed.
 func (g *Graph) report(c *Call, typ fsmpb.EventType, device string, w detail) {
+	if isForeign(device) {
+		g.reportForeign(c, typ, w.cause)
+		return
+	}
 	via := g.via(c, device)
 	if via == "" {
 		if !c.tentative {
@@ -253,8 +266,11 @@ func (g *Graph) report(c *Call, typ fsmpb.EventType, device string, w detail) {
 func (g *Graph) event(c *Call, typ fsmpb.EventType, device, via string, w detail) *fsmpb.CallEvent {
 	e := &fsmpb.CallEvent{
 		Type: typ, Via: via, Subject: &fsmpb.SwitchConn{Call: c.Name, Device: device}, Device: party(cmp.Or(w.by, device)),
-		Linkage: c.Name, Cause: cmp.Or(w.cause, causes[typ], "normal"), Calling: partyOr(c.Calling), Called: partyOr(c.Called),
+		Linkage: c.Name, Cause: cmp.Or(w.cause, causes[typ], "normal"), Calling: c.callingParty(), Called: partyOr(c.Called),
 		NewDestination: w.to, Local: c.state(via), HasLocal: true, Withheld: g.withheldIn(c),
+	}
+	if isForeign(w.to.GetId()) {
+		e.NewDestination = partyOr(c.outer.Device)
 	}
 	if w.last != "" {
 		e.LastRedirection = party(w.last)
@@ -300,6 +316,9 @@ func (g *Graph) watched(c *Call, but string) string {
 	return ""
 }
 
+// callingParty returns the caller as clients know it.
+func (c *Call) callingParty() *fsmpb.Party { return partyOr(c.Shown(c.Calling)) }
+
 func party(device string) *fsmpb.Party {
 	return &fsmpb.Party{Kind: fsmpb.Party_DEVICE, Id: device}
 }
@@ -328,6 +347,7 @@ func (g *Graph) enter(x *Channel, c *Call) {
 	if from := x.Call; from != nil {
 		from.Channels = slices.DeleteFunc(from.Channels, func(y *Channel) bool { return y == x })
 		g.endIfEmpty(from)
+		g.settleLater(from)
 	}
 	if x.Call = c; c != nil {
 		c.Channels = append(c.Channels, x)
@@ -341,7 +361,8 @@ func (g *Graph) absorb(into, from *Call) {
 	into.followed = into.followed || from.followed
 	into.inherit(from)
 	g.changed.call(from)
-	from.Parts = nil
+	into.exit = cmp.Or(into.exit, from.exit)
+	from.Parts, from.outer = nil, Part{}
 	for _, x := range slices.Clone(from.Channels) {
 		g.enter(x, into)
 	}

@@ -29,7 +29,7 @@ func (c *Channel) noteName(name string) {
 // showsOwnNumber reports whether a caller ID is still the party's. An outbound route replaces that of a
 // forwarded caller with the company's.
 func (c *Channel) showsOwnNumber(number string) bool {
-	return !c.isExternal() || c.Dialled || !IsNumber(number) || sameNumber(number, c.Device) || c.Call.Part(c.Device) == nil || c.Preset && c.Device == c.Endpoint
+	return !c.isExternal() || c.Dialled || !IsNumber(number) || sameNumber(number, plainDevice(c.Device)) || c.Call.Part(c.Device) == nil || c.Preset && c.Device == c.Endpoint
 }
 
 // addCallerName adds the calling party's name to the events that present a call to a device, and to
@@ -43,7 +43,7 @@ func (c *Call) addCallerName(e *fsmpb.CallEvent, namespace string) {
 		return
 	}
 	name := printable(caller.callerName)
-	if name == "" || name == caller.Device {
+	if name == "" || name == plainDevice(caller.Device) {
 		return
 	}
 	e.Data = &fsmpb.CallData{Variables: []*fsmpb.Variable{{Name: nameElement, Value: []byte(name)}}}

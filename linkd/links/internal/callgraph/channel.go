@@ -60,6 +60,7 @@ type Channel struct {
 	recalled   bool     // it rings because that transfer failed
 
 	// Queues and the dialplan.
+	dialplan   Side   // the tenant whose dialplan it has last run, or that has dialled it
 	Queue      string // the device of the queue or route point where it waits
 	Visit      *Visit // its stay at that route point
 	App        string // the device of the dialplan application that answered it
@@ -114,6 +115,7 @@ type Sighting struct {
 	Number, CallerName string // its caller ID
 	Context            string // in the dialplan
 	Phase              string
+	Origin             Side // the tenant whose dialplan has first had it, if the PBX shows that
 }
 
 // See returns the channel of a sighting, and creates it if necessary: events of one moment come in no
@@ -130,6 +132,7 @@ func (g *Graph) See(s Sighting) *Channel {
 		c = &Channel{ID: strings.Clone(s.ID), Name: strings.Clone(s.Name)}
 		c.parsed = g.Dialect.Parse(c.Name)
 		g.identify(c, s.Number, s.Context)
+		g.findOwner(c, s.Origin)
 		c.Call = g.newCall(c.ID)
 		c.Call.Channels = append(c.Call.Channels, c)
 		g.Channels[c.ID] = c
@@ -139,6 +142,9 @@ func (g *Graph) See(s Sighting) *Channel {
 	}
 	if s.Phase != "" && s.Phase != c.Phase {
 		c.Phase = strings.Clone(s.Phase)
+	}
+	if c.isAway() && !c.IsForeign() && !c.Phone {
+		return c // another tenant's dialplan may have changed its caller ID
 	}
 	g.renumber(c, s.Number)
 	if g.corrects() && !c.showsOwnNumber(s.Number) {
@@ -282,9 +288,16 @@ func (g *Graph) IsAlone(c *Channel) bool { return len(g.Bridges[c.Bridge]) < 2 }
 // withheldIn lists the parties of a call that withhold their numbers from a monitored device. A phone
 // that withholds it on an outgoing call hides nothing from the clients.
 func (g *Graph) withheldIn(c *Call) (devices []string) {
+	if c.Crosses() && c.withheldOuter == c.outer.Device {
+		devices = append(devices, c.withheldOuter)
+	}
 	for _, x := range c.Channels {
-		if x.Withheld && !x.IsWire() && !slices.Contains(devices, x.Device) && (!x.Phone || g.watched(c, x.Device) != "") {
-			devices = append(devices, x.Device)
+		device := plainDevice(x.Device)
+		if !x.Withheld || x.IsWire() || device != c.Shown(x.Device) {
+			continue
+		}
+		if !slices.Contains(devices, device) && (x.isExternal() || g.watched(c, device) != "") {
+			devices = append(devices, device)
 		}
 	}
 	return devices

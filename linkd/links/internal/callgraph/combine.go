@@ -43,7 +43,7 @@ func (g *Graph) Confirmed(known *Graph) func(id string) bool {
 	agrees := make(map[string]bool) // by root
 	for _, from := range []*Graph{g, known} {
 		for id, x := range from.Channels {
-			if from.mayBeUnlisted(x) {
+			if from.mayBeUnlisted(x) || x.isBeyond() && known.Channels[id] == nil {
 				continue
 			}
 			c, d := known.Channels[id], g.Channels[id]

@@ -22,8 +22,11 @@ func (d Directory) corrects() bool { return d.at(fsm.LevelFollowedCalls) }
 
 // mayFollow reports whether a call is followed, or would be from its next event on.
 func (g *Graph) mayFollow(c *Call) bool {
-	if c.followed || !g.Follows() {
+	if c.followed || !g.Follows() || c.isHidden() {
 		return c.followed
+	}
+	if len(c.Parts)+len(c.left) == 0 && slices.ContainsFunc(c.Channels, (*Channel).isBeyond) {
+		return false // its first party shows whether it is hidden
 	}
 	isDN := func(x *Part) bool { return g.Wanted(x.Device) }
 	return c.via != "" || slices.ContainsFunc(c.Parts, isDN) || g.owns(c)
@@ -64,14 +67,14 @@ func (c *Call) course(device string) *fsmpb.Course {
 		}
 		states[device].State = state
 	}
-	for _, x := range c.Parts {
+	for _, x := range c.shownParts() {
 		set(x.Device, x.State)
 	}
 	for _, x := range c.Channels {
-		if x.exited != "" {
+		if x.exited != "" && !isForeign(x.exited) {
 			set(x.exited, fsmpb.ConnectionState_QUEUED_STATE)
 		}
-		if x.announcing && x.state() != fsmpb.ConnectionState_NULL {
+		if x.announcing && !x.IsForeign() && x.state() != fsmpb.ConnectionState_NULL {
 			set(x.Device, fsmpb.ConnectionState_ALERTING)
 			course.Silent = course.Silent || x.Device == device
 		}
@@ -84,7 +87,7 @@ func (c *Call) course(device string) *fsmpb.Course {
 
 // supplement reports an event of a followed call to applications alone.
 func (g *Graph) supplement(c *Call, typ fsmpb.EventType, device string, w detail) {
-	if g.follow(c) {
+	if !isForeign(device) && g.follow(c) {
 		g.send(c, g.event(c, typ, device, "", w), w)
 	}
 }
@@ -109,7 +112,7 @@ func (g *Graph) begin(c *Call) {
 	c.tentative, c.sinceMS = false, 0
 	g.changed.call(c)
 	if c.Part(c.Calling) != nil && g.followFromStart(c) {
-		g.supplement(c, fsmpb.EventType_ORIGINATED, c.Calling, detail{more: func(e *fsmpb.CallEvent) { e.Course.AgeMs = age }})
+		g.supplement(c, fsmpb.EventType_ORIGINATED, c.Shown(c.Calling), detail{more: func(e *fsmpb.CallEvent) { e.Course.AgeMs = age }})
 	}
 }
 
@@ -120,7 +123,7 @@ func (g *Graph) firstParty(c *Call, device string, typ fsmpb.EventType) {
 	}
 	x := c.Find(func(x *Channel) bool { return x.Device == device })
 	switch {
-	case x == nil || !g.corrects():
+	case x == nil || x.IsForeign() || !g.corrects():
 		return
 	case c.clicked && !x.Phone:
 		c.direction = fsmpb.Course_OUTBOUND // a dialler calls the customer first
@@ -146,13 +149,13 @@ func withState(device string, state fsmpb.ConnectionState) func(*fsmpb.CallEvent
 // fromPhone reports whether a call's only party so far is the phone that has made it.
 func (c *Call) fromPhone() bool {
 	x := c.Caller()
-	return x != nil && x.Phone && len(c.Parts) == 1 && len(c.left) == 0
+	return x != nil && !x.isExternal() && len(c.Parts) == 1 && len(c.left) == 0
 }
 
-// reachesService notes that a call reaches an application or a queue, whose number need not be a DN.
-func (g *Graph) reachesService(c *Call) {
-	if g.corrects() && c.fromPhone() {
-		c.direction = fsmpb.Course_INTERNAL
+// reachesService notes that a channel reaches an application or a queue, whose number need not be a DN.
+func (g *Graph) reachesService(c *Channel) {
+	if g.corrects() && c.Call.fromPhone() && !c.isAway() {
+		c.Call.direction = fsmpb.Course_INTERNAL
 	}
 }
 
@@ -221,7 +224,7 @@ func (g *Graph) reportEndings() {
 // listing returns an event without a type, which only describes a call to applications.
 func (g *Graph) listing(c *Call) *fsmpb.Fact {
 	e := g.event(c, fsmpb.EventType_EVENT_UNKNOWN, "", "", detail{})
-	e.Course, e.Calling = c.course(""), partyOr(cmp.Or(c.Calling, c.Parts[0].Device))
+	e.Course, e.Calling = c.course(""), partyOr(c.Shown(cmp.Or(c.Calling, c.Parts[0].Device)))
 	return &fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}}
 }
 

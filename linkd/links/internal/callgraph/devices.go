@@ -62,7 +62,7 @@ func (g *Graph) DialledNumber(c *Channel, number string) {
 
 // isUnidentified reports whether a channel's device is only a guess that no event has used.
 func (g *Graph) isUnidentified(c *Channel) bool {
-	return !c.IsWire() && g.DN(c.Endpoint) == "" && c.Call.Part(c.Device) == nil
+	return !c.IsWire() && !c.IsForeign() && g.DN(c.Endpoint) == "" && c.Call.Part(c.Device) == nil
 }
 
 // distinct is the device of an external party whose number is already in its call, as with two
@@ -100,7 +100,7 @@ func (c *Channel) setDevice(device string) {
 func (g *Graph) claim(dn string) {
 	names := g.Names(dn)
 	for _, c := range g.Channels {
-		if c.Device != dn && slices.Contains(names, c.Endpoint) {
+		if c.Device != dn && !c.IsForeign() && slices.Contains(names, c.Endpoint) {
 			c.Phone = true
 			c.setDevice(dn)
 			g.changed.channel(c)

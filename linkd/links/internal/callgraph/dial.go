@@ -80,7 +80,7 @@ func (g *Graph) EarlyMedia(c *Channel) {
 // delivered returns the details of a call's next Delivered.
 func (c *Call) delivered() detail {
 	for _, x := range c.Channels {
-		if x.Queue != "" {
+		if x.Queue != "" && !isForeign(x.Queue) {
 			return detail{cause: "distributed", last: x.Queue}
 		}
 		if x.recalled && !x.Answered && !x.Abandoned {
@@ -156,7 +156,12 @@ func (g *Graph) BeginDial(from, to *Channel, exten string) {
 	if g.splitsOff(from) {
 		g.depart(from, g.newCall(to.ID))
 	}
-	from.Call.reached(exten, to.Device)
+	g.locateDial(from, to)
+	if to.isAway() {
+		to.Call.disownVariables()
+	} else {
+		from.Call.reached(exten, to.Device)
+	}
 	from.Call.dialsOut(from, to)
 	g.proceed(from)
 	g.leaveRoutePoint(from, partyOr(to.Device))

@@ -20,6 +20,8 @@ func (g *Graph) maybeAnsweredByDialplan(c *Channel, exten string) {
 	}
 	device := Address(exten)
 	switch dn := g.DN(device); {
+	case c.isAway():
+		device = foreignDevice(dialplanDevice)
 	case dn != "" && (g.Kind(dn) == fsmpb.DeviceKind_ACD || g.Kind(dn) == fsmpb.DeviceKind_ROUTE_POINT), g.queues[device], g.parkedAt(device):
 		return // the queue or the parked party follows
 	case !IsNumber(device) || g.DialStrings[g.Endpoint(g.Resolve(device))] != "" || dn != "" && g.Kind(dn) == fsmpb.DeviceKind_STATION:
@@ -35,7 +37,7 @@ func (g *Graph) answeredByDialplan(c *Channel, device string) {
 		g.Voicemail(c)
 	}
 	if g.inDialplan(c) {
-		g.reachesService(c.Call)
+		g.reachesService(c)
 		c.App = device
 		c.Call.reached(device, "")
 		g.update(c.Call, device, detail{})
@@ -57,9 +59,12 @@ func (g *Graph) leftToDialplan(c *Channel) bool {
 // Voicemail reports that a mailbox or an announcement has answered. CSTA clients get no event.
 func (g *Graph) Voicemail(c *Channel) {
 	g.proceed(c)
+	if c.isAway() {
+		return
+	}
 	if via := g.via(c.Call, c.Device); via != "" && !g.AsReleased() || g.follow(c.Call) {
 		g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{
-			Type: fsmpb.EventType_CALL_INFORMATION, Via: via, Subject: &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Device}, Voicemail: true,
+			Type: fsmpb.EventType_CALL_INFORMATION, Via: via, Subject: &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Call.Shown(c.Device)}, Voicemail: true,
 		}}})
 	}
 }
@@ -78,6 +83,9 @@ func (g *Graph) aloneInDialplan(c *Channel) bool {
 func (g *Graph) leaveDialplan(c *Channel, to *fsmpb.Party) {
 	app := c.App
 	c.App = ""
+	if isForeign(app) && c.Bridge != "" { // the outer party stays
+		to = partyOr("")
+	}
 	g.update(c.Call, app, detail{to: to})
 }
 

@@ -21,7 +21,9 @@ type Directory struct {
 	Kind    func(dn string) fsmpb.DeviceKind
 	Context string // the dialplan context of the PBX's own phones
 
-	Scope driver.Scope // nil: calls are not followed
+	Scope      driver.Scope // nil: calls are not followed
+	Neighbours *Neighbours
+	Owner      func(name string) Side // of an endpoint, queue or route point; nil: the PBX has one tenant
 
 	Variables []string                             // that are attached data
 	AgentIDs  bool                                 // members' names are agent IDs
@@ -60,7 +62,8 @@ type NameParts struct {
 
 // NewDirectory returns the directory of a switch's state.
 func NewDirectory(state driver.State, of Dialect) Directory {
-	d := Directory{Dialect: of, Wanted: state.Wanted, Aliases: state.Aliases, Kind: state.Kind}
+	d := Directory{Dialect: of, Aliases: state.Aliases, Kind: state.Kind}
+	d.Wanted = func(device string) bool { return !isForeign(device) && state.Wanted(device) }
 	d.Scope, _ = state.(driver.Scope)
 	d.Level = func() uint32 { return driver.Level(state) }
 	d.Routes = func() bool { return driver.Routes(state) }

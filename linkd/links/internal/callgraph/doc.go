@@ -12,10 +12,12 @@
 //	Agents      PutMember, RemoveMember, SetMembers, ConnectAgent, CompleteAgent
 //	Dialplan    SetData, Voicemail, RouteStep, Collect, Record, Listen
 //	Phones      SetEndpoint, SetEndpointSoon
+//	Tenants     Locate, Disown, DisownData
 //	Restarts    AwaitRecovery, Recover
 //
 // While the switch has a journal, calls are followed from their first channel to their last hang-up, also
-// at no DN (course.go, ownership.go).
+// at no DN (course.go, ownership.go). The parties of other tenants are reported as one external party
+// (sides.go, boundary.go).
 //
 // A connection starts from the PBX's lists ([Listing]). They hold less than the events did, so the active
 // link replicates its graph ([Writer]), and a later connection continues from there ([Restore]).

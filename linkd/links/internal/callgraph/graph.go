@@ -29,6 +29,7 @@ type Graph struct {
 	due          timers
 	stale        timers
 	endings      []ending
+	unsettled    []*Call // between tenants, and changed by the present event
 	changed      *changes
 }
 
@@ -47,10 +48,11 @@ func (g *Graph) Apply(at time.Time, operations func()) {
 	if !at.IsZero() {
 		g.goTo(at)
 	}
-	g.endings = nil // of a change outside the events
+	g.endings, g.unsettled = nil, nil // of a change outside the events
 	g.runTimers(&g.stale)
 	g.runTimers(&g.due)
 	operations()
+	g.settleBoundaries()
 	g.reportEndings()
 }
 

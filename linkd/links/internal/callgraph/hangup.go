@@ -30,6 +30,12 @@ func (g *Graph) RequestHangup(c *Channel, q850 int, up bool) {
 		c.refusal = failures[q850]
 	}
 	cause, called := failures[q850], g.Resolve(c.exten)
+	switch {
+	case c.isAway():
+		called = foreignDevice(dialplanDevice)
+	case c.IsForeign() && c.InCall(): // it has dialled exten in its own tenant's numbering
+		called = g.Resolve(c.Call.Called)
+	}
 	foreign := c.ofOtherTenant() && !g.AsReleased()
 	if c.Call == nil || !c.Caller || foreign || cause == "" || called == "" || len(c.Call.Parts) > 1 || up {
 		return

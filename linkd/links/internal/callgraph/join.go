@@ -17,6 +17,8 @@ func (g *Graph) join(c, with *Channel) {
 		g.absorb(from, into)
 	case len(from.Parts) == 0:
 		g.absorb(into, from)
+	case into.isHidden() && !from.isHidden(), from.isHidden() && !into.isHidden() && c.IsWire():
+		g.mergeBeyond(into, from)
 	case c.IsWire():
 		g.absorb(into, from)
 	case len(into.Talking(c.Device)) > 1 && len(from.Parts) == 1:
@@ -56,6 +58,7 @@ func (g *Graph) depart(c *Channel, to *Call) {
 		x.kept, c.Consulting, c.Held, c.Swapped = true, true, false, false
 	}
 	c.Caller, c.exten = true, ""
+	to.foreignData = slices.Clone(from.foreignData)
 	g.take(c, to, "")
 	if c.Queue != "" && g.corrects() { // its queue goes with it
 		g.update(from, c.Queue, detail{})
@@ -113,7 +116,11 @@ func (g *Graph) takeOver(c, of *Channel, cause string) {
 
 // Park notes the space in which a channel waits to be retrieved.
 func (g *Graph) Park(c *Channel, space string) {
-	if c.InCall() {
+	switch {
+	case !c.InCall():
+	case c.isAway() && space != "":
+		c.Call.parked = foreignDevice(space)
+	default:
 		c.Call.parked = strings.Clone(space)
 	}
 }

@@ -1,6 +1,7 @@
 package callgraph
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -26,6 +27,7 @@ type Row struct {
 	Linked                             string // the ID of its call's first channel, as far as the PBX knows
 	Exten                              string // that it dialled
 	Bridge                             Bridge
+	Dialplan                           Side // that it runs
 	Caller, Dialled, Ringing, Answered bool
 	Runs                               bool // an application that calls no other party
 	Held                               bool // its phone holds the call; see Dialect.ListsHolds
@@ -41,6 +43,9 @@ func (l *Listing) Add(r Row) *Channel {
 	c.Caller, c.Dialled, c.ringing, c.Answered = r.Caller, r.Dialled, r.Ringing, r.Answered
 	c.Listed, c.unsure, c.runs, c.offHold, c.exten = true, !l.g.Dialect.ListsHolds, r.Runs, r.OffHold, Address(r.Exten)
 	c.Held = r.Held
+	if l.g.HasBoundaries() {
+		c.dialplan = cmp.Or(r.Dialplan, c.dialplan)
+	}
 	if r.Bridge.ID != "" && !r.Bridge.holds() {
 		l.g.addToBridge(c, r.Bridge.ID)
 	}
@@ -49,7 +54,9 @@ func (l *Listing) Add(r Row) *Channel {
 }
 
 // Queued puts a channel into a queue.
-func (l *Listing) Queued(c *Channel, queue string) { c.Queue = l.g.Resolve(strings.Clone(queue)) }
+func (l *Listing) Queued(c *Channel, queue string) {
+	c.Queue = l.g.QueueDevice(c, strings.Clone(queue))
+}
 
 // Serves makes the agent at a device busy with a channel's call.
 func (l *Listing) Serves(c *Channel, device string) { l.g.serves(c, device) }
@@ -106,7 +113,7 @@ func (l *Listing) Screen(prompted []string) {
 
 // Visits puts a channel at the route point of its last step.
 func (l *Listing) Visits(c *Channel, s Step) {
-	if c.Queue, c.Visit = l.g.Resolve(s.Point), s.newVisit(); s.State == StepPlaying {
+	if c.Queue, c.Visit = l.g.QueueDevice(c, s.Point), s.newVisit(); s.State == StepPlaying {
 		c.Visit.Playing = s.Detail
 	}
 }
@@ -118,8 +125,13 @@ func (l *Listing) Listens(c, target *Channel) {
 	l.g.join(c, target)
 }
 
-// Data takes the attached data on a channel. The caller's values precede those of other channels.
+// Data takes the attached data on a channel. The caller's values precede those of other channels. In a
+// call between tenants, a list does not show who has set a value.
 func (l *Listing) Data(c *Channel, valueOf func(variable string) string) {
+	if slices.ContainsFunc(c.Call.Channels, (*Channel).IsShared) {
+		l.g.DisownData(c, valueOf)
+		return
+	}
 	for _, name := range l.g.Variables {
 		if value := valueOf(name); value != "" && (c.Call.Variables[name] == "" || c.Caller && !c.IsWire() && !c.Consulting) {
 			c.Call.setVariable(name, value)
@@ -132,6 +144,7 @@ func (l *Listing) Data(c *Channel, valueOf func(variable string) string) {
 func (l *Listing) Finish(idle []*Channel, known Known) {
 	g := l.g
 	for _, c := range g.Calls {
+		c.guessSides()
 		for _, x := range slices.Backward(g.sortedByAge(slices.Clone(c.Channels))) {
 			if x.Talks() && x.collides(c) {
 				x.Device = x.distinct()
@@ -147,5 +160,26 @@ func (l *Listing) Finish(idle []*Channel, known Known) {
 		for _, x := range c.Channels {
 			g.update(c, x.Queue, detail{})
 		}
+		if c.isHidden() && slices.ContainsFunc(c.Channels, (*Channel).isGuest) {
+			g.admit(c, "")
+			g.begin(c)
+		}
+	}
+	g.settleBoundaries()
+}
+
+// guessSides completes a listed call between tenants. An external party is foreign if the lists do not show
+// who has dialled it, and an own caller precedes a foreign one.
+func (c *Call) guessSides() {
+	if !slices.ContainsFunc(c.Channels, (*Channel).isAway) {
+		return
+	}
+	for _, x := range c.Channels {
+		if x.isExternal() && x.dialplan == NoSide {
+			x.Device, x.dialplan = foreignDevice(x.Device), ForeignSide
+		}
+	}
+	if x := c.Find(func(x *Channel) bool { return x.Caller && !x.IsForeign() }); x != nil {
+		c.Calling, c.Called = x.Device, x.exten
 	}
 }

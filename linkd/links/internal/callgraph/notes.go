@@ -45,6 +45,7 @@ func (c *Channel) fields() []field {
 		{"tap", &c.Tap.Target}, {"tapClient", &c.Tap.Client}, {"tapMode", &c.Tap.Mode}, {"tapMuted", &c.Tap.Muted},
 		{"masked", &c.masked}, {"refusal", &c.refusal}, {"gaveUp", &c.gaveUp}, {"exited", &c.exited}, {"announcing", &c.announcing},
 		{"alerts", &c.Alerts}, {"holdEvent", &c.HoldEvent}, {"moveEvent", &c.MoveEvent}, {"peers", &c.Peers}, {"dormant", &c.dormant},
+		{"dialplan", (*int32)(&c.dialplan)},
 	}
 	if c.Phone || c.masked && !c.Withheld && c.InCall() && c.Call.followed {
 		list = append(list, field{"callerName", &c.callerName})
@@ -64,6 +65,8 @@ func (c *Call) fields() []field {
 		{"clicked", &c.clicked}, {"ending", &c.ending}, {"requested", &c.requested}, {"guest", &c.guest}, {"parked", &c.parked},
 		{"via", &c.via}, {"variable", &c.Variables}, {"unsent", &c.unsent},
 		{"followed", &c.followed}, {"tentative", &c.tentative}, {"since", &c.sinceMS}, {"direction", (*int32)(&c.direction)},
+		{"outer", &c.outer.Device}, {"outerState", (*int32)(&c.outer.State)}, {"withheldOuter", &c.withheldOuter},
+		{"exit", &c.exit}, {"foreignData", &c.foreignData},
 	}
 }
 

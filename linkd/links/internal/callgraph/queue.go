@@ -18,12 +18,17 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 	queue = strings.Clone(queue)
 	g.AddQueue(queue)
 	g.originates(c, exten)
-	c.Call.reached(exten, g.Resolve(queue))
-	g.reachesService(c.Call)
+	g.Locate(c, g.ownerOf(queue), "")
+	device := g.QueueDevice(c, queue)
+	if isForeign(device) {
+		queue, exten = device, ""
+	}
+	c.Call.reached(exten, device)
+	g.reachesService(c)
 	g.proceed(c)
-	g.leaveRoutePoint(c, party(g.Resolve(queue)))
+	g.leaveRoutePoint(c, party(device))
 	g.leaveDialplan(c, party(queue))
-	c.Queue, c.taken, c.gaveUp = g.Resolve(queue), false, false
+	c.Queue, c.taken, c.gaveUp = device, false, false
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(c.Queue)})
 	g.update(c.Call, c.Queue, detail{more: func(e *fsmpb.CallEvent) {
 		e.NumberQueued, e.CallsInFront = new(count), new(position-1)

@@ -25,7 +25,7 @@ func (g *Graph) AgreesWith(o *Graph) bool {
 		}
 	}
 	for id, d := range o.Channels {
-		if !d.parsed.Helper && g.Channels[id] == nil {
+		if !d.parsed.Helper && !d.isBeyond() && g.Channels[id] == nil {
 			return false
 		}
 	}
@@ -90,7 +90,19 @@ func (g *Graph) Adopt(known Known) {
 	}
 }
 
+// adoptOuter gives the outer party the name that it has in the state.
+func (g *Graph) adoptOuter(c *Call, parties []driver.Party) {
+	others := slices.DeleteFunc(slices.Clone(parties), func(x driver.Party) bool { return c.Part(x.Device) != nil || g.DN(x.Device) != "" })
+	if len(others) == 1 {
+		c.outer.Device = others[0].Device
+	}
+}
+
 func (g *Graph) adoptParties(c *Call, parties []driver.Party) {
+	if c.HasOuterParty() {
+		g.adoptOuter(c, parties)
+		return
+	}
 	stateOf := make(map[string]fsmpb.ConnectionState)
 	for _, x := range parties {
 		stateOf[x.Device] = x.State

@@ -9,8 +9,8 @@ import (
 // A predictive dialler keeps its agent in a conference room, and sends one customer after another
 // there. Each customer is a call of its own, and between them the agent is in no call.
 
-// isExternal reports whether a channel is a party's outside the PBX.
-func (c *Channel) isExternal() bool { return !c.IsWire() && !c.Phone }
+// isExternal reports whether a channel is a party's outside the PBX or the tenant.
+func (c *Channel) isExternal() bool { return !c.IsWire() && !c.Phone || c.IsForeign() }
 
 // hosts returns the phones in the room of a channel, and all channels that are joined to it. There
 // are no hosts while an external party is in the room.
@@ -19,7 +19,7 @@ func (g *Graph) hosts(in *Channel) (phones, all []*Channel) {
 		switch {
 		case x.Call != in.Call:
 			continue
-		case x.isExternal():
+		case x.isExternal(), x.isAway():
 			return nil, nil
 		case x.Phone:
 			phones = append(phones, x)

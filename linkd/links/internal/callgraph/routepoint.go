@@ -77,7 +77,8 @@ func (g *Graph) RouteStep(c *Channel, s Step) {
 
 // arrive queues a caller at a route point and asks for a route.
 func (g *Graph) arrive(c *Channel, s Step) {
-	point := g.Resolve(s.Point)
+	g.Locate(c, g.ownerOf(s.Point), "")
+	point := g.QueueDevice(c, s.Point)
 	g.leaveRoutePoint(c, party(point))
 	if !c.IsWire() && !c.Dialled && !c.ringing && !c.Talks() {
 		c.Caller = true
@@ -87,7 +88,7 @@ func (g *Graph) arrive(c *Channel, s Step) {
 		g.depart(c, g.newCall(s.Visit))
 	}
 	c.Call.reached("", point)
-	g.reachesService(c.Call)
+	g.reachesService(c)
 	g.proceed(c)
 	g.leaveDialplan(c, party(point))
 	c.Queue, c.taken, c.Visit, c.Call.ending = point, false, s.newVisit(), false
@@ -102,7 +103,7 @@ func (g *Graph) arrive(c *Channel, s Step) {
 func (c *Channel) RouteRequest() *fsmpb.Fact {
 	return &fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: &fsmpb.RouteRequested{
 		SwitchRoute: c.Visit.ID, Device: c.Queue, Call: &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Queue},
-		Calling: partyOr(c.Call.Calling), Current: party(c.Queue), ReplyTimeoutMs: c.Visit.waitMS, Durable: true, Data: c.Call.allVariables(),
+		Calling: c.Call.callingParty(), Current: party(c.Queue), ReplyTimeoutMs: c.Visit.waitMS, Durable: true, Data: c.Call.allVariables(),
 	}}}
 }
 

@@ -13,14 +13,14 @@ func (g *Graph) Snapshot(device string) *fsmpb.DeviceSnapshot {
 	s := &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, AgentsKnown: true, Queues: g.memberships(device)}
 	for _, c := range g.Calls {
 		x := c.Part(device)
-		if x == nil {
+		if x == nil || isForeign(device) {
 			continue
 		}
 		told := &fsmpb.SnapshotCall{
-			Call: c.Name, Linkage: c.Name, State: x.State, Detailed: true, Calling: partyOr(c.Calling), Called: partyOr(c.Called),
+			Call: c.Name, Linkage: c.Name, State: x.State, Detailed: true, Calling: c.callingParty(), Called: partyOr(c.Called),
 			Withheld: g.withheldIn(c),
 		}
-		for _, y := range c.Parts {
+		for _, y := range c.shownParts() {
 			told.Parties = append(told.Parties, &fsmpb.SnapshotParty{Device: y.Device, State: y.State, Connection: y.Device})
 		}
 		s.Calls = append(s.Calls, told)

@@ -14,13 +14,17 @@ func (g *Graph) BlindTransfer(c *Channel, exten string) {
 	if !c.InCall() {
 		return
 	}
-	call, to := c.Call, strings.Clone(exten)
+	call, to := c.Call, c.Call.shownTarget(strings.Clone(exten))
 	g.restate(call)
 	g.leave(call, c.Device)
 	g.report(call, fsmpb.EventType_TRANSFERRED, c.Device, detail{cause: "singleStepTransfer", more: func(e *fsmpb.CallEvent) {
 		e.Other, e.Connections = party(to), call.items(nil)
 	}})
-	if call.Called = to; g.corrects() {
+	if !c.IsForeign() || call.isHidden() {
+		call.Called, call.exit = to, ""
+	}
+	g.locateTransferees(call, c)
+	if g.corrects() {
 		g.endIfEmpty(call) // the transferred party may have left it already
 	}
 }
@@ -50,6 +54,13 @@ func (g *Graph) AttendedTransfer(one, two, successor *Channel) {
 	g.restate(first, second)
 	g.leave(first, device)
 	g.leave(second, device)
+	if isForeign(device) {
+		merged := g.mergeBeyond(first, second)
+		if one.recalls != "" {
+			one.recalls = merged.Name
+		}
+		return
+	}
 	far := ""
 	if len(second.Parts) > 0 {
 		far = second.Parts[0].Device
@@ -57,7 +68,7 @@ func (g *Graph) AttendedTransfer(one, two, successor *Channel) {
 	old := &fsmpb.SwitchConn{Call: second.Name, Device: device}
 	items := g.merge(first, second)
 	g.report(first, fsmpb.EventType_TRANSFERRED, device, detail{cause: "transfer", more: func(e *fsmpb.CallEvent) {
-		e.Other, e.SecondaryOld, e.Connections = partyOr(far), old, items
+		e.Other, e.SecondaryOld, e.Connections = partyOr(first.Shown(far)), old, items
 	}})
 }
 
@@ -93,6 +104,7 @@ func (g *Graph) succeed(transferee, c *Channel) {
 		}
 	}
 	transferee.Queue, transferee.App, transferee.Visit, transferee.taken = c.Queue, c.App, c.Visit, false
+	transferee.dialplan = c.dialplan
 	c.Queue, c.App, c.Visit, c.successor = "", "", nil, transferee
 	if bridge := c.Bridge; bridge != "" { // the consultation was answered during the transfer
 		g.removeFromBridge(c)
@@ -102,6 +114,10 @@ func (g *Graph) succeed(transferee, c *Channel) {
 
 // confer makes one call of two, in which all go on.
 func (g *Graph) confer(first, second *Call, device string) {
+	if isForeign(device) || first.isHidden() || second.isHidden() {
+		g.mergeBeyond(first, second)
+		return
+	}
 	g.begin(first)
 	g.restate(first, second)
 	joins := ""
@@ -113,15 +129,16 @@ func (g *Graph) confer(first, second *Call, device string) {
 	old := &fsmpb.SwitchConn{Call: second.Name, Device: device}
 	items := g.merge(first, second)
 	g.report(first, fsmpb.EventType_CONFERENCED, device, detail{cause: "conference", more: func(e *fsmpb.CallEvent) {
-		e.Other, e.SecondaryOld, e.Connections = partyOr(joins), old, items
+		e.Other, e.SecondaryOld, e.Connections = partyOr(first.Shown(joins)), old, items
 	}})
 }
 
 // merge makes one call of two, and lists who is in it and where they were before. An event that
 // follows says so.
 func (g *Graph) merge(first, second *Call) []*fsmpb.ListItem {
+	g.mergeOuter(first, second)
 	was := make(map[string]*fsmpb.SwitchConn)
-	for _, x := range second.Parts {
+	for _, x := range second.shownParts() {
 		was[x.Device] = &fsmpb.SwitchConn{Call: second.Name, Device: x.Device}
 	}
 	for _, x := range second.Channels {
@@ -144,12 +161,13 @@ func (g *Graph) merge(first, second *Call) []*fsmpb.ListItem {
 		x.State = first.state(x.Device)
 	}
 	first.Parts = slices.DeleteFunc(first.Parts, func(x *Part) bool { return x.State == fsmpb.ConnectionState_NULL })
+	g.settleLater(first)
 	return first.items(was)
 }
 
 // items lists the parts of a call. was has the earlier connections of those that came from another call.
 func (c *Call) items(was map[string]*fsmpb.SwitchConn) (list []*fsmpb.ListItem) {
-	for _, x := range c.Parts {
+	for _, x := range c.shownParts() {
 		list = append(list, &fsmpb.ListItem{
 			NewConnection: &fsmpb.SwitchConn{Call: c.Name, Device: x.Device}, OldConnection: cmp.Or(was[x.Device], &fsmpb.SwitchConn{Call: c.Name, Device: x.Device}),
 			Endpoint: party(x.Device), State: x.State, HasState: true,
@@ -161,7 +179,9 @@ func (c *Call) items(was map[string]*fsmpb.SwitchConn) (list []*fsmpb.ListItem) 
 // leave takes all that a device has in a call out of it; an event that follows says so.
 func (g *Graph) leave(c *Call, device string) {
 	c.end(device)
-	if c.Calling == device && len(c.Parts) > 0 {
+	g.settleLater(c)
+	outerStays := isForeign(device) && c.HasOuterParty()
+	if c.Calling == device && len(c.Parts) > 0 && !outerStays {
 		c.Calling = c.Parts[0].Device
 	}
 	for _, x := range slices.Clone(c.Channels) {

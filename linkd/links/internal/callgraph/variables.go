@@ -1,6 +1,8 @@
 package callgraph
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"maps"
 	"slices"
 	"strings"
@@ -17,9 +19,68 @@ func (g *Graph) SetData(c *Channel, name, value string) {
 	name = g.Variables[i]
 	if i := slices.Index(c.private, name); i >= 0 {
 		c.private = slices.Delete(c.private, i, i+1)
-	} else if c.Call.setVariable(name, value) && len(c.Call.Parts) > 0 && (c.Call.via != "" || c.Call.followed) {
-		g.report(c.Call, fsmpb.EventType_CALL_INFORMATION, c.Call.Parts[0].Device, detail{})
+		return
 	}
+	if c.isAway() || c.Call.isHidden() || c.Call.isForeignValue(name, value) {
+		c.Call.disown(name, value)
+		return
+	}
+	changed := c.Call.setVariable(name, value)
+	if c.IsForeign() { // clients' values are not written to it, so it must not bring this one back
+		c.Call.addForeignData(digest(name, value))
+	}
+	if parts := c.Call.shownParts(); changed && len(parts) > 0 && (c.Call.via != "" || c.Call.followed) {
+		g.report(c.Call, fsmpb.EventType_CALL_INFORMATION, parts[0].Device, detail{})
+	}
+}
+
+// A channel takes its variables to another tenant, and new channels inherit them there. So a call
+// remembers the values that were set beyond its boundary, and ignores them on every channel.
+
+// maxForeignData bounds those values. The oldest are forgotten.
+const maxForeignData = 64
+
+// DisownData takes the variables that a channel brings from another tenant.
+func (g *Graph) DisownData(c *Channel, valueOf func(variable string) string) {
+	for _, name := range g.Variables {
+		c.Call.disown(name, valueOf(name))
+	}
+}
+
+// disown marks a value as another tenant's, unless the call has it already.
+func (c *Call) disown(name, value string) {
+	if c.Variables[name] != value {
+		c.addForeignData(digest(name, value))
+	}
+}
+
+// disownVariables marks all values of a call that has not been reported.
+func (c *Call) disownVariables() {
+	if c.via != "" || c.followed {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Variables)) {
+		c.addForeignData(digest(name, c.Variables[name]))
+	}
+	c.Variables, c.unsent = nil, nil
+}
+
+func (c *Call) addForeignData(digests ...string) {
+	for _, d := range digests {
+		if !slices.Contains(c.foreignData, d) {
+			c.foreignData = append(c.foreignData, d)
+		}
+	}
+	c.foreignData = c.foreignData[max(0, len(c.foreignData)-maxForeignData):]
+}
+
+func (c *Call) isForeignValue(name, value string) bool {
+	return len(c.foreignData) > 0 && slices.Contains(c.foreignData, digest(name, value))
+}
+
+func digest(name, value string) string {
+	sum := sha256.Sum256([]byte(name + "=" + value))
+	return hex.EncodeToString(sum[:6])
 }
 
 // SkipData makes the next value of some of a channel's variables no data of its call.
@@ -41,11 +102,17 @@ func (c *Call) setVariable(name, value string) bool {
 
 // inherit takes the variables of an absorbed call that this one lacks.
 func (c *Call) inherit(from *Call) {
+	if len(c.Parts) == 0 { // its channels have inherited their values
+		isForeign := func(name string) bool { return from.isForeignValue(name, c.Variables[name]) }
+		c.unsent = slices.DeleteFunc(c.unsent, isForeign)
+		maps.DeleteFunc(c.Variables, from.isForeignValue)
+	}
 	for _, name := range slices.Sorted(maps.Keys(from.Variables)) {
-		if _, ok := c.Variables[name]; !ok {
+		if _, ok := c.Variables[name]; !ok && !c.isForeignValue(name, from.Variables[name]) {
 			c.setVariable(name, from.Variables[name])
 		}
 	}
+	c.addForeignData(from.foreignData...)
 }
 
 // addVariables gives an event the variables that have changed since the last one.

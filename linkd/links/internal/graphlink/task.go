@@ -212,14 +212,19 @@ func (ts *Tasks) Watch() {
 }
 
 // Channels returns those that the request is about: a device's in a call, the connected one first, or
-// for ClearCall all parties'.
+// for ClearCall all parties'. Another tenant's parties can only be disconnected.
 func (t *Task) Channels(g *callgraph.Graph) (list []*callgraph.Channel) {
 	if t.First == nil {
 		return nil
 	}
 	device, all := g.Resolve(t.First.Device), t.Request.Service == fsmpb.Service_CLEAR_CALL
-	for _, y := range g.Calls[t.First.Call].Members() {
+	call := g.Calls[t.First.Call]
+	if t.Request.Service == fsmpb.Service_CLEAR_CONNECTION {
+		list = call.ChannelsToOuter(device)
+	}
+	for _, y := range call.Members() {
 		switch {
+		case all && !call.MayClear(y), call.Shown(device) != device:
 		case y.Device == device && y.Talks() && !all:
 			list = slices.Insert(list, 0, y)
 		case !y.IsWire() && (y.Device == device || all), device != "" && (y.Queue == device || y.App == device):
@@ -283,7 +288,7 @@ func (t *Task) Joined(g *callgraph.Graph, one, other *callgraph.Call) bool {
 	}
 	t.Result.Connection = &fsmpb.SwitchConn{Call: one.Name, Device: t.First.Device}
 	if t.Request.Service == fsmpb.Service_TRANSFER_CALL && len(one.Parts) > 0 {
-		t.Result.Connection.Device = one.Parts[len(one.Parts)-1].Device
+		t.Result.Connection.Device = one.Shown(one.Parts[len(one.Parts)-1].Device)
 	}
 	return true
 }
