@@ -96,6 +96,24 @@ func (c *Conn[E, L, P]) use(p P) {
 	c.graph().Emit = func(f *fsmpb.Fact) { c.facts = append(c.facts, f) }
 }
 
+// maxSetup replaces connect_timeout after the login, because the lists grow with the PBX.
+const maxSetup = 30 * time.Second
+
+// SetupContext returns the context for Start. It is cancelled with that of the attempt to connect, but
+// has a later deadline.
+func SetupContext(attempt context.Context) (context.Context, context.CancelFunc) {
+	setup, cancel := context.WithTimeout(context.WithoutCancel(attempt), maxSetup)
+	stop := context.AfterFunc(attempt, func() {
+		if attempt.Err() == context.Canceled {
+			cancel()
+		}
+	})
+	return setup, func() {
+		stop()
+		cancel()
+	}
+}
+
 // Start serves requests, and returns once the first picture is drawn. It is called out of turn.
 func (c *Conn[E, L, P]) Start(ctx context.Context) error {
 	c.Go(c.Serve)

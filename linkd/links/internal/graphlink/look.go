@@ -139,21 +139,32 @@ func (c *Conn[E, L, P]) reportContradiction() {
 // round is a reading that a resync asked for. A resync asks for its devices one by one, and they
 // share one reading.
 type round struct {
-	at     time.Time
+	ended  time.Time // zero while the lists are read
 	served map[string]bool
 }
 
-// roundFor is how long a reading serves the devices of a resync.
+// roundFor is how long after its end a reading serves the devices of a resync.
 const roundFor = 10 * time.Second
 
-// needsLook reports whether a device's resync must read the lists again.
-func (c *Conn[E, L, P]) needsLook(device string) bool {
-	fresh := time.Since(c.round.at) > roundFor || c.round.served[device]
-	if fresh {
-		c.round = round{at: time.Now(), served: make(map[string]bool)}
+// resync calls done once the picture has been compared with recent lists for a device.
+func (c *Conn[E, L, P]) resync(device string, done func(error)) {
+	if c.round.isOver() || c.round.served[device] {
+		c.round = round{served: make(map[string]bool)}
 	}
 	c.round.served[device] = true
-	return fresh || c.reading != nil && c.reading.whole || c.next != nil && c.next.whole
+	isReading := c.reading != nil && c.reading.whole || c.next != nil && c.next.whole
+	if !isReading && !c.round.ended.IsZero() {
+		done(nil)
+		return
+	}
+	c.Look(func(err error) {
+		c.round.ended = time.Now()
+		done(err)
+	})
+}
+
+func (r round) isOver() bool {
+	return r.served == nil || !r.ended.IsZero() && time.Since(r.ended) > roundFor
 }
 
 // Snapshot implements driver.Conn.
@@ -174,8 +185,8 @@ func (c *Conn[E, L, P]) Snapshot(device string, ask driver.Ask, done func(ok boo
 				c.Answered(driver.Background)
 				done(err == nil)
 			}
-			if ask.Again && c.needsLook(device) {
-				c.Look(tell)
+			if ask.Again {
+				c.resync(device, tell)
 			} else {
 				tell(nil)
 			}

@@ -73,7 +73,8 @@ func (k *kept) keep(facts []*fsmpb.Fact, now time.Time, state driver.State) {
 	if old > 0 {
 		k.shed = !k.facts[old-1].isCommitted(state)
 	}
-	k.facts = slices.Delete(k.facts, 0, old)
+	clear(k.facts[:old])
+	k.facts = k.facts[old:] // append moves the rest only when it needs a new array
 }
 
 // restart forgets the facts, before the events since the checkpoint are replayed. exact says that the

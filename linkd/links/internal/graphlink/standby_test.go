@@ -2,6 +2,7 @@ package graphlink
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -64,5 +65,25 @@ func TestStandbyTellsWhatTheLogLacks(t *testing.T) {
 		if len(k.facts) != 0 {
 			t.Errorf("%s: %d are kept on", name, len(k.facts))
 		}
+	}
+}
+
+func TestFullBufferRarelyMovesItsFacts(t *testing.T) {
+	const more = 100
+	var k kept
+	state, moves := new(log), 0
+	keep := func(i int) { k.keep([]*fsmpb.Fact{{Event: strconv.Itoa(i)}}, time.Time{}, state) }
+	for i := range keepMost {
+		keep(i)
+	}
+	for i := range more {
+		second := &k.facts[1]
+		keep(keepMost + i)
+		if second != &k.facts[0] {
+			moves++
+		}
+	}
+	if oldest := k.facts[0].fact.Event; moves > 1 || len(k.facts) != keepMost || oldest != strconv.Itoa(more) {
+		t.Errorf("%d facts from %s on, moved %d times", len(k.facts), oldest, moves)
 	}
 }
