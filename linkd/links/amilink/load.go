@@ -97,13 +97,14 @@ func (d drawing) addQueues(rows []*ami.Message) {
 	for _, m := range rows {
 		d.learnContexts(keyOf(m), m.Get("StateInterface"))
 	}
+	serving := indexRows(d.rows, d.servedMembers)
 	for _, m := range rows {
 		switch m.Event() {
 		case "QueueParams":
 			d.AddQueue(m.Get("Queue"))
 		case "QueueMember":
 			if d.memberChanged(m); m.Get("InCall") == "1" {
-				d.inCall(keyOf(m))
+				d.inCall(keyOf(m), serving)
 			}
 		case "QueueEntry":
 			if c := d.channelOf(m); c != nil {
@@ -113,12 +114,24 @@ func (d drawing) addQueues(rows []*ami.Message) {
 	}
 }
 
+// servedMembers returns the devices and dial strings of the members for which a row may have a queue's call.
+func (d drawing) servedMembers(m *ami.Message) (keys []string) {
+	if c := d.channelOf(m); c.Answered {
+		through, _ := split(c.Name)
+		keys = append(keys, c.Device, through)
+	}
+	if login, _, _ := strings.Cut(m.Get("Data"), ","); m.Get("Application") == "AgentLogin" {
+		keys = append(keys, d.Resolve(login))
+	}
+	return keys
+}
+
 // inCall marks a member as busy with a queue's call. The list does not name the channel: it is the
 // phone's, that of its AgentLogin, or else the Local channel through which the queue reached it.
-func (d drawing) inCall(key callgraph.MemberKey) {
+func (d drawing) inCall(key callgraph.MemberKey, serving rowIndex) {
 	device := d.Members[key]
 	var found *callgraph.Channel
-	for _, m := range d.rows {
+	for _, m := range serving.find(append(dialTargets(key.Interface), device)...) {
 		c := d.channelOf(m)
 		login, _, _ := strings.Cut(m.Get("Data"), ",")
 		if c.Device == device && c.Answered || m.Get("Application") == "AgentLogin" && d.Resolve(login) == device {
@@ -168,22 +181,13 @@ func (d drawing) connect() {
 		}
 		d.listing.Bridged(c, isHeld(m))
 	}
+	diallers := indexRows(d.rows, d.diallerKeys)
 	for _, m := range d.rows {
 		c := d.channelOf(m)
 		if !wasCalled(m) || !d.IsAlone(c) || isHeld(m) {
 			continue
 		}
-		var dialler *callgraph.Channel
-		best := 0
-		for _, o := range d.rows {
-			x := d.channelOf(o)
-			if x.Call == c.Call || !d.IsAlone(x) || isHeld(o) { // those whom c leads to didn't call it
-				continue
-			}
-			if fits := called(o, m); fits > best {
-				dialler, best = x, fits
-			}
-		}
+		dialler := d.diallerOf(m, diallers)
 		if m.Get("Application") == "AppDial2" { // Asterisk itself calls it, for itself or for who pages it
 			if by := d.Channels[m.Get("Linkedid")]; by != c {
 				dialler = by
@@ -193,25 +197,59 @@ func (d drawing) connect() {
 		}
 		d.listing.DialledBy(c, dialler)
 	}
+	related := indexRows(d.rows, func(m *ami.Message) []string { return []string{m.Get("Linkedid"), variable(m, transfererVariable)} })
 	for _, m := range d.rows {
 		if c := d.channelOf(m); isHeld(m) && c.Bridge != "" && d.IsAlone(c) {
-			d.consults(m)
+			d.consults(m, related)
 		}
 	}
+}
+
+// diallerKeys returns the evidence that called compares, if a row may be calling another.
+func (d drawing) diallerKeys(m *ami.Message) []string {
+	if !slices.Contains(callingApplications, m.Get("Application")) || !d.IsAlone(d.channelOf(m)) || isHeld(m) {
+		return nil
+	}
+	return append(dialTargets(m.Get("Data")), m.Get("Linkedid"), m.Get("CallerIDNum")+" "+m.Get("ConnectedLineNum"))
+}
+
+// diallerOf returns the channel that most likely calls that of a row, or nil.
+func (d drawing) diallerOf(m *ami.Message, diallers rowIndex) *callgraph.Channel {
+	keys := []string{m.Get("Linkedid")}
+	if caller := m.Get("ConnectedLineNum"); caller != "" {
+		keys = append(keys, caller+" "+m.Get("CallerIDNum"))
+	}
+	dialler, fits := d.bestDialler(m, diallers.find(keys...))
+	if fits <= 1 { // only then can the dial string alone decide, which all calls through a trunk share
+		to, _ := split(m.Get("Channel"))
+		dialler, _ = d.bestDialler(m, diallers.find(append(keys, to)...))
+	}
+	return dialler
+}
+
+// bestDialler returns the first candidate that called rates best, and its rating.
+func (d drawing) bestDialler(m *ami.Message, candidates []*ami.Message) (dialler *callgraph.Channel, best int) {
+	own := d.channelOf(m).Call // the channels that it leads to have not called it
+	for _, o := range candidates {
+		if fits := called(o, m); fits > best && d.channelOf(o).Call != own {
+			dialler, best = d.channelOf(o), fits
+		}
+	}
+	return dialler, best
 }
 
 // consults finds the channel that holds the call of a row while it talks in another one: a phone that
 // consults by feature code has only one channel. Asterisk names it on the consultation's Local channel;
 // without that, the held party's connected line does.
-func (d drawing) consults(held *ami.Message) {
+func (d drawing) consults(held *ami.Message, related rowIndex) {
 	waiting := d.channelOf(held)
 	var found *callgraph.Channel
-	for _, m := range d.rows {
+	for _, m := range related.find(held.Get("Linkedid")) {
 		x := d.channelOf(m)
 		if x.Call == waiting.Call || x.IsWire() || x.Bridge == "" || x.Consulting || m.Get("Linkedid") != held.Get("Linkedid") {
 			continue
 		}
-		if slices.ContainsFunc(d.rows, func(o *ami.Message) bool { return variable(o, transfererVariable) == x.Name }) {
+		if slices.ContainsFunc(related.find(x.Name), func(o *ami.Message) bool { return variable(o, transfererVariable) == x.Name }) {
 			found = x
 			break
 		}

@@ -90,8 +90,8 @@ func (p *picture) deviceImplies(m *ami.Message, typ string) bool {
 	if !isSIP || !busy && !idle {
 		return false
 	}
-	for _, c := range p.Channels {
-		if c.Endpoint == endpoint && (busy || c.Phase == "Up") {
+	for _, c := range p.ChannelsOf(endpoint) {
+		if busy || c.Phase == "Up" {
 			return idle
 		}
 	}

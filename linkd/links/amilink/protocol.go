@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -75,7 +76,9 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 		return nil, fmt.Errorf("link %s: %w", l.Name, err)
 	}
 	c := newConn(l, client, &own)
-	if err := c.start(ctx); err != nil {
+	setup, cancel := graphlink.SetupContext(ctx)
+	defer cancel()
+	if err := c.start(setup); err != nil {
 		c.Close()
 		return nil, fmt.Errorf("link %s: %w", l.Name, err)
 	}

@@ -144,8 +144,8 @@ func (p *picture) joinQueue(c *callgraph.Channel, queue string, e esl.Event) {
 	}
 	p.leavePeer(c, p.QueueDevice(c, queue))
 	var waiting int32 = 1
-	for _, x := range p.Channels {
-		if x != c && x.Queue == p.Resolve(queue) {
+	for _, x := range p.QueuedAt(p.Resolve(queue)) {
+		if x != c {
 			waiting++
 		}
 	}

@@ -145,8 +145,8 @@ func (p *picture) transfer(one, two, transferee *callgraph.Channel) {
 // heldBy returns the other channel of c's phone that has a transferee, which may be nil, or else its only
 // held one; nil if there is none.
 func (p *picture) heldBy(c, transferee *callgraph.Channel) (found *callgraph.Channel) {
-	for _, x := range p.Channels {
-		if x == c || x.Endpoint != c.Endpoint || !x.Phone || !x.InCall() || x.Call == c.Call {
+	for _, x := range p.ChannelsOf(c.Endpoint) {
+		if x == c || !x.Phone || !x.InCall() || x.Call == c.Call {
 			continue
 		}
 		if transferee != nil && x.Call == transferee.Call || transferee == nil && x.Held {

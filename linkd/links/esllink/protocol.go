@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/esl"
 )
@@ -48,9 +48,6 @@ func (s *Settings) Check() (field any, err error) {
 	return nil, nil
 }
 
-// maxSetup replaces connect_timeout after the login, because each channel of the server takes a command.
-const maxSetup = 30 * time.Second
-
 func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	password, err := l.Password()
 	if err != nil {
@@ -59,13 +56,8 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	own := setting.Of[Settings](l.Options)
 	own.Context = cmp.Or(own.Context, own.Domain)
 	c := newConn(l, &own)
-	setup, cancel := context.WithTimeout(context.WithoutCancel(ctx), maxSetup)
+	setup, cancel := graphlink.SetupContext(ctx)
 	defer cancel()
-	defer context.AfterFunc(ctx, func() {
-		if ctx.Err() == context.Canceled {
-			cancel()
-		}
-	})()
 	if err = c.join(ctx, setup, password); err == nil {
 		err = c.start(setup)
 	}

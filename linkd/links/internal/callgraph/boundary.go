@@ -125,7 +125,7 @@ func (g *Graph) Disown(c *Channel) {
 		return
 	}
 	c.Call.outer = *x
-	c.setDevice(foreignDevice(c.Device))
+	g.setDevice(c, foreignDevice(c.Device))
 	c.dialplan = NoSide
 }
 

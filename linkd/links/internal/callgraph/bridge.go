@@ -74,7 +74,7 @@ func (g *Graph) LeaveBridge(c *Channel, b Bridge) {
 		return
 	}
 	if c.Call != nil && b.holds() {
-		c.Call.parked = "" // it was retrieved, or its time is over
+		g.setParked(c.Call, "") // it was retrieved, or its time is over
 	}
 	if c.Bridge != "" && c.Bridge != b.ID {
 		return // a transfer has already moved it on

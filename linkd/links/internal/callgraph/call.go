@@ -171,7 +171,7 @@ func (g *Graph) update(c *Call, device string, w detail) {
 	}
 	if x == nil {
 		x = &Part{Device: device}
-		c.Parts = append(c.Parts, x)
+		g.addPart(c, x)
 	}
 	x.State = is
 	g.settleLater(c)
@@ -190,7 +190,7 @@ func (g *Graph) update(c *Call, device string, w detail) {
 	}
 	g.report(c, typ, device, w)
 	if is == fsmpb.ConnectionState_NULL {
-		c.end(device)
+		g.end(c, device)
 		g.endIfEmpty(c)
 	}
 }
@@ -199,8 +199,8 @@ func (g *Graph) update(c *Call, device string, w detail) {
 const maxLeft = 100
 
 // end ends a device's part.
-func (c *Call) end(device string) {
-	c.Parts = slices.DeleteFunc(c.Parts, func(x *Part) bool { return x.Device == device })
+func (g *Graph) end(c *Call, device string) {
+	g.removeParts(c, func(x *Part) bool { return x.Device == device })
 	if !slices.Contains(c.left, device) {
 		c.left = append(c.left, device)
 	}
@@ -362,7 +362,8 @@ func (g *Graph) absorb(into, from *Call) {
 	into.inherit(from)
 	g.changed.call(from)
 	into.exit = cmp.Or(into.exit, from.exit)
-	from.Parts, from.outer = nil, Part{}
+	g.removeParts(from, func(*Part) bool { return true })
+	from.outer = Part{}
 	for _, x := range slices.Clone(from.Channels) {
 		g.enter(x, into)
 	}
@@ -375,7 +376,7 @@ func (g *Graph) endIfEmpty(c *Call) {
 	if len(c.Channels) > 0 || g.Calls[c.Name] != c {
 		return
 	}
-	delete(g.Calls, c.Name)
+	g.removeCall(c)
 	for _, x := range slices.Clone(c.Parts) {
 		x.kept = false
 		g.update(c, x.Device, detail{})

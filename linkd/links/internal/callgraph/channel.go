@@ -24,9 +24,9 @@ type Channel struct {
 	Call       *Call  // nil: it has left its call
 	parsed     NameParts
 	callerName string
-	masked     bool     // the dialplan has replaced its caller ID with another party's
-	exten      string   // that it dialled
-	private    []string // variables whose next value is not call data
+	masked     bool   // the dialplan has replaced its caller ID with another party's
+	exten      string // that it dialled
+	private    words  // variables whose next value is not call data
 
 	// Set-up.
 	Caller    bool     // it called, or the PBX called it first to make a call for it
@@ -135,7 +135,7 @@ func (g *Graph) See(s Sighting) *Channel {
 		g.findOwner(c, s.Origin)
 		c.Call = g.newCall(c.ID)
 		c.Call.Channels = append(c.Call.Channels, c)
-		g.Channels[c.ID] = c
+		g.addChannel(c)
 		g.changed.channel(c)
 	} else if !c.IsWire() && !c.Phone && !c.Dialled && c.Device == c.Endpoint && c.Call != nil && c.Call.Part(c.Device) == nil {
 		c.Device = g.external(c, s.Number) // the number may arrive after the channel

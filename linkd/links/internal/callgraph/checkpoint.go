@@ -85,7 +85,7 @@ func (g *Graph) takeNotes(written map[string]string) (notes map[string]string) {
 	if g.changed != nil {
 		notes = g.changedNotes()
 	} else {
-		notes = g.Notes()
+		notes, g.noted = g.Notes(), make(map[string]*noteSource)
 		for key := range written {
 			if _, ok := notes[key]; !ok && key != PositionKey && key != RevisionKey {
 				notes[key] = ""

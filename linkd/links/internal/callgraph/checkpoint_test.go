@@ -11,9 +11,10 @@ import (
 
 func TestNoteOfAStandingConferenceStaysWithinItsLimit(t *testing.T) {
 	c := &Call{Calling: "1001"}
-	c.end("1001")
+	g := New(Directory{})
+	g.end(c, "1001")
 	for i := range 3000 {
-		c.end(fmt.Sprint("+4930555", 10000+i))
+		g.end(c, fmt.Sprint("+4930555", 10000+i))
 	}
 	if size := len(encode(c.fields())); size > fsm.MaxNoteBytes || !slices.Contains(c.left, "1001") || !slices.Contains(c.left, "+493055512999") {
 		t.Errorf("the note has %d bytes and %d former parties", size, len(c.left))

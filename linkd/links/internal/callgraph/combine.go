@@ -76,6 +76,7 @@ func (g *Graph) takeCalls(known *Graph, takes func(id string) bool) {
 		}
 		g.Calls[c.Name] = c
 	}
+	g.reindex()
 	g.takeTimers(known, takes)
 	g.changed = nil
 	g.Silently(func() {
@@ -134,6 +135,7 @@ func (g *Graph) discardGroups(channels []*Channel) {
 			g.discard(c)
 		}
 	}
+	g.reindex()
 }
 
 func (g *Graph) discard(c *Channel) {
@@ -173,8 +175,13 @@ func (g *Graph) takeTimers(known *Graph, takes func(id string) bool) {
 			a.busy[id] = true
 		}
 	}
+	scheduled := make(map[timer]bool)
+	for _, t := range g.stale {
+		scheduled[t] = true
+	}
 	for _, t := range slices.Concat(own, slices.DeleteFunc(slices.Clone(known.due), isOwn), known.stale) {
-		if !slices.Contains(*g.queueOf(t), t) {
+		if !scheduled[t] {
+			scheduled[t] = true
 			g.schedule(t)
 		}
 	}

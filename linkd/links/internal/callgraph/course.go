@@ -175,7 +175,7 @@ func (g *Graph) renumber(c *Channel, number string) {
 		return
 	}
 	if device := g.external(c, number); device != c.Endpoint && c.Call.Part(device) == nil {
-		c.setDevice(device)
+		g.setDevice(c, device)
 		if !c.Call.tentative && c.Call.Part(device) != nil {
 			g.supplement(c.Call, fsmpb.EventType_CALL_INFORMATION, device, detail{more: func(e *fsmpb.CallEvent) { e.Course.FormerCaller = was }})
 		}

@@ -77,18 +77,18 @@ func (c *Channel) collides(in *Call) bool {
 }
 
 // setDevice changes the device of a channel and of its connection, without an event.
-func (c *Channel) setDevice(device string) {
+func (g *Graph) setDevice(c *Channel, device string) {
 	was := c.Device
 	if c.Device = device; c.Call == nil || c.Call.Find(func(x *Channel) bool { return x.Device == was }) != nil {
 		if c.Call != nil && c.Call.Part(device) == nil && c.state() != fsmpb.ConnectionState_NULL {
-			c.Call.Parts = append(c.Call.Parts, &Part{Device: device, State: c.state()})
+			g.addPart(c.Call, &Part{Device: device, State: c.state()})
 		}
 		return
 	}
 	if c.Call.Part(device) != nil {
-		c.Call.Parts = slices.DeleteFunc(c.Call.Parts, func(x *Part) bool { return x.Device == was })
+		g.removeParts(c.Call, func(x *Part) bool { return x.Device == was })
 	} else if x := c.Call.Part(was); x != nil {
-		x.Device = device
+		g.renamePart(c.Call, x, device)
 	}
 	if c.Call.Calling == was {
 		c.Call.Calling = device
@@ -99,17 +99,21 @@ func (c *Channel) setDevice(device string) {
 // aliases, was configured.
 func (g *Graph) claim(dn string) {
 	names := g.Names(dn)
-	for _, c := range g.Channels {
+	var channels []*Channel
+	for _, name := range names {
+		channels = slices.Concat(channels, g.ChannelsOf(name), g.QueuedAt(name))
+	}
+	for _, c := range channels {
 		if c.Device != dn && !c.IsForeign() && slices.Contains(names, c.Endpoint) {
 			c.Phone = true
-			c.setDevice(dn)
+			g.setDevice(c, dn)
 			g.changed.channel(c)
 		}
 		if c.Queue != dn && slices.Contains(names, c.Queue) {
 			if x := c.Call.Part(c.Queue); x != nil && c.Call.Part(dn) == nil {
-				x.Device = dn
+				g.renamePart(c.Call, x, dn)
 			}
-			c.Queue = dn
+			g.setQueue(c, dn)
 			g.changed.channel(c)
 		}
 	}

@@ -136,7 +136,7 @@ func (g *Graph) Originate(to *Channel, line string) {
 // Fork puts a new channel into the call of the parties that have its name. They are the phones of one user,
 // which the PBX itself calls together.
 func (g *Graph) Fork(c *Channel) {
-	for _, x := range g.Channels {
+	for _, x := range g.ChannelsOf(c.Endpoint) {
 		if x.Name == c.Name && !x.IsWire() {
 			g.join(x, c)
 		}

@@ -89,11 +89,4 @@ func (g *Graph) leaveDialplan(c *Channel, to *fsmpb.Party) {
 	g.update(c.Call, app, detail{to: to})
 }
 
-func (g *Graph) parkedAt(space string) bool {
-	for _, c := range g.Calls {
-		if c.parked == space && space != "" {
-			return true
-		}
-	}
-	return false
-}
+func (g *Graph) parkedAt(space string) bool { return len(g.bySpace[space]) > 0 }

@@ -31,16 +31,20 @@ type Graph struct {
 	endings      []ending
 	unsettled    []*Call // between tenants, and changed by the present event
 	changed      *changes
+	noted        map[string]*noteSource // of each channel's last note, by ID
+	indexes
 }
 
 // New returns an empty graph that discards its facts.
 func New(names Directory) *Graph {
-	return &Graph{
+	g := &Graph{
 		Directory: names, Emit: func(*fsmpb.Fact) {}, Channels: make(map[string]*Channel), Taps: make(map[string]*Channel),
 		Bridges: make(map[string][]*Channel), Calls: make(map[string]*Call), over: make(map[string]bool), merging: make(map[string]int),
 		Agents: make(map[string]*Agent), Members: make(map[MemberKey]string), queues: make(map[string]bool),
 		DialStrings: make(map[string]string), Unregistered: make(map[string]bool),
 	}
+	g.reindex()
+	return g
 }
 
 // Apply runs the operations of one event, after the timers that are due at its time. at may be zero.

@@ -42,7 +42,7 @@ func (g *Graph) RequestHangup(c *Channel, q850 int, up bool) {
 	}
 	if c.Call.Part(called) == nil {
 		x := &Part{Device: called, State: fsmpb.ConnectionState_FAIL, kept: true}
-		c.Call.Parts = append(c.Call.Parts, x)
+		g.addPart(c.Call, x)
 		g.report(c.Call, fsmpb.EventType_FAILED, called, detail{cause: cause})
 	}
 }
@@ -110,8 +110,7 @@ func (g *Graph) Hangup(c *Channel, q850 int) {
 	}
 	g.proceed(c)
 	g.endRecording(c)
-	delete(g.Channels, c.ID)
-	delete(g.Taps, c.ID)
+	g.removeChannel(c)
 	g.later(overFor, timer{kind: overTimer, subject: c.ID})
 	g.removeFromBridge(c)
 	g.agentLeaves(c)
@@ -155,7 +154,8 @@ func (g *Graph) dismissCaller(c *Channel, q850 int) {
 // leaveCall takes a channel out of its call, with the queue or application that it is in.
 func (g *Graph) leaveCall(c *Channel, w detail) {
 	of, queue, app := c.Call, c.Queue, c.App
-	c.Queue, c.App, c.Visit = "", "", nil
+	g.setQueue(c, "")
+	c.App, c.Visit = "", nil
 	if len(of.Channels) == 1 && c.failed == "" && cmp.Or(queue, app) != "" { // the call ends with its last channel
 		c.released = true
 		g.update(of, c.Device, w)

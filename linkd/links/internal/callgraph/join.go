@@ -2,6 +2,7 @@ package callgraph
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -55,7 +56,8 @@ func (g *Graph) take(c *Channel, into *Call, cause string) {
 func (g *Graph) depart(c *Channel, to *Call) {
 	from := c.Call
 	if x := from.Part(c.Device); x != nil && c.Held {
-		x.kept, c.Consulting, c.Held, c.Swapped = true, true, false, false
+		g.startConsulting(c)
+		x.kept, c.Held, c.Swapped = true, false, false
 	}
 	c.Caller, c.exten = true, ""
 	to.foreignData = slices.Clone(from.foreignData)
@@ -70,8 +72,8 @@ func (g *Graph) depart(c *Channel, to *Call) {
 // HeldCall is the call that a channel holds while it is in another one; nil: there is none.
 func (g *Graph) HeldCall(c *Channel) *Call {
 	if c.Consulting {
-		for _, o := range g.Calls {
-			if x := o.Part(c.Device); o != c.Call && x != nil && x.kept && x.State == fsmpb.ConnectionState_HOLD && !g.heldOnOtherLine(o, c) {
+		for _, o := range g.byParty[c.Device] {
+			if x := o.Part(c.Device); o != c.Call && x.kept && x.State == fsmpb.ConnectionState_HOLD && !g.heldOnOtherLine(o, c) {
 				return o
 			}
 		}
@@ -81,7 +83,7 @@ func (g *Graph) HeldCall(c *Channel) *Call {
 
 // heldOnOtherLine reports whether another channel of c's device consults from a call.
 func (g *Graph) heldOnOtherLine(held *Call, c *Channel) bool {
-	for _, x := range g.Channels {
+	for x := range g.consulted {
 		if x.Consulting && x != c && x.Device == c.Device && x.Call != held && g.Channels[x.heldPeer] != nil && g.Channels[x.heldPeer].Call == held {
 			return g.corrects() && x.heldPeer != c.heldPeer
 		}
@@ -93,7 +95,8 @@ func (g *Graph) heldOnOtherLine(held *Call, c *Channel) bool {
 func (g *Graph) comeBack(c *Channel, first *Call) {
 	first.Part(c.Device).kept, c.Consulting = false, false
 	if x := c.Call.Part(c.Device); x != nil && c.Held {
-		x.kept, c.Consulting, c.Held = true, true, false
+		g.startConsulting(c)
+		x.kept, c.Held = true, false
 	}
 	c.Swapped, c.resuming = c.Consulting && !c.Swapped, true
 	g.take(c, first, "")
@@ -119,9 +122,9 @@ func (g *Graph) Park(c *Channel, space string) {
 	switch {
 	case !c.InCall():
 	case c.isAway() && space != "":
-		c.Call.parked = foreignDevice(space)
+		g.setParked(c.Call, foreignDevice(space))
 	default:
-		c.Call.parked = strings.Clone(space)
+		g.setParked(c.Call, strings.Clone(space))
 	}
 }
 
@@ -133,10 +136,7 @@ func (g *Graph) Consulters(c *Call) (list []*Channel) {
 	held := slices.ContainsFunc(c.Parts, func(x *Part) bool { return x.kept && x.State == fsmpb.ConnectionState_HOLD })
 	candidates := c.Channels
 	if held {
-		candidates = nil
-		for _, x := range g.Channels {
-			candidates = append(candidates, x)
-		}
+		candidates = slices.Collect(maps.Keys(g.consulted))
 	}
 	for _, x := range candidates {
 		if other := g.HeldCall(x); other != nil && (other == c || x.Call == c) {

@@ -55,7 +55,7 @@ func (l *Listing) Add(r Row) *Channel {
 
 // Queued puts a channel into a queue.
 func (l *Listing) Queued(c *Channel, queue string) {
-	c.Queue = l.g.QueueDevice(c, strings.Clone(queue))
+	l.g.setQueue(c, l.g.QueueDevice(c, strings.Clone(queue)))
 }
 
 // Serves makes the agent at a device busy with a channel's call.
@@ -84,8 +84,9 @@ func (l *Listing) Originated(c *Channel) { c.Call.clicked = true }
 // Consults notes that a channel holds the call of another while it is in a second one. swapped means that
 // the held call is the consultation.
 func (l *Listing) Consults(c, held *Channel, swapped bool) {
-	held.Call.Parts = append(held.Call.Parts, &Part{Device: c.Device, State: fsmpb.ConnectionState_HOLD, kept: true})
-	c.Consulting, c.Swapped, c.Caller = true, swapped, c.Caller || !swapped
+	l.g.addPart(held.Call, &Part{Device: c.Device, State: fsmpb.ConnectionState_HOLD, kept: true})
+	l.g.startConsulting(c)
+	c.Swapped, c.Caller = swapped, c.Caller || !swapped
 	if l.g.Dialect.ListsHolds {
 		c.heldPeer = held.ID
 	}
@@ -113,7 +114,9 @@ func (l *Listing) Screen(prompted []string) {
 
 // Visits puts a channel at the route point of its last step.
 func (l *Listing) Visits(c *Channel, s Step) {
-	if c.Queue, c.Visit = l.g.QueueDevice(c, s.Point), s.newVisit(); s.State == StepPlaying {
+	l.g.setQueue(c, l.g.QueueDevice(c, s.Point))
+	c.Visit = s.newVisit()
+	if s.State == StepPlaying {
 		c.Visit.Playing = s.Detail
 	}
 }
@@ -154,7 +157,7 @@ func (l *Listing) Finish(idle []*Channel, known Known) {
 	for _, c := range idle {
 		g.agentWaits(c)
 	}
-	g.name(l.linked, l.logins, known)
+	g.name(l.linked, l.logins, known.indexed())
 	for _, c := range g.Calls {
 		g.refresh(c, detail{})
 		for _, x := range c.Channels {

@@ -8,13 +8,10 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 )
 
-// Known returns the state's calls of a device.
-type Known func(device string) []driver.Part
-
 // name gives the calls names that the state has for them. A call is named for its first channel, which
 // may be gone: it is the linked ID of the others then, and perhaps that of another call of theirs, too. So
 // the state is asked first; but that of a node that has just begun is of long ago.
-func (g *Graph) name(linked map[string]string, logins map[string]bool, known Known) {
+func (g *Graph) name(linked map[string]string, logins map[string]bool, known knownCalls) {
 	calls := slices.SortedFunc(maps.Values(g.Calls), func(a, b *Call) int { return g.Dialect.Compare(a.Name, b.Name) })
 	for _, c := range calls {
 		g.rename(c, g.oldest(c, func(x *Channel) string { return x.ID }))
@@ -52,7 +49,7 @@ func (g *Graph) name(linked map[string]string, logins map[string]bool, known Kno
 
 // nameConsultations names the second call of each consulting channel, and returns those calls. Such a
 // call is named after its bridge. The channel's ID and linked ID belong to the first call.
-func (g *Graph) nameConsultations(known Known) map[*Call]bool {
+func (g *Graph) nameConsultations(known knownCalls) map[*Call]bool {
 	named := make(map[*Call]bool)
 	for _, x := range g.Channels {
 		c := x.Call
@@ -86,9 +83,9 @@ func (g *Graph) nameConsultations(known Known) map[*Call]bool {
 // onlyCall finds the state's call for a phone that shares no ID with it, as when the others have left
 // a conference room. A channel has been in the phone's only known call if it is older than that call,
 // or is in the room that the call went to.
-func (g *Graph) onlyCall(c *Call, known Known) *driver.Part {
+func (g *Graph) onlyCall(c *Call, known knownCalls) *driver.Part {
 	for _, x := range c.Channels {
-		parts := known(x.Device)
+		parts := known.at(x.Device).parts
 		if len(parts) != 1 || len(parts[0].Tracking) == 0 || g.Calls[parts[0].Tracking[0]] != nil {
 			continue
 		}
@@ -100,7 +97,7 @@ func (g *Graph) onlyCall(c *Call, known Known) *driver.Part {
 }
 
 // partIn is what the state has of a call, which it knows by one of its channels' IDs; nil: it doesn't.
-func (c *Call) partIn(known Known, of func(*Channel) []string) *driver.Part {
+func (c *Call) partIn(known knownCalls, of func(*Channel) []string) *driver.Part {
 	var ids []string
 	for _, x := range c.Channels {
 		ids = append(ids, of(x)...)
@@ -113,12 +110,8 @@ func (c *Call) partIn(known Known, of func(*Channel) []string) *driver.Part {
 		devices = append(devices, x.Device)
 	}
 	for _, device := range devices {
-		for _, part := range known(device) {
-			if slices.ContainsFunc(part.Tracking, func(id string) bool {
-				return id != "" && (slices.Contains(ids, id) || slices.Contains(ids, strings.TrimRight(id, "'"))) // see newCall
-			}) {
-				return &part
-			}
+		if part := known.at(device).find(ids); part != nil {
+			return part
 		}
 	}
 	return nil

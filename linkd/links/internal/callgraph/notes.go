@@ -79,63 +79,69 @@ func (t timer) key() string {
 }
 
 func encode(fields []field) string {
-	var b strings.Builder
+	note := make([]byte, 0, 512)
 	for _, f := range fields {
-		for _, text := range f.texts() {
-			b.WriteString(f.name)
-			b.WriteByte('=')
-			b.WriteString(url.QueryEscape(text))
-			b.WriteByte('&')
-		}
+		note = f.appendTo(note)
 	}
-	return b.String()
+	return string(note)
 }
 
-// texts returns a field's values; none for its zero value.
-func (f field) texts() (list []string) {
-	unless := func(zero bool, text string) []string {
-		if zero {
-			return nil
+// appendTo appends a field's values to a note; none for its zero value.
+func (f field) appendTo(note []byte) []byte {
+	add := func(texts ...string) {
+		for _, text := range texts {
+			note = append(append(note, f.name...), '=')
+			note = append(append(note, url.QueryEscape(text)...), '&')
 		}
-		return []string{text}
+	}
+	addNumber := func(n int64) {
+		if n != 0 {
+			add(strconv.FormatInt(n, 10))
+		}
 	}
 	switch v := f.value.(type) {
 	case *string:
-		return unless(*v == "", *v)
+		if *v != "" {
+			add(*v)
+		}
 	case *bool:
-		return unless(!*v, "1")
+		if *v {
+			add("1")
+		}
 	case *int:
-		return unless(*v == 0, strconv.Itoa(*v))
+		addNumber(int64(*v))
 	case *int32:
-		return unless(*v == 0, strconv.Itoa(int(*v)))
+		addNumber(int64(*v))
 	case *int64:
-		return unless(*v == 0, strconv.FormatInt(*v, 10))
+		addNumber(*v)
 	case *time.Time:
-		return []string{strconv.FormatInt(v.UnixMicro(), 10)}
+		add(strconv.FormatInt(v.UnixMicro(), 10))
 	case *[]string:
-		return *v
+		add(*v...)
+	case *words:
+		add(v.list()...)
 	case **Channel:
 		if *v != nil {
-			return []string{(*v).ID}
+			add((*v).ID)
 		}
 	case **Call:
 		if *v != nil {
-			return []string{(*v).Name}
+			add((*v).Name)
 		}
 	case *[]*Channel:
 		for _, c := range *v {
-			list = append(list, c.ID)
+			add(c.ID)
 		}
 	case *[]*Part:
 		for _, x := range *v {
-			list = append(list, strconv.Itoa(int(x.State))+"."+strconv.FormatBool(x.kept)+"."+x.Device)
+			add(strconv.Itoa(int(x.State)) + "." + strconv.FormatBool(x.kept) + "." + x.Device)
 		}
 	case *map[string]string:
 		for _, name := range slices.Sorted(maps.Keys(*v)) {
-			list = append(list, name+"="+(*v)[name])
+			add(name + "=" + (*v)[name])
 		}
 	}
-	return list
+	return note
 }
 
 // decoder restores a graph.
@@ -192,6 +198,8 @@ func (d *decoder) set(f field, text string) {
 		*v = time.UnixMicro(d.number(text))
 	case *[]string:
 		*v = append(*v, text)
+	case *words:
+		*v = wordsOf(append(v.list(), text))
 	case **Channel:
 		if *v = cmp.Or(d.Channels[text], d.ended[text]); *v == nil {
 			*v = &Channel{ID: text}
@@ -246,6 +254,7 @@ func Restore(notes map[string]string, names Directory) (g *Graph, complete bool)
 			affected = append(affected, c)
 		}
 	}
+	d.reindex()
 	if d.losses > 0 {
 		for _, c := range d.Channels {
 			if c.Consulting && d.HeldCall(c) == nil {
@@ -349,15 +358,12 @@ func (g *Graph) changedNotes() map[string]string {
 		if c := g.Calls[c.Name]; c != nil {
 			notes[callKey+c.Name] = encode(c.fields())
 			for _, x := range c.Channels {
-				s.channels[x] = true
+				g.noteChannel(notes, x.ID)
 			}
 		}
 	}
 	for c := range s.channels {
-		notes[channelKey+c.ID] = ""
-		if c := g.Channels[c.ID]; c != nil {
-			notes[channelKey+c.ID] = encode(c.fields())
-		}
+		g.noteChannel(notes, c.ID)
 	}
 	for t, runs := range s.timers {
 		if notes[t.key()] = ""; runs {
@@ -365,4 +371,42 @@ func (g *Graph) changedNotes() map[string]string {
 		}
 	}
 	return notes
+}
+
+// noteSource is a copy of all that a channel's note is made of. An event changes few of its call's
+// channels, and comparing the others is much cheaper than encoding them.
+type noteSource struct {
+	channel   Channel
+	call      string
+	followed  bool
+	visit     Visit
+	recording Recording
+}
+
+func (c *Channel) noteSource() noteSource {
+	s := noteSource{channel: *c}
+	if c.Call != nil {
+		s.call, s.followed = c.Call.Name, c.Call.followed
+	}
+	if c.Visit != nil {
+		s.visit = *c.Visit
+	}
+	if c.Records != nil {
+		s.recording = *c.Records
+	}
+	return s
+}
+
+// noteChannel adds the note of a channel that has changed or ended since its last one.
+func (g *Graph) noteChannel(notes map[string]string, id string) {
+	c := g.Channels[id]
+	if c == nil {
+		notes[channelKey+id] = ""
+		delete(g.noted, id)
+		return
+	}
+	source := c.noteSource()
+	if last := g.noted[id]; last == nil || *last != source {
+		notes[channelKey+id], g.noted[id] = encode(c.fields()), new(source)
+	}
 }

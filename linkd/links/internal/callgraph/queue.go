@@ -28,7 +28,8 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 	g.proceed(c)
 	g.leaveRoutePoint(c, party(device))
 	g.leaveDialplan(c, party(queue))
-	c.Queue, c.taken, c.gaveUp = device, false, false
+	g.setQueue(c, device)
+	c.taken, c.gaveUp = false, false
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(c.Queue)})
 	g.update(c.Call, c.Queue, detail{more: func(e *fsmpb.CallEvent) {
 		e.NumberQueued, e.CallsInFront = new(count), new(position-1)
@@ -51,7 +52,7 @@ func (g *Graph) LeaveQueue(c *Channel) {
 		g.release(c) // the caller abandoned
 	}
 	queue := c.Queue
-	c.Queue = ""
+	g.setQueue(c, "")
 	w, answered := detail{}, c.Call.Talking(c.Device)
 	if len(answered) > 0 && (c.taken || !c.IsWire()) {
 		w = detail{cause: "distributed", to: party(answered[len(answered)-1])}

@@ -11,7 +11,7 @@ func (g *Graph) recall(to *Channel, line string) bool {
 		return false
 	}
 	var transferers []*Channel
-	for _, x := range g.Channels {
+	for x := range g.consulted {
 		if g.Calls[x.recalls] == nil {
 			continue
 		}

@@ -53,11 +53,12 @@ func (c *Channel) shown() fsmpb.ConnectionState {
 
 // HoldsAs takes the state's holds for the channels that only lists have shown.
 func (g *Graph) HoldsAs(known Known) {
+	state := known.indexed()
 	for _, c := range g.Channels {
 		if !c.unsure || c.Call == nil || c.Consulting {
 			continue
 		}
-		for _, part := range known(c.Device) {
+		for _, part := range state.at(c.Device).parts {
 			if part.Holds && slices.Contains(part.Tracking, c.Call.Name) {
 				c.Held = true // the state has the hold, so no client needs an event
 				g.update(c.Call, c.Device, detail{})
@@ -79,11 +80,12 @@ func (g *Graph) KeepHolds(old *Graph) {
 // Adopt completes the calls that came from lists with the parties that the state has for them. It
 // produces no facts, because the state has these parties already.
 func (g *Graph) Adopt(known Known) {
+	state := known.indexed()
 	for _, c := range g.Calls {
 		if !slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.Listed }) {
 			continue
 		}
-		if part := c.partIn(known, func(*Channel) []string { return []string{c.Name} }); part != nil {
+		if part := c.partIn(state, func(*Channel) []string { return []string{c.Name} }); part != nil {
 			g.Silently(func() { g.adoptParties(c, part.Parties) })
 			c.Calling, c.Called = cmp.Or(c.Calling, part.Calling), cmp.Or(c.Called, part.Called)
 		}
@@ -113,7 +115,7 @@ func (g *Graph) adoptParties(c *Call, parties []driver.Party) {
 			continue
 		}
 		if _, ok := stateOf[x.distinct()]; ok {
-			x.setDevice(x.distinct())
+			g.setDevice(x, x.distinct())
 		} else if _, ok := stateOf[x.Device]; !ok && (x.Talks() || x.ringing) {
 			strays = append(strays, x)
 		}
@@ -124,7 +126,7 @@ func (g *Graph) adoptParties(c *Call, parties []driver.Party) {
 		case c.Part(x.Device) != nil || c.Find(func(y *Channel) bool { return y.Device == x.Device }) != nil:
 		case x.State == fsmpb.ConnectionState_FAIL:
 			if !slices.Contains(c.left, x.Device) && len(c.Talking("")) == 1 {
-				c.Parts = append(c.Parts, &Part{Device: x.Device, State: x.State, kept: true})
+				g.addPart(c, &Part{Device: x.Device, State: x.State, kept: true})
 			}
 		case !slices.Contains(c.left, x.Device) && x.State != fsmpb.ConnectionState_QUEUED_STATE:
 			missing = append(missing, x)
@@ -133,7 +135,7 @@ func (g *Graph) adoptParties(c *Call, parties []driver.Party) {
 	switch {
 	case len(missing) != 1:
 	case len(strays) == 1 && g.DN(missing[0].Device) == "":
-		strays[0].setDevice(missing[0].Device)
+		g.setDevice(strays[0], missing[0].Device)
 	case len(strays) == 0 && missing[0].State == fsmpb.ConnectionState_CONNECTED && g.DialStrings[g.Endpoint(missing[0].Device)] == "":
 		for _, x := range c.Channels {
 			if x.Listed && x.Phase == PhaseUp && x.runs && g.inDialplan(x) {

@@ -18,8 +18,9 @@ func (g *Graph) AwaitRecovery(listed *Graph, wait time.Duration, known Known) {
 	}
 	g.Now = listed.Now
 	cleared := make(map[*Call]bool)
+	state := known.indexed()
 	for _, c := range g.Calls {
-		cleared[c] = g.watched(c, "") != "" && c.partIn(known, func(*Channel) []string { return []string{c.Name} }) == nil
+		cleared[c] = g.watched(c, "") != "" && c.partIn(state, func(*Channel) []string { return []string{c.Name} }) == nil
 	}
 	for _, c := range g.sortedByAge(slices.Collect(maps.Values(g.Channels))) {
 		c.HoldEvent, c.MoveEvent = 0, 0 // the numbers start again

@@ -91,7 +91,8 @@ func (g *Graph) arrive(c *Channel, s Step) {
 	g.reachesService(c)
 	g.proceed(c)
 	g.leaveDialplan(c, party(point))
-	c.Queue, c.taken, c.Visit, c.Call.ending = point, false, s.newVisit(), false
+	g.setQueue(c, point)
+	c.taken, c.Visit, c.Call.ending = false, s.newVisit(), false
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(point)})
 	g.update(c.Call, point, detail{})
 	if g.Wanted(point) && g.Routes() {
@@ -128,14 +129,15 @@ func (g *Graph) leaveRoutePoint(c *Channel, to *fsmpb.Party) {
 	}
 	g.endTreatment(c, "earlyStop")
 	point := c.Queue
-	c.Queue, c.Visit = "", nil
+	g.setQueue(c, "")
+	c.Visit = nil
 	g.update(c.Call, point, detail{to: to})
 }
 
 // WaitingAt lists the callers at a route point.
 func (g *Graph) WaitingAt(point string) (list []*Channel) {
-	for _, c := range g.Channels {
-		if c.Visit != nil && c.Call != nil && c.Queue == point && g.Routes() {
+	for _, c := range g.QueuedAt(point) {
+		if c.Visit != nil && c.Call != nil && g.Routes() {
 			list = append(list, c)
 		}
 	}

@@ -75,11 +75,11 @@ func (g *Graph) findOwner(c *Channel, origin Side) {
 	switch side := g.ownerOf(c.Endpoint); {
 	case side == ForeignSide:
 		c.Phone = true
-		c.assign(side)
+		g.assign(c, side)
 	case c.Phone:
 		c.dialplan = side
 	case g.HasBoundaries():
-		c.assign(origin)
+		g.assign(c, origin)
 	}
 }
 
@@ -105,7 +105,7 @@ func (g *Graph) Locate(c *Channel, side Side, number string) {
 	g.changed.channel(c)
 	switch {
 	case side == ForeignSide && unclaimed && c.Caller && !c.Phone:
-		c.setDevice(foreignDevice(c.Device))
+		g.setDevice(c, foreignDevice(c.Device))
 		c.Call.disownVariables()
 	case side == ForeignSide:
 		c.Call.exit = Address(number)
@@ -133,21 +133,21 @@ func (g *Graph) locateDial(from, to *Channel) {
 		g.Locate(from, to.dialplan, "")
 	case to.Phone:
 	case from.Consulting:
-		to.assign(from.owner())
+		g.assign(to, from.owner())
 	case from.dialplan != NoSide:
-		to.assign(from.dialplan)
+		g.assign(to, from.dialplan)
 	}
 }
 
 // assign gives a trunk's channel or wire to the tenant that has dialled it.
-func (c *Channel) assign(side Side) {
+func (g *Graph) assign(c *Channel, side Side) {
 	c.dialplan = side
 	device := plainDevice(c.Device)
 	if side == ForeignSide {
 		device = foreignDevice(device)
 	}
 	if !c.IsWire() && device != c.Device {
-		c.setDevice(device)
+		g.setDevice(c, device)
 	}
 }
 

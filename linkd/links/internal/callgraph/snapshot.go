@@ -11,13 +11,13 @@ import (
 func (g *Graph) Snapshot(device string) *fsmpb.DeviceSnapshot {
 	g.claim(device)
 	s := &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, AgentsKnown: true, Queues: g.memberships(device)}
-	for _, c := range g.Calls {
-		x := c.Part(device)
-		if x == nil || isForeign(device) {
+	calls := slices.SortedFunc(slices.Values(g.byParty[device]), func(a, b *Call) int { return strings.Compare(a.Name, b.Name) })
+	for _, c := range slices.Compact(calls) {
+		if isForeign(device) {
 			continue
 		}
 		told := &fsmpb.SnapshotCall{
-			Call: c.Name, Linkage: c.Name, State: x.State, Detailed: true, Calling: c.callingParty(), Called: partyOr(c.Called),
+			Call: c.Name, Linkage: c.Name, State: c.Part(device).State, Detailed: true, Calling: c.callingParty(), Called: partyOr(c.Called),
 			Withheld: g.withheldIn(c),
 		}
 		for _, y := range c.shownParts() {
@@ -25,7 +25,6 @@ func (g *Graph) Snapshot(device string) *fsmpb.DeviceSnapshot {
 		}
 		s.Calls = append(s.Calls, told)
 	}
-	slices.SortFunc(s.Calls, func(a, b *fsmpb.SnapshotCall) int { return strings.Compare(a.Call, b.Call) })
 	if a := g.Agents[device]; a != nil {
 		state, reason := a.State()
 		s.Agents = []*fsmpb.Agent{{AgentId: g.AgentID(device), State: state, LoggedOn: true, Reason: printable(reason)}}

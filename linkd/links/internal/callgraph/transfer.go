@@ -103,9 +103,11 @@ func (g *Graph) succeed(transferee, c *Channel) {
 			x.Dialler = transferee
 		}
 	}
-	transferee.Queue, transferee.App, transferee.Visit, transferee.taken = c.Queue, c.App, c.Visit, false
+	g.setQueue(transferee, c.Queue)
+	transferee.App, transferee.Visit, transferee.taken = c.App, c.Visit, false
 	transferee.dialplan = c.dialplan
-	c.Queue, c.App, c.Visit, c.successor = "", "", nil, transferee
+	g.setQueue(c, "")
+	c.App, c.Visit, c.successor = "", nil, transferee
 	if bridge := c.Bridge; bridge != "" { // the consultation was answered during the transfer
 		g.removeFromBridge(c)
 		g.addToBridge(transferee, bridge)
@@ -144,23 +146,23 @@ func (g *Graph) merge(first, second *Call) []*fsmpb.ListItem {
 	for _, x := range second.Channels {
 		if x.Talks() && x.collides(first) {
 			was[x.distinct()] = was[x.Device]
-			x.setDevice(x.distinct())
+			g.setDevice(x, x.distinct())
 		}
 	}
 	for _, x := range first.Parts {
 		delete(was, x.Device)
 	}
-	parts := second.Parts
+	parts := slices.Clone(second.Parts)
 	g.absorb(first, second)
 	for _, x := range parts {
 		if first.Part(x.Device) == nil {
-			first.Parts = append(first.Parts, x)
+			g.addPart(first, x)
 		}
 	}
 	for _, x := range first.Parts {
 		x.State = first.state(x.Device)
 	}
-	first.Parts = slices.DeleteFunc(first.Parts, func(x *Part) bool { return x.State == fsmpb.ConnectionState_NULL })
+	g.removeParts(first, func(x *Part) bool { return x.State == fsmpb.ConnectionState_NULL })
 	g.settleLater(first)
 	return first.items(was)
 }
@@ -178,7 +180,7 @@ func (c *Call) items(was map[string]*fsmpb.SwitchConn) (list []*fsmpb.ListItem) 
 
 // leave takes all that a device has in a call out of it; an event that follows says so.
 func (g *Graph) leave(c *Call, device string) {
-	c.end(device)
+	g.end(c, device)
 	g.settleLater(c)
 	outerStays := isForeign(device) && c.HasOuterParty()
 	if c.Calling == device && len(c.Parts) > 0 && !outerStays {

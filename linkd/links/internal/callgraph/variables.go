@@ -17,8 +17,9 @@ func (g *Graph) SetData(c *Channel, name, value string) {
 		return
 	}
 	name = g.Variables[i]
-	if i := slices.Index(c.private, name); i >= 0 {
-		c.private = slices.Delete(c.private, i, i+1)
+	private := c.private.list()
+	if i := slices.Index(private, name); i >= 0 {
+		c.private = wordsOf(slices.Delete(private, i, i+1))
 		return
 	}
 	if c.isAway() || c.Call.isHidden() || c.Call.isForeignValue(name, value) {
@@ -84,7 +85,13 @@ func digest(name, value string) string {
 }
 
 // SkipData makes the next value of some of a channel's variables no data of its call.
-func (g *Graph) SkipData(c *Channel, names []string) { c.private = names }
+func (g *Graph) SkipData(c *Channel, names []string) { c.private = wordsOf(names) }
+
+// words is a list of names without spaces. Unlike a slice, it leaves a Channel comparable.
+type words string
+
+func wordsOf(list []string) words { return words(strings.Join(list, " ")) }
+func (w words) list() []string    { return strings.Fields(string(w)) }
 
 // setVariable reports whether a variable has changed. The call's next event carries it.
 func (c *Call) setVariable(name, value string) bool {
