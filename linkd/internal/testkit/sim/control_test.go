@@ -76,11 +76,11 @@ func TestFailoverChangesNothing(t *testing.T) {
 					faults += n
 				}
 				total.Controlled, total.Duplicates = total.Controlled+r.Controlled, total.Duplicates+r.Duplicates
-				total.Reordered += r.Reordered
+				total.Reordered, total.Promised = total.Reordered+r.Reordered, total.Promised+r.Promised
 				total.Failovers, total.Responses = total.Failovers+r.Failovers, total.Responses+r.Responses
 			})
-			t.Logf("%d faults, %d new terms, %d messages equal the control node's, %d duplicates, %d responses, %d episodes in another order",
-				faults, total.Failovers, total.Controlled, total.Duplicates, total.Responses, total.Reordered)
+			t.Logf("%d faults, %d that status promised to survive, %d new terms, %d messages equal the control node's, %d duplicates, %d responses, %d episodes in another order",
+				faults, total.Promised, total.Failovers, total.Controlled, total.Duplicates, total.Responses, total.Reordered)
 			if total.Controlled == 0 {
 				t.Error("nothing was compared")
 			}

@@ -51,9 +51,12 @@ func TestSwitchoverWithRefusedMonitorsIsReported(t *testing.T) {
 // The seed selects the lag of the late monitors: 0.5 s, then 1.5 s.
 func TestHotStandbyPairsTheEventsOfLateMonitors(t *testing.T) {
 	for _, seed := range []uint64{1, 6} {
-		mustHold(t, Options{Seed: seed, Strict: true, Relay: true, Traits: []Trait{LateMonitors}, Episodes: []Episode{
+		r := mustHold(t, Options{Seed: seed, Strict: true, Relay: true, Traits: []Trait{LateMonitors}, Episodes: []Episode{
 			{{LinkDrop, 0, 0, 100, 0}}, {{LinkDrop, 0, 0, 100, 1}},
 		}})
+		if r.Promised != 2 {
+			t.Errorf("seed %d: status promised to survive %d faults, want 2", seed, r.Promised)
+		}
 	}
 }
 

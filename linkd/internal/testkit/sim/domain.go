@@ -89,6 +89,9 @@ func (w *world) makeDomains() error {
 	return nil
 }
 
+// linkName is that of a link, from 0.
+func (d *domain) linkName(link int) string { return string(rune('a' + 2*d.number + link)) }
+
 // linkAddress is that of a link, from 0.
 func (d *domain) linkAddress(link int) string {
 	return fmt.Sprint(switchIP, ":", 7001+100*d.number+link)
@@ -137,7 +140,7 @@ func (d *domain) makeSwitch() (err error) {
 		if ports = append(ports, port); link == d.o.links() {
 			o.CSTA.ExemptLink = link + 1
 		} else {
-			d.links += fmt.Sprintf("\nlink \"%c\" {\naddress = %q\n%s}", 'a'+2*d.number+link, d.linkAddress(link), d.linkPlace(link))
+			d.links += fmt.Sprintf("\nlink %q {\naddress = %q\n%s}", d.linkName(link), d.linkAddress(link), d.linkPlace(link))
 		}
 	}
 	if d.o.Switch != nil {

@@ -37,7 +37,8 @@ func (w *world) episode(e Episode) {
 	if f := e[0]; f.Kind == Cut {
 		quorum = target(f.Node).servable(f.Variant) && !e.has(StalledDisk)
 	}
-	want := &expectation{episode: e, began: time.Now(), quorum: quorum}
+	promised := w.promisesToSurvive(e, target)
+	want := &expectation{episode: e, began: time.Now(), quorum: quorum, promised: promised}
 	for _, f := range e {
 		want.targets = append(want.targets, target(f.Node).ip)
 	}

@@ -9,8 +9,8 @@ import (
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
 )
 
-// This file states the promise for an episode. It reads the schedule and the
-// switch, never the nodes' own account of what they could prove.
+// This file states the promise for an episode. The cluster is held to what its status promised
+// beforehand, and to what follows from the schedule and the switch whatever status said.
 
 const (
 	// replayTime covers the second between two probes of a client, and the commit of its position.
@@ -26,10 +26,11 @@ const (
 
 // expectation is what an episode allows.
 type expectation struct {
-	episode Episode
-	began   time.Time
-	quorum  bool     // a quorum was unharmed throughout
-	targets []string // the IP addresses of the faults' nodes
+	episode  Episode
+	began    time.Time
+	quorum   bool     // a quorum was unharmed throughout
+	promised bool     // status said beforehand that the cluster would survive the fault
+	targets  []string // the IP addresses of the faults' nodes
 	// leaderStayed says that no other node than a fault's own led when that fault ended.
 	leaderStayed atomic.Bool
 }
@@ -114,18 +115,31 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	switch {
 	case e.only(SlowStorage, StalledStorage): // the leader stays, and buffers the events
 		p.NoLoss, p.NoNotice = true, true
-	case !want.quorum || island || e.switchFails() || d.o.Gaps || d.o.has(SlowHeartbeat) && !planned:
-	case d.lag > 0 && (d.o.Hurried || !e.oneFailure()): // a young standby may not have found its anchors
+	case !want.quorum, island, e.switchFails():
+	case want.promised && !d.outlastsRedelivery(e):
+		p.NoLoss, p.NoNotice = true, true
+	case d.o.Gaps, d.o.has(SlowHeartbeat) && !planned:
+	case d.lag > 0, e.has(SiteReset, SiteSilent): // only status knows whether the right standby has its anchors
 	case d.o.hot():
 		p.NoNotice = e.oneFailure() && !d.o.Island
 		p.NoLoss = len(e) == 1 || planned || d.o.Strict || d.standbySurvived()
 	default: // the active link is unharmed, or is read until the next one has all monitors
 		ofFollower := e.only(Crash, Restart) && e[0].Node != 0
-		overlaps := e.only(Transfer, Drain) && d.o.has(Warm) && !d.o.limited() && d.lag == 0
+		overlaps := e.only(Transfer, Drain) && d.o.has(Warm) && !d.o.limited()
 		p.NoLoss = e.only(Reconnect) || ofFollower || overlaps
 		p.NoNotice = p.NoLoss
 	}
 	return p
+}
+
+// outlastsRedelivery reports whether BroadWorks may give up on an event before a lost path is replaced.
+// Status names this exception. A short heartbeat prevents it, unless a node and an XSP fall silent
+// together: the next leader may then claim that XSP, and cannot delete the dead channels through it.
+func (d *domain) outlastsRedelivery(e Episode) bool {
+	if d.o.has(SlowHeartbeat) && e.has(SwitchCut, LinkMute, Isolation, Cut) {
+		return true
+	}
+	return d.o.Protocol == BroadWorks && e.has(SiteSilent)
 }
 
 // lostPathToBroadWorks reports whether events may have gone from channel to channel for seconds. None

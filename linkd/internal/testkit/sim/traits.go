@@ -48,6 +48,7 @@ var choices = [][]Trait{
 	{"", "", Edge},
 	{"", SlowHeartbeat},
 	{"", "", "", Regulars},
+	{"", Sites},
 }
 
 // DrawTraits returns the traits of a seed.

@@ -82,6 +82,7 @@ type Result struct {
 	LastEpisode  int                    // where that episode begins in History
 	Injected     map[Kind]int           // faults by kind
 	InTraffic    map[Kind]int           // those that struck while calls were in progress
+	Promised     int                    // episodes that status had promised to survive
 	Failovers    int                    // changes of term
 	Events       int                    // compared one by one with the switch's
 	Resynced     int                    // episodes with a loss and messagesLost
@@ -158,6 +159,7 @@ func (w *world) play() {
 	for i, e := range w.o.Episodes {
 		if i == 0 || !w.o.Hurried {
 			time.Sleep(restTime)
+			w.requirePromise()
 		}
 		if w.failed() {
 			return
@@ -166,6 +168,7 @@ func (w *world) play() {
 		w.note("episode %d: %v", i+1, e)
 		w.episode(e)
 	}
+	w.requirePromise()
 }
 
 func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {

@@ -1,0 +1,96 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
+)
+
+const (
+	operatorIP = "10.0.8.1"
+	// promiseLimit is how long a whole cluster on three sites may take until it survives any loss.
+	promiseLimit = 30 * time.Second
+)
+
+// survival requests the leader's status as an operator does, and returns what it promises.
+func (w *world) survival() (*apipb.Survival, error) {
+	leader := w.leader()
+	if leader == nil {
+		return nil, errors.New("there is no leader")
+	}
+	sockets := &stack{network: w.net, ip: operatorIP}
+	defer sockets.kill()
+	client := api.Plain(func(ctx context.Context, _, address string) (net.Conn, error) { return sockets.dial(ctx, address) })
+	ctx, cancel := context.WithTimeout(context.Background(), timedOut)
+	defer cancel()
+	r, err := apipbconnect.NewOperatorClient(client, "http://"+leader.ip+":7500").Status(ctx, connect.NewRequest(new(apipb.StatusRequest)))
+	if err != nil {
+		return nil, err
+	}
+	return r.Msg.Survival, nil
+}
+
+// loss is a node, link or site, as status names it.
+type loss struct{ kind, name string }
+
+// losses lists the losses that together are at least as bad as a fault on a machine.
+func (w *world) losses(f Fault, m, leader *machine) []loss {
+	switch f.Kind {
+	case SiteReset, SiteSilent:
+		return []loss{{"site", m.site()}}
+	case LinkDrop:
+		return []loss{{"link", w.linkName(f.Variant % 2)}}
+	case LinkMute:
+		return []loss{{"link", w.linkName(0)}}
+	case Transfer, Comeback, Pause, Partial, Cut: // these can move leadership whichever node they strike
+		return []loss{{"node", m.id}, {"node", leader.id}}
+	}
+	return []loss{{"node", m.id}}
+}
+
+// promisesToSurvive reports whether status promises that an episode will lose no event. It makes no
+// promise for overlapping faults.
+func (w *world) promisesToSurvive(e Episode, target func(node int) *machine) bool {
+	if !e.oneFailure() || kinds[e[0].Kind].shared {
+		return false
+	}
+	s, err := w.survival()
+	if err != nil { // leadership is moving
+		w.note("STATUS is unavailable: %v", err)
+		return false
+	}
+	w.note("STATUS %s", s.GetText())
+	for _, want := range w.losses(e[0], target(e[0].Node), target(0)) {
+		if !slices.ContainsFunc(s.GetLosses(), func(l *apipb.Loss) bool { return l.Survived && want == loss{l.Kind, l.Name} }) {
+			return false
+		}
+	}
+	w.count(func(r *Result) { r.Promised++ })
+	return true
+}
+
+// requirePromise fails the run unless a whole cluster with sites and hot standby comes to promise
+// that it survives any loss. Otherwise a status that never promises anything would pass.
+func (w *world) requirePromise() {
+	redundant := w.o.has(Sites) && w.o.hot() && !w.o.Island
+	if !redundant || len(w.domains) > 1 || w.failed() { // a second switch has one link
+		return
+	}
+	s, err := w.survival()
+	for end := time.Now().Add(promiseLimit); !s.GetSurvives() && time.Now().Before(end); {
+		time.Sleep(5 * step)
+		s, err = w.survival()
+	}
+	namesException := strings.Contains(s.GetText(), "lost path to BroadWorks")
+	if !s.GetSurvives() || namesException != (w.o.Protocol == BroadWorks) {
+		w.fail("the status of a healthy cluster on %d sites is %q (error: %v)", len(w.machines), s.GetText(), err)
+	}
+}
