@@ -197,38 +197,6 @@ func normaliseData(in *fsmpb.CallData) *fsmpb.CallData {
 	return MergeData(new(fsmpb.CallData), in)
 }
 
-// copyConsultedData gives a consultation call the data of the call that its device holds.
-func (d *draft) copyConsultedData(device string) {
-	dev, ok := d.DeviceByID(d.c.Switch, device)
-	if !ok || d.c.ConsultedFrom != 0 {
-		return
-	}
-	var from *fsmpb.Call
-	var best *fsmpb.Connection
-	for _, id := range dev.Calls {
-		c := d.Calls.At(id)
-		x := state.ConnOf(c, device)
-		if id == d.c.Id || x.GetState() != fsmpb.ConnectionState_HOLD && x.GetState() != fsmpb.ConnectionState_CONNECTED {
-			continue
-		}
-		// The switch may report the consultation before the hold.
-		held, bestHeld := x.State == fsmpb.ConnectionState_HOLD, best != nil && best.State == fsmpb.ConnectionState_HOLD
-		newer := held == bestHeld && x.SinceMs >= best.GetSinceMs()
-		if best == nil || held && !bestHeld || newer {
-			from, best = c, x
-		}
-	}
-	if from == nil {
-		return
-	}
-	d.c.ConsultedFrom = from.Id
-	if from.Data != nil {
-		copied := &fsmpb.CallData{Correlator: from.Data.Correlator, UserData: from.Data.UserData,
-			AccountCode: from.Data.AccountCode, Variables: from.Data.Variables, Named: from.Data.Named}
-		d.c.Data = d.limitData(MergeData(copied, d.c.Data))
-	}
-}
-
 // sameData compares call data, except for named variables and the redirection history.
 func sameData(a, b *fsmpb.CallData) bool {
 	return bytes.Equal(a.GetCorrelator(), b.GetCorrelator()) && bytes.Equal(a.GetUserData(), b.GetUserData()) &&

@@ -194,11 +194,12 @@ func (d *draft) transition(e *fsmpb.CallEvent, dev string, to fsmpb.ConnectionSt
 			updateParty(&d.c.Called, e.Called) // for the caller's Originated
 		}
 		d.reconstructOriginated(dev)
+		d.leaveQueue(dev)
 	}
 	d.absorb(e)
 	switch e.Type {
 	case fsmpb.EventType_SERVICE_INITIATED, fsmpb.EventType_ORIGINATED:
-		if e.Cause == "consultation" {
+		if e.Cause == CauseConsultation {
 			d.copyConsultedData(dev)
 		}
 		if !state.IsDevice(d.c.Calling) {
@@ -215,6 +216,9 @@ func (d *draft) transition(e *fsmpb.CallEvent, dev string, to fsmpb.ConnectionSt
 		d.c.Gone = d.confirmExit(d.c.Gone, dev)
 	}
 	switch {
+	case to == fsmpb.ConnectionState_NULL && d.entersQueue(e):
+		d.put()
+		d.calls.awaitReturn(d.c.Id)
 	case e.Type == fsmpb.EventType_DIVERTED: // the call waits for the next device's Delivered
 		d.put()
 		if !d.calls.HasWatchedParty(d.c) {

@@ -136,6 +136,9 @@ func (d *draft) takeCallID(name string) {
 
 func (src *Source) removeCallID(c *fsmpb.Call, name string) {
 	src.calls.Edit(c, func(c *fsmpb.Call) { c.Names = withoutCallID(c.Names, src.Link.Name, name) })
+	if src.IsCurrentID(c, name) {
+		src.calls.cancelReturn(c.Id)
+	}
 }
 
 func withoutCallID(names []*fsmpb.CallName, link, name string) []*fsmpb.CallName {

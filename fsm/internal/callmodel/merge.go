@@ -396,6 +396,8 @@ func (j *merger) store() (deferred bool) {
 	}
 	switch {
 	case j.calls.HasWatchedParty(r):
+	case j.d.entersQueue(j.e):
+		j.calls.awaitReturn(r.Id)
 	case j.mayReachDevice(r), j.omitsParty:
 		// The call waits for the next device's Delivered, or for the snapshot.
 		j.calls.ExpireIn(r.Id, j.Settings.TombstoneMs)

@@ -25,6 +25,8 @@ type Source struct {
 	HasEventID bool // the switch sends the event once, for all its devices
 	Sequenced  bool // the event is ordered only within one device's subscription
 
+	Primary uint64 // the call from which the event's consultation inherits, if package tracks has found it
+
 	via   string // the device whose monitor carried the call event; empty for other facts
 	audit bool   // the fact is a snapshot that stuck-call detection requested
 

@@ -89,6 +89,7 @@ type Track struct {
 	Continuous bool // a monitor without a gap has carried it, but not its start
 	OnlyExits  bool // all its events are exits, which suit any call
 	Final      bool // a snapshot has listed it, or none is expected
+	Retired    bool // a merger has ended it, and it waits for no further snapshot
 
 	// Candidates are the orphans with which it shares a device, a party, a linkage ID or its ID.
 	Candidates []*Orphan

@@ -71,6 +71,8 @@ func relate(o *Orphan, t *Track) score {
 		s.rank = proven
 	case o.Continuous && t.Continuous && shared > 0:
 		s.rank = continuous
+	case t.Retired && (shared > 1 || s.witnessed && slices.ContainsFunc(t.Parties, holds)): // no message will give its linkage ID
+		s.rank = witnessed
 	case !t.Final && (t.OnlyExits || len(o.Linkages) > 0): // a snapshot may still show the orphan under another ID
 	case s.witnessed:
 		s.rank = witnessed
@@ -122,6 +124,8 @@ func canFollow(was, now fsmpb.ConnectionState) bool {
 	return true
 }
 
+func holds(p Party) bool { return p.State == fsmpb.ConnectionState_HOLD }
+
 func hasAnswered(p Party) bool {
 	return p.State == fsmpb.ConnectionState_CONNECTED || p.State == fsmpb.ConnectionState_HOLD
 }
@@ -145,3 +149,9 @@ func sameFarEnd(o *Orphan, t *Track, shared int) bool {
 func equal(a, b string) bool { return a != "" && a == b }
 
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
+
+// MayContinue reports whether a snapshot could still pair a track with an orphan that nothing refutes. It cannot if
+// both name their far ends, and these differ.
+func (t *Track) MayContinue(o *Orphan) bool {
+	return !o.namesFarEnd() || !t.namesFarEnd() || t.Has(o.Calling) || relate(o, t).witnessed
+}

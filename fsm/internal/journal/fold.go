@@ -92,7 +92,11 @@ func foldMerger(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 	ids := slices.Compact([]uint64{ch.Call, ch.SecondaryCall})
 	// A new result continues the customer's call, whichever the switch names first.
 	inheritsOnce := isNew && result.s.Level >= state.LevelInheritedDirection
-	if inheritsOnce && calls.get(ch.Call).GetCalling() == ch.Device && ch.Call > ch.SecondaryCall {
+	// A snapshot can find a held call after its consultation has begun, so their order is not proof enough.
+	consultedFrom := func(id, held uint64) bool {
+		return result.s.Level >= state.LevelVerifiedInheritance && calls.get(id).GetConsultedFrom() == held
+	}
+	if inheritsOnce && calls.get(ch.Call).GetCalling() == ch.Device && ch.Call > ch.SecondaryCall && !consultedFrom(ch.SecondaryCall, ch.Call) {
 		slices.Reverse(ids)
 	}
 	for _, id := range ids {
@@ -101,7 +105,8 @@ func foldMerger(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 		}
 		old := open(id)
 		result.keepWithheld(old.Withheld)
-		consultation := result.Calling == ch.Device && result.BeganMs >= old.BeganMs && result.Id > old.Id
+		isLater := result.BeganMs >= old.BeganMs && result.Id > old.Id
+		consultation := result.Calling == ch.Device && (isLater || consultedFrom(result.Id, id))
 		if isNew || consultation && !inheritsOnce {
 			result.inherit(old.CallRecord, ch.Device)
 		}

@@ -96,6 +96,10 @@ func (t *Journals) add(x *fsmpb.Record) {
 		t.suspend(ch.Call)
 		return
 	}
+	if ch := x.GetCall(); ch.GetCause() == callmodel.CauseTerminated && t.neverReturned(t.get(ch.Call)) {
+		t.touched = append(t.touched, ch.Call)
+		return
+	}
 	id := callFoundBy(x)
 	found := id != 0 && t.get(id) == nil && t.hasSuspended(x.Switch)
 	fold(t.Data, t, x)
@@ -216,6 +220,8 @@ func (t *Journals) endTouched() {
 	for _, id := range t.touched {
 		switch c := t.get(id); {
 		case c == nil || c.Suspended || t.Calls.At(id) != nil:
+		case t.neverReturned(c):
+			t.end(edit(t.Data, c, lastChange(c)))
 		case !t.suspends(c.Switch):
 			t.end(edit(t.Data, c, t.Now()))
 		case t.Level >= state.LevelSuspendedRecords:
@@ -223,6 +229,16 @@ func (t *Journals) endTouched() {
 		}
 	}
 	t.touched = t.touched[:0]
+}
+
+// neverReturned reports whether the model has ended a CSTA call that had left its last DN. The end was not
+// seen, so the times of its record, which may be nil, stop at that exit.
+func (t *Journals) neverReturned(c *fsmpb.CallRecord) bool {
+	if c == nil || t.Level < state.LevelUnmonitoredQueues || !state.SpeaksCSTA(t.Switches.At(c.Switch)) {
+		return false
+	}
+	atDN := func(p *fsmpb.CallParty) bool { return p.Dn && p.Left == 0 }
+	return t.Calls.At(c.Id) == nil && !slices.ContainsFunc(c.Parties, atDN)
 }
 
 func (t *Journals) end(r record) {

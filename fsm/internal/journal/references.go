@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -48,7 +49,9 @@ func (r record) heldBy(device string) (call uint64) {
 	d, _ := r.s.DeviceByID(r.Switch, device)
 	var sinceMS int64
 	for _, id := range d.GetCalls() {
-		if x := state.ConnOf(r.s.Calls.At(id), device); id != r.Id && x.GetState() == fsmpb.ConnectionState_HOLD && x.SinceMs >= sinceMS {
+		c := r.s.Calls.At(id)
+		x := state.ConnOf(c, device)
+		if id != r.Id && x.GetState() == fsmpb.ConnectionState_HOLD && x.SinceMs >= sinceMS && callmodel.MayInheritFrom(r.s, d, c) {
 			call, sinceMS = id, x.SinceMs
 		}
 	}

@@ -245,6 +245,20 @@ const (
 	// LevelCallIdentity: package identity decides which call a switch's ID means after a gap.
 	LevelCallIdentity = 13
 
+	// LevelVerifiedInheritance: after a gap, a consultation inherits only from a call that an event or a
+	// snapshot has confirmed.
+	LevelVerifiedInheritance = 14
+
+	// LevelMergersInGaps: a transfer or conference between a gap and its snapshot is applied, even if one of
+	// its calls began in the gap.
+	LevelMergersInGaps = 14
+
+	// LevelStaleConnections: a connection from before a gap does not keep its call's ID valid.
+	LevelStaleConnections = 14
+
+	// LevelUnmonitoredQueues: a call that waits at an unmonitored queue stays live until it returns.
+	LevelUnmonitoredQueues = 14
+
 	// LevelFreeSWITCH: a switch can have the protocol freeswitch.
 	LevelFreeSWITCH = 13
 

@@ -35,6 +35,9 @@ func (t *Relay) awaitAll(c *fsmpb.RelayedCall, devices []string) {
 // awaitListed notes that a response has shown a device in a call. The link's own snapshots are no proof: they
 // take several requests, between which the switch may reuse the ID.
 func (t *Relay) awaitListed(name, device string) {
+	if t.Level >= state.LevelMergersInGaps && t.src.InGap(device) { // the gap may have taken the call's events
+		return
+	}
 	if c := t.byCallID(name); t.src.RanksCalls && t.current(c) && state.PartIn(c, device) == nil {
 		t.edit(c, func(c *fsmpb.RelayedCall) { t.await(c, device, listedState) })
 	}
@@ -46,17 +49,23 @@ func (t *Relay) await(c *fsmpb.RelayedCall, device string, st fsmpb.ConnectionSt
 		return
 	}
 	noted := func(h *fsmpb.Hearer) bool { return h.Device == device }
-	if (st == listedState || !slices.ContainsFunc(c.Awaited, noted)) && len(c.Awaited) < state.MaxParties && t.src.HasNoGap(device) {
+	if (st == listedState || !slices.ContainsFunc(c.Awaited, noted)) && len(c.Awaited) < state.MaxParties && t.willReport(device, st) {
 		c.Awaited = append(slices.DeleteFunc(slices.Clone(c.Awaited), noted), &fsmpb.Hearer{Device: device, State: st})
 		c.KeepMs = max(c.KeepMs, t.TimeMS+lagMS)
 	}
+}
+
+// willReport reports whether a device's monitor will send the events of a call in which a message shows it.
+// A monitor that runs again after a gap sends its copy of a merger, too.
+func (t *Relay) willReport(device string, st fsmpb.ConnectionState) bool {
+	return t.src.HasNoGap(device) || st == listedState && t.Level >= state.LevelMergersInGaps && t.src.IsMonitored(device)
 }
 
 // awaited returns the first state in which other messages have shown a device whose stream has yet to carry
 // the start of a call; nil if there is none.
 func (t *Relay) awaited(c *fsmpb.RelayedCall, device string) *fsmpb.Hearer {
 	i := slices.IndexFunc(c.GetAwaited(), func(h *fsmpb.Hearer) bool { return h.Device == device })
-	if i < 0 || state.PartIn(c, device) != nil || !state.Ongoing(c) && t.TimeMS >= c.KeepMs || !t.src.HasNoGap(device) {
+	if i < 0 || state.PartIn(c, device) != nil || !state.Ongoing(c) && t.TimeMS >= c.KeepMs || !t.willReport(device, c.Awaited[i].State) {
 		return nil
 	}
 	return c.Awaited[i]

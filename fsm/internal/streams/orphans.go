@@ -49,6 +49,12 @@ func (t *Relay) Observed(src *callmodel.Source, c *fsmpb.RelayedCall) bool {
 	return t.observed(c)
 }
 
+// Awaits reports whether a device's stream has yet to carry a call in which other messages have shown it.
+func (t *Relay) Awaits(src *callmodel.Source, c *fsmpb.RelayedCall, device string) bool {
+	t.SetSource(src)
+	return t.awaits(c, device)
+}
+
 // Continue binds a switch's call ID to a relayed call, unless that is nil.
 func (t *Relay) Continue(src *callmodel.Source, c *fsmpb.RelayedCall, name string) {
 	if c != nil {

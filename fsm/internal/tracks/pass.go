@@ -22,6 +22,13 @@ type row struct {
 	tracks []*track // of its undecided call IDs
 
 	leavesUnknown bool // it is an exit from a track that has had no other events
+
+	primary        uint64   // the call from which it consults, if only later rows show that
+	primaryAwaited []string // the devices whose snapshots are to show it
+}
+
+func (r *row) waits() bool {
+	return !r.forced && (len(r.primaryAwaited) > 0 || slices.ContainsFunc(r.tracks, (*track).waits))
 }
 
 // keys are the devices and call IDs of some rows. They are only looked up.
@@ -115,7 +122,7 @@ func forcePredecessors(rows []*row) {
 // store writes the rows that go on waiting, and their deadline.
 func (t *Tracks) store(sw string, rows []*row) {
 	for _, r := range rows {
-		var awaited []string
+		awaited := slices.Clone(r.primaryAwaited)
 		for _, k := range r.tracks {
 			awaited = append(awaited, k.awaited...)
 		}
@@ -188,17 +195,22 @@ func (p *pass) decide() {
 		k.inGap = slices.ContainsFunc(k.devices, p.src.InGap)
 		// Once a gap has been reported without a repair, the switch may never return a snapshot.
 		k.Final = k.listed || !k.inGap && (len(k.awaited) == 0 || k.forced)
-		k.Candidates = p.candidates(k)
+		k.Retired = k.merged && (len(k.awaited) == 0 || k.forced) && p.Level >= state.LevelMergersInGaps
+		k.Candidates = slices.DeleteFunc(p.candidates(k), func(o *identity.Orphan) bool {
+			return p.isStaleConsultation(k, o) && p.concernsAnotherCustomer(k, o)
+		})
 		evidence[i] = &k.Track
 	}
 	for i, v := range identity.Decide(evidence) {
 		k := p.tracks[i]
-		unseen := func(m identity.Merger) bool { return !p.hasLookedFor(m.Orphan) }
-		v.Mergers = slices.DeleteFunc(v.Mergers, unseen)
+		unproven := func(m identity.Merger) bool { return !p.hasLookedFor(m.Orphan) || p.replacesCustomer(k, m.Orphan) }
+		v.Mergers = slices.DeleteFunc(v.Mergers, unproven)
 		k.verdict = v
 		for _, o := range v.Open {
 			if !slices.ContainsFunc(k.devices, o.Has) { // it may still be where it was
 				k.awaited = append(k.awaited, p.awaitedParties(o)...)
+			} else if p.isStaleConsultation(k, o) && p.awaitsSnapshot(o.Calling) {
+				k.awaited = append(k.awaited, o.Calling)
 			}
 		}
 		if v.Certain || !v.Doubtful && k.forced || len(v.Open) == 0 && !k.inGap {
@@ -242,7 +254,11 @@ func (p *pass) awaitedParties(o *identity.Orphan) (devices []string) {
 func (p *pass) release(rows []*row) (left []*row, again bool) {
 	var earlier keys
 	for i, r := range rows {
-		waits := earlier.meet(r) || !r.forced && slices.ContainsFunc(r.tracks, (*track).waits)
+		r.primary, r.primaryAwaited = 0, nil
+		if p.lacksPrimary(p.src, r) {
+			r.primary, r.primaryAwaited = p.findPrimary(r, rows[i+1:])
+		}
+		waits := earlier.meet(r) || r.waits()
 		if released := len(left) < i; released && !waits && p.hasUnjudgedID(r) {
 			waits, again = true, true
 		}
@@ -270,12 +286,13 @@ func (p *pass) hasUnjudgedID(r *row) bool {
 	})
 }
 
-// applyRow applies a fact as of its own place in the link's stream. In a gap it drops an event that may
-// start a known call again, or that only leaves an unknown one. The device's snapshot supplies its effect.
+// applyRow applies a fact as of its own place in the link's stream. In a gap it drops an event that is in
+// doubt. The device's snapshot supplies its effect.
 func (p *pass) applyRow(r *row) {
 	f, src := r.Fact, p.src
 	if r.stored {
 		replayed := p.calls.Source(r.Switch, src.Link, f.Epoch, f.Ordinal)
+		replayed.Primary = r.primary
 		f, src = proto.CloneOf(f), &replayed
 		defer func(was int64) { p.ReceivedMS = was }(p.ReceivedMS)
 		p.ReceivedMS = f.ReceivedMs
@@ -283,10 +300,7 @@ func (p *pass) applyRow(r *row) {
 	if slices.ContainsFunc(r.tracks, func(k *track) bool { return k.verdict.Ambiguous }) && src.IsContinuous(r.Device) {
 		src.BeginGap(r.Device) // no event will end the orphans
 	}
-	doubtful := func(k *track) bool {
-		return isAbout(f.GetCall(), k.ID) && k.verdict.Orphan == nil && (k.verdict.Doubtful && !k.listed || r.leavesUnknown)
-	}
-	if slices.ContainsFunc(r.tracks, doubtful) && src.InGap(r.Device) {
+	if src.InGap(r.Device) && p.isInDoubt(r) {
 		p.Counters.Ambiguous++
 		src.RequestSnapshots(r.Device)
 		for _, id := range r.Calls { // a merger may have ended a known call, too
@@ -302,6 +316,25 @@ func (p *pass) applyRow(r *row) {
 		}
 	}
 	p.apply(src, f)
+}
+
+// isInDoubt reports whether an event may start a known call again, or only leaves an unknown one.
+func (p *pass) isInDoubt(r *row) bool {
+	e := r.Fact.GetCall()
+	var doubtful []*track
+	for _, k := range r.tracks {
+		if isAbout(e, k.ID) && k.verdict.Orphan == nil && (k.verdict.Doubtful && !k.listed || r.leavesUnknown) {
+			doubtful = append(doubtful, k)
+		}
+	}
+	mergesTwo := e.GetSecondaryOld().GetCall() != "" && e.SecondaryOld.Call != e.Subject.GetCall()
+	if len(doubtful) != 1 || !mergesTwo || p.Level < state.LevelMergersInGaps {
+		return len(doubtful) > 0
+	}
+	// Clients have the merger's other call, and would lose it without the event. The doubtful call matters only
+	// if it is the result, because no snapshot will list a retired one.
+	k := doubtful[0]
+	return k.ID == callmodel.ResultCallID(e) && slices.ContainsFunc(k.verdict.Open, k.MayContinue)
 }
 
 // mergeLeftovers ends the orphans that have gone into decided tracks.

@@ -21,6 +21,7 @@ type track struct {
 	endedAt uint64   // the ordinal of the fact that ended it, or merged it with another call
 	listed  bool     // a snapshot of the link has it
 	forced  bool
+	merged  bool // a transfer or conference has ended it
 
 	inGap   bool // one of its devices has a gap
 	verdict identity.Verdict
@@ -61,6 +62,7 @@ func (k *track) add(src *callmodel.Source, r *row) bool {
 		k.addEnds(src, route.Calling, state.DeviceParty(route.Device))
 	case callmodel.IsMerger(e.GetType()) && isAbout(e, k.ID):
 		k.addMerger(src, r.Device, e)
+		k.merged = true
 		k.endedAt = r.Fact.Ordinal
 	case callmodel.IsMerger(e.GetType()) && callmodel.ResultCallID(e) == k.ID:
 		k.Progress = cmp.Or(k.Progress, identity.Announced)
@@ -225,6 +227,9 @@ func (k *track) addMerger(src *callmodel.Source, via string, e *fsmpb.CallEvent)
 	parties := src.PartiesFrom(e, k.ID)
 	if via == controller || slices.Contains(parties, via) || len(e.Connections) == 0 {
 		k.addMonitor(src, via, false)
+	}
+	if src.Level >= state.LevelMergersInGaps && src.Watched(src.Switch, controller) && !src.HasNoGap(controller) {
+		k.devices = withName(k.devices, controller) // the merger needs that device's calls
 	}
 	k.OnlyExits = false
 	k.addParty(src, controller, "", st)

@@ -28,15 +28,15 @@ type Tables struct {
 // Tracks holds the facts whose call IDs are undecided.
 type Tracks struct {
 	*state.Txn
-	tables Tables
-	calls  *callmodel.Calls
-	relay  *streams.Relay
-	apply  func(*callmodel.Source, *fsmpb.Fact)
+	tables  Tables
+	calls   *callmodel.Calls
+	relay   *streams.Relay
+	deliver func(*callmodel.Source, *fsmpb.Fact)
 }
 
-// New returns the layer. apply gives a fact to the other layers.
-func New(txn *state.Txn, w Tables, calls *callmodel.Calls, relay *streams.Relay, apply func(*callmodel.Source, *fsmpb.Fact)) *Tracks {
-	return &Tracks{Txn: txn, tables: w, calls: calls, relay: relay, apply: apply}
+// New returns the layer. deliver gives a fact to the other layers.
+func New(txn *state.Txn, w Tables, calls *callmodel.Calls, relay *streams.Relay, deliver func(*callmodel.Source, *fsmpb.Fact)) *Tracks {
+	return &Tracks{Txn: txn, tables: w, calls: calls, relay: relay, deliver: deliver}
 }
 
 // Receive applies a fact, at once or when its call IDs are decided.
@@ -44,7 +44,11 @@ func (t *Tracks) Receive(src *callmodel.Source, f *fsmpb.Fact) {
 	if !src.RanksCalls {
 		t.convert(src)
 	}
-	if !src.RanksCalls || !src.ReusesCallIDs || t.isOrdinary(src, f) {
+	if !src.RanksCalls || !src.ReusesCallIDs {
+		t.deliver(src, f)
+		return
+	}
+	if t.isOrdinary(src, f) {
 		t.apply(src, f)
 		return
 	}
@@ -60,6 +64,20 @@ func (t *Tracks) Receive(src *callmodel.Source, f *fsmpb.Fact) {
 		t.run(src, nil, nil)
 	default:
 		t.admit(src, describe(src, f))
+	}
+}
+
+// apply delivers a fact. If a hang-up leaves only connections from before a gap, the call may have ended, so
+// its ID is void again.
+func (t *Tracks) apply(src *callmodel.Source, f *fsmpb.Fact) {
+	t.deliver(src, f)
+	e := f.GetCall()
+	if e.GetType() != fsmpb.EventType_CONNECTION_CLEARED || t.Level < state.LevelStaleConnections {
+		return
+	}
+	if id := e.Subject.GetCall(); t.hasOnlyStaleConnections(src, id) {
+		src.VoidCallID(id)
+		t.relay.VoidCallID(src, id)
 	}
 }
 
@@ -92,7 +110,10 @@ func (t *Tracks) isOrdinary(src *callmodel.Source, f *fsmpb.Fact) bool {
 		return src.IsCurrentID(c, id)
 	}
 	d, ok := t.DeviceByID(src.Switch, e.Via)
-	return ok && t.Verified(d) && (src.CallIDCurrent(call, id) || c == nil && t.startsCall(src, d, e))
+	if !ok || !t.Verified(d) || t.calls.IsAway(c) {
+		return false
+	}
+	return src.CallIDCurrent(call, id) || c == nil && t.startsCall(src, d, e)
 }
 
 // startsCall reports whether an event brings a call to a resynced device, and no orphan is a candidate for it.
@@ -129,10 +150,11 @@ func voidsCallIDs(src *callmodel.Source, f *fsmpb.Fact) (device string, voids bo
 // admit applies a fact that depends on nothing undecided, and adds any other to those that wait.
 func (t *Tracks) admit(src *callmodel.Source, r *row) {
 	follows := t.WaitsAt(src.Switch, r.Device) || slices.ContainsFunc(r.Calls, func(id string) bool { return t.WaitsUnder(src.Switch, id) })
+	t.endReplaced(src, r)
 	if !follows { // a forgotten ID may be an orphan's on this link
 		t.relay.SeparateLives(r.Fact)
 	}
-	undecided := slices.ContainsFunc(r.Calls, func(id string) bool { return !t.isKnown(src, r, id) })
+	undecided := slices.ContainsFunc(r.Calls, func(id string) bool { return !t.isKnown(src, r, id) }) || t.lacksPrimary(src, r)
 	snapshot := r.Fact.GetDeviceSnapshot()
 	r.forced = !t.canWait(r)
 	switch {
@@ -183,58 +205,6 @@ func (t *Tracks) runInternal(sw string, force func(*row) bool) {
 		src := t.calls.Source(sw, l, l.Epoch, l.LastOrdinal)
 		t.run(&src, nil, force)
 	}
-}
-
-// isKnown reports whether a call ID in a fact needs no decision. It is valid, and the fact's device has no
-// gap or other monitors have followed the call through that gap.
-func (t *Tracks) isKnown(src *callmodel.Source, r *row, id string) bool {
-	call := t.CallFor(src.Link.Name, id)
-	valid, stream := src.CallIDCurrent(call, id), t.relay.Bound(src, id)
-	if !src.InGap(r.Device) {
-		return t.share(src, id, valid, stream)
-	}
-	return t.share(src, id, valid && t.modelFollows(src, r, call), t.followedStream(src, r, stream))
-}
-
-// share reports whether the model or the streams have a valid ID, and gives the streams' to the model.
-// The streams take the model's themselves.
-func (t *Tracks) share(src *callmodel.Source, id string, valid bool, stream *fsmpb.RelayedCall) bool {
-	if c, live := t.Calls.Get(stream.GetModel()); live && !valid && !src.HasCurrentID(c) {
-		src.Continue(c.Id, id, nil)
-	}
-	return valid || stream != nil
-}
-
-// modelFollows reports whether the model would know if a call's ID had been reused before a fact.
-func (t *Tracks) modelFollows(src *callmodel.Source, r *row, call uint64) bool {
-	c, ended := t.Calls.At(call), t.Tombstones.At(call)
-	observes := func(x *fsmpb.Connection) bool {
-		return src.HasNoGap(x.Device) || x.Epoch == src.Epoch && src.IsMonitored(x.Device)
-	}
-	justLeft := func(x *fsmpb.Connection) bool {
-		own := x.Device == r.Device || callmodel.IsMerger(r.Fact.GetCall().GetType()) && ended.GetInto() != 0
-		return (own || x.EndHeard && listing(r.Fact) != nil) && t.overlaps(r, x.Epoch, x.Ordinal, x.SinceMs)
-	}
-	announced := c != nil && len(c.Connections)+len(c.Gone) == 0
-	return announced || slices.ContainsFunc(c.GetConnections(), observes) || slices.ContainsFunc(c.GetGone(), justLeft) || slices.ContainsFunc(ended.GetGone(), justLeft)
-}
-
-// followedStream is modelFollows for a relayed call, which it returns if so.
-func (t *Tracks) followedStream(src *callmodel.Source, r *row, c *fsmpb.RelayedCall) *fsmpb.RelayedCall {
-	p := state.PartIn(c, r.Device)
-	if len(c.GetParts()) == 0 || t.relay.Observed(src, c) || !p.GetStale() && t.overlaps(r, p.GetEpoch(), p.GetOrdinal(), p.GetTimeMs()) {
-		return c
-	}
-	return nil
-}
-
-// overlaps reports whether a fact may be older than an exit that has been applied: it is a snapshot that
-// was requested before it, or an event within the copy window.
-func (t *Tracks) overlaps(r *row, epoch, ordinal uint64, timeMS int64) bool {
-	if s := listing(r.Fact); s != nil {
-		return epoch == r.Fact.Epoch && ordinal > s.Began
-	}
-	return epoch == r.Fact.Epoch && t.TimeMS-timeMS <= t.Settings.TwinMs
 }
 
 // Awaited yields the devices of a switch whose snapshots waiting facts need. A device may repeat.

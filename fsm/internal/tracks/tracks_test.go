@@ -158,6 +158,27 @@ func TestDroppedTransferVoidsTheIDOfItsKnownCall(t *testing.T) {
 	r.want("A: serviceinitiated 2", "A: originated 2", "A: delivered 3", "A: connectioncleared* 1", "A: connectioncleared* 2")
 }
 
+// In the gap, the call has left the queue, whose snapshot is still to come when the switch reuses the ID.
+func TestStaleConnectionKeepsNoCallIDValid(t *testing.T) {
+	withAndWithoutRelay(t, "queue", func(r rig) {
+		r.Copies("Q: Queued x/Q calling=+1 called=Q local=queued data=account linkage=L").Failover(devices...)
+		r.snapshot("B").Copies(`A: Established x/A calling=+1 called=Q local=connected linkage=L
+			A: ConnectionCleared x/A local=null`).Seen()
+		r.Copies("B: Delivered x/B calling=+2 called=B local=alerting")
+		r.wantRelayed("B: delivered 2")
+		r.wantData(2, "")
+	})
+}
+
+// Both calls have begun in the gap.
+func TestTransferBeforeTheSnapshotKeepsTheColleaguesCall(t *testing.T) {
+	const transfer = ": Transferred x/A second=y/A other=B list=y/+1<x/+1,y/B<y/B local="
+	r := afterGap(t, "")
+	r.Copies("B: Established y/B calling=A called=B local=connected\nB" + transfer + "connected")
+	r.snapshot("A").snapshot("B", "y:connected calling=A called=B parties=+1:connected,B:connected")
+	r.want("B: delivered* 1", "B: established 1", "B: transferred 2 1").WantCalls("1 B=connected +1=connected")
+}
+
 func TestHoldFollowsAConferenceWhoseCopyTheGapTook(t *testing.T) {
 	r := newRig(t, state.MaxLevel, consulted)
 	r.SetRelay(false)
