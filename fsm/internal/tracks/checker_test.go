@@ -1,90 +1,81 @@
 package tracks_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// The checker plays every short history around a gap on the state machine, and compares the calls'
-// numbers with the truth. Each history counts once, so its figures are no rates in the field.
+// The checker plays histories of the reference switch on the state machine. Each history counts once, so its
+// figures are no rates in the field. docs/contributing/testing.md lists its environment variables.
 
-// tally counts the calls that are live at the end of a history.
+func setting(t *testing.T, name string, otherwise int) int {
+	n, err := strconv.Atoi(cmp.Or(os.Getenv(name), strconv.Itoa(otherwise)))
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return n
+}
+
+// tally sums the findings of one kind's histories.
 type tally struct {
-	histories, continuing, kept int
-	lookAlikes                  int // wrong merges with a call of the same caller and callee
-	mergers, linked             int // calls that went into another one in the gap, and those whose records show it
-	faults                      map[string]int
-	shortest                    map[string]history
+	t     *testing.T
+	level uint32
+	kind  kind
+
+	findings
+	histories int
+	failing   map[fault][]history
 }
 
-func (s *tally) fault(what string, h history) {
-	size := func(h history) int { return len(h.before.moves) + len(h.gap.moves) + len(h.after.moves) }
-	if was, ok := s.shortest[what]; !ok || size(h) < size(was) {
-		s.shortest[what] = h
-	}
-	s.faults[what]++
+func newTally(t *testing.T, k kind) *tally {
+	return &tally{t: t, level: uint32(setting(t, "IDENTITY_LEVEL", state.MaxLevel)), kind: k, failing: map[fault][]history{}}
 }
 
-const (
-	split     = "a continuing call has a new number"
-	refutable = "a merge that the messages refute"
-	foreign   = "a merge with another caller's call"
-	wrongLink = "a record ends into a call that it did not go into"
-)
-
-func (s *tally) add(k kind, h history, o outcome) {
-	if s.histories++; o.problem != "" {
-		s.fault(o.problem, h)
+func (s *tally) play(h history) {
+	f := play(s.t, s.level, s.kind, h, nil)
+	s.histories++
+	s.continuing += f.continuing
+	s.kept += f.kept
+	s.lookAlikes += f.lookAlikes
+	s.mergers += f.mergers
+	s.linked += f.linked
+	for _, what := range f.faults {
+		s.failing[what] = append(s.failing[what], h)
 	}
-	for slot, c := range h.after.world {
-		if !c.live() {
+}
+
+func (s *tally) playPlots(plots []plot) {
+	for n, p := range plots {
+		s.play(p.history(s.kind, n))
+	}
+}
+
+// example shrinks the first history that has a fault.
+func (s *tally) example(what fault) history {
+	return s.failing[what][0].shrink(func(h history) bool { return slices.Contains(play(s.t, s.level, s.kind, h, nil).faults, what) })
+}
+
+// report fails the test for each fault, except those that are tolerated.
+func (s *tally) report(tolerated ...fault) {
+	s.t.Logf("%d histories: %d of %d calls kept, %d look-alikes, %d of %d mergers linked", s.histories, s.kept, s.continuing, s.lookAlikes, s.linked, s.mergers)
+	for _, what := range slices.Sorted(maps.Keys(s.failing)) {
+		if slices.Contains(tolerated, what) {
+			s.t.Logf("%s, in %d histories", what, len(s.failing[what]))
 			continue
 		}
-		old := slices.Index(o.was[:], o.is[slot])
-		hadNumber := c.was == 0 || o.was[c.was-1] != 0 // a lagging monitor may have lost all of its events
-		if c.origins != 0 && (hadNumber || old >= 0) {
-			s.continuing++
-		}
-		switch {
-		case old < 0 && c.was != 0 && hadNumber:
-			s.fault(split, h)
-		case old < 0:
-		case c.origins&(1<<old) != 0:
-			s.kept++
-		case h.before.world[old].calling != c.calling:
-			s.fault(foreign, h)
-		case isRefuted(k, h, h.before.world[old], slot):
-			s.fault(refutable, h)
-		default:
-			s.lookAlikes++
-		}
-		for other := range slots {
-			merged, linked := c.origins&(1<<other) != 0 && other != old && c.was != uint8(other+1), o.into[other] == o.is[slot]
-			switch {
-			case merged && linked:
-				s.mergers, s.linked = s.mergers+1, s.linked+1
-			case merged:
-				s.mergers++
-			case linked && c.origins&(1<<other) == 0 && !slices.ContainsFunc(c.parties(), func(p party) bool { return h.before.world[other].legs[p] != null }):
-				s.fault(wrongLink, h)
-			}
-		}
-		if c.was == 0 && old < 0 && c.origins != 0 && slices.Contains(o.into[:], o.is[slot]) {
-			s.kept++ // the switch has kept the ID of a consultation that began in the gap
-		}
+		var trace strings.Builder
+		h := s.example(what)
+		play(s.t, s.level, s.kind, h, &trace)
+		s.t.Errorf("%s, in %d histories; for example: %v\n%s", what, len(s.failing[what]), h, &trace)
 	}
-}
-
-// isRefuted reports whether no history with the same messages lets the call in a slot continue an old one.
-func isRefuted(k kind, h history, old call, slot int) bool {
-	c := h.after.world[slot]
-	startSeen := linkageOf("after", h.after.moves, slot) != "" && !k.is("lagging") && !k.is("second-gap")
-	ringsAgain := !old.called.isDN() && old.legs[old.called] == connected && c.legs[old.called] == alerting
-	return k.is("linkage") || startSeen || old.called != c.called || ringsAgain
 }
 
 // kinds are the switches of the checker, each with the least share of continuing calls, in percent, that
@@ -117,12 +108,13 @@ var kinds = []struct {
 // a run on every kind, as in "2,2,1".
 func TestEveryShortHistory(t *testing.T) {
 	size, text := scope{1, 1, 1}, os.Getenv("IDENTITY_SCOPE")
-	if _, err := fmt.Sscanf(text, "%d,%d,%d", &size.before, &size.gap, &size.after); err != nil && text != "" {
+	_, err := fmt.Sscanf(text, "%d,%d,%d", &size.before, &size.gap, &size.after)
+	if err != nil && text != "" {
 		t.Fatalf("IDENTITY_SCOPE: %v", err)
 	}
-	histories := size.histories()
+	plots := size.plots()
 	if text == "" {
-		histories = slices.Concat(histories, scope{1, 2, 0}.histories(), hardHistories())
+		plots = slices.Concat(plots, scope{1, 2, 0}.plots(), hardPlots())
 	}
 	for _, c := range kinds {
 		if !c.quick && text == "" || testing.Short() && c.kind != "parties" {
@@ -130,45 +122,138 @@ func TestEveryShortHistory(t *testing.T) {
 		}
 		t.Run(string(c.kind), func(t *testing.T) {
 			t.Parallel()
-			s := tally{faults: map[string]int{}, shortest: map[string]history{}}
-			for _, h := range histories {
-				s.add(c.kind, h, playHistory(t, c.kind, h, snapshotOrder(h), nil))
+			s := newTally(t, c.kind)
+			s.playPlots(plots)
+			tolerated := []fault{lostData} // a consultation that begins in the gap inherits nothing
+			if 100*len(s.failing[split]) <= (100-c.keeps)*s.continuing {
+				tolerated = append(tolerated, split)
 			}
-			t.Logf("%d histories: %d of %d calls kept, %d look-alikes, %d of %d mergers linked, %v", s.histories, s.kept, s.continuing, s.lookAlikes, s.linked, s.mergers, s.faults)
-			for _, what := range slices.Sorted(maps.Keys(s.faults)) {
-				undecidable := c.is("bare") && !c.is("linkage") && (what == foreign || what == refutable)
-				if undecidable || what == split && 100*s.faults[split] <= (100-c.keeps)*s.continuing {
-					continue
-				}
-				var trace strings.Builder
-				playHistory(t, c.kind, s.shortest[what], snapshotOrder(s.shortest[what]), &trace)
-				t.Errorf("%s, %d times; for example after %v:\n%s", what, s.faults[what], s.shortest[what], &trace)
+			if c.is("bare") && !c.is("linkage") { // no caller is known, so the switch's ID alone decides
+				tolerated = append(tolerated, foreign, refutable, renumbered, foreignData, wrongHeld)
 			}
+			s.report(tolerated...)
 		})
 	}
 }
 
-// hardHistories are those of the larger scope that tell two rankings apart.
-func hardHistories() []history {
-	return []history{
-		historyOf("100 calls 200, 200 calls 300", "call 1 ends, 100 calls 300", "300 passes call 1 to 200"),
-		historyOf("+1 calls 100, 100 calls 300", "call 1 ends, +1 calls 300", "300 passes call 1 to 200"),
-		historyOf("100 calls 200, 200 calls 100", "call 1 ends, 100 answers call 2", "100 holds call 2"),
-		historyOf("+1 calls 100, 100 answers call 1, 100 holds call 1", "100 calls 300, 100 merges into call 2 and is NULL", "300 passes call 2 to 200"),
-		historyOf("100 calls +1, +1 answers call 1", "call 1 ends, 100 calls +1", ""),
-		historyOf("+1 calls 100, 100 passes call 1 to 200", "call 1 ends, 200 calls 100", ""),
+// hardPlots are those of the larger scope that tell two rankings apart, once for each order of the snapshots.
+func hardPlots() (all []plot) {
+	for _, p := range []plot{
+		plotOf("100 calls 200 in #1, 200 calls 300 in #2", "#1 ends, 100 calls 300 in #3", "300 passes #3 to 200"),
+		plotOf("+1 calls 100 in #1, 100 calls 300 in #2", "#1 ends, +1 calls 300 in #3", "300 passes #3 to 200"),
+		plotOf("100 calls 200 in #1, 200 calls 100 in #2", "#1 ends, 100 answers #2", "100 holds #2"),
+		plotOf("+1 calls 100 in #1, 100 answers #1, 100 holds #1", "100 calls 300 in #2, 100 transfers into #2", "300 passes #2 to 200"),
+		plotOf("100 calls +1 in #1, +1 answers #1", "#1 ends, 100 calls +1 in #2", ""),
+		plotOf("+1 calls 100 in #1, 100 passes #1 to 200", "#1 ends, 200 calls 100 in #2", ""),
+		plotOf("+1 calls 300 in #1", "300 passes #1 to 100", "100 answers #1, #1 ends, +2 calls 200 in #2"),
+	} {
+		all = append(all, slices.Repeat([]plot{p}, 6)...)
+	}
+	return all
+}
+
+// Each call keeps its number and its own customer's data, wherever the gap is.
+func TestEveryGapAroundAConsultation(t *testing.T) {
+	all := []kind{"parties withheld", "parties lagging", "linkage other-link late", "parties messagesLost modelled"}
+	if testing.Short() {
+		all = all[:1]
+	}
+	for _, k := range all {
+		t.Run(string(k), func(t *testing.T) {
+			t.Parallel()
+			s := newTally(t, k)
+			s.playPlots(consultations())
+			s.report()
+		})
 	}
 }
 
-// snapshotOrder spreads the six orders of the snapshots over the histories.
-func snapshotOrder(h history) []party {
-	n := 0
-	for _, b := range []byte(h.String()) {
-		n = (31*n + int(b)) % 6007
+func TestCheckerFindsAndShrinksTheFaultsOfLevel13(t *testing.T) {
+	s := newTally(t, "parties")
+	s.level = state.LevelCallIdentity
+	s.playPlots(consultations())
+	for _, what := range []fault{foreignData, wrongHeld, cleared} {
+		if len(s.failing[what]) == 0 {
+			t.Fatalf("not found: %s", what)
+		}
+		h := s.example(what)
+		t.Logf("%s: %v", what, h)
+		if len(h) > 12 {
+			t.Errorf("%s: %d steps are left", what, len(h))
+		}
+		if faults := play(t, state.MaxLevel, s.kind, h, nil).faults; len(faults) > 0 {
+			t.Errorf("at the highest level: %v", faults)
+		}
 	}
-	order := slices.Concat(monitored[n%3:], monitored[:n%3])
-	if n%6 >= 3 {
-		slices.Reverse(order)
+}
+
+func TestShrunkHistories(t *testing.T) {
+	for name, text := range map[string]string{
+		"two callers who ring at one phone have not merged": `+1 calls 300 in #1, 300 passes #1 to 100, +2 calls 300 in #2,
+			300 passes #2 to 100, the gap begins, 100 passes #1 to 200, the link returns, 200 is monitored,
+			100 passes #2 to 200, the gap begins, #2 ends`,
+		"an outbound call keeps its number in a single-step transfer": `the gap begins, the link returns, 100 is monitored,
+			200 is monitored, 100 calls +2 in #1, +2 answers #1, 100 passes #1 to 200, #1 ends`,
+		"a call from the gap keeps its number when it is sent on": `the gap begins, +1 calls 100 in #1, the link returns,
+			100 is monitored, 200 is monitored, 100 answers #1, 100 passes #1 to 200`,
+		"a device that left in the gap dials under a retired ID": `+1 calls 100 in #1, the gap begins, 100 passes #1 to 200,
+			200 answers #1, 200 holds #1, 200 consults +2 in #2, the link returns, 100 is monitored, 200 is monitored,
+			200 transfers into #2, #2 ends, 100 calls +1 in #3`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newTally(t, "parties")
+			s.play(parse(text))
+			s.report()
+		})
 	}
-	return order
+}
+
+// playRandom plays so many seeds on each kind, or IDENTITY_SEEDS.
+func playRandom(t *testing.T, draw func(uint64, kind) history, seeds int, all []kind, tolerated ...fault) {
+	for _, k := range all {
+		t.Run(string(k), func(t *testing.T) {
+			t.Parallel()
+			s := newTally(t, k)
+			for seed := range uint64(setting(t, "IDENTITY_SEEDS", seeds)) {
+				s.play(draw(seed, k))
+			}
+			s.report(tolerated...)
+		})
+	}
+}
+
+func TestRandomHistoriesAroundOneGap(t *testing.T) {
+	playRandom(t, drawPlot, 100, []kind{"linkage other-link", "linkage modelled"}, lostData)
+}
+
+func TestRandomHistoriesWithSeveralGaps(t *testing.T) {
+	playRandom(t, drawGaps, 40, []kind{"linkage other-link"}, lostData)
+	// With so few parties, one caller's calls often look alike.
+	all := []kind{"parties", "parties other-link modelled", "parties enabled", "parties messagesLost"}
+	playRandom(t, drawGaps, 40, all, split, refutable, lostData)
+}
+
+// Without a gap, the clients' numbers and the switch's calls correspond one to one, although the switch reuses
+// its IDs and responses overtake events. The model needs a call's moves to be further apart than the lag.
+func TestRandomHistoriesOfLaggingMonitors(t *testing.T) {
+	relayed := []kind{"new-caller", "linkage"}
+	all := append(relayed, "new-caller modelled", "linkage modelled")
+	t.Run("0 ms", func(t *testing.T) { playRandom(t, drawLag(0, 1), 20, all) })
+	t.Run("100 ms", func(t *testing.T) { playRandom(t, drawLag(100, 101), 20, all) })
+	t.Run("100 ms hurried", func(t *testing.T) { playRandom(t, drawLag(100, 1), 20, relayed, wrongHeld) })
+	t.Run("500 ms hurried", func(t *testing.T) { playRandom(t, drawLag(500, 1), 20, relayed, wrongHeld, wrongModel) })
+}
+
+// TestOneHistory prints the messages and records of IDENTITY_HISTORY, on a switch of IDENTITY_KIND.
+func TestOneHistory(t *testing.T) {
+	h := parse(os.Getenv("IDENTITY_HISTORY"))
+	if len(h) == 0 {
+		t.Skip("IDENTITY_HISTORY is not set")
+	}
+	var trace strings.Builder
+	s := newTally(t, kind(os.Getenv("IDENTITY_KIND")))
+	for _, what := range play(t, s.level, s.kind, h, &trace).faults {
+		t.Error(what)
+	}
+	t.Log("\n", &trace)
 }

@@ -1,6 +1,7 @@
 package tracks_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,263 +12,288 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// kind is what a switch reveals, and how the gap ends. It is a list of these words:
-//
-//	linkage    events other than exits, and snapshots, have linkage IDs
-//	bare       snapshots name no parties
-//	withheld   +1 withholds its number
-//	other-link the gap ends on another link, whose IDs are swapped
-//	late       snapshots come after the time for which events wait
-//	lagging    the monitor of 200 loses its last events before the gap, and follows the other snapshots
-//	second-gap another gap comes after the first snapshot
-//	modelled   the relay is off
-type kind string
-
-func (k kind) is(word string) bool { return strings.Contains(string(k), word) }
-
-// player plays one history on the state machine.
+// player is the link between the reference switch and a state machine.
 type player struct {
 	*fsmtest.Rig
-	kind
-	swapped bool
-	trace   *strings.Builder
+	wire
+	judge
+	world    world
+	isCut    bool
+	monitors [partyLimit]monitor
+	pending  []laggingCopy               // by time
+	request  func(*fsmpb.Request) uint64 // nil before a client's first request
+	trace    *strings.Builder            // may be nil
 }
 
-func (p *player) id(slot int) string {
-	if p.swapped {
-		slot = slots - 1 - slot
-	}
-	return fmt.Sprint(slot + 1)
+// monitor is the link's state of one device.
+type monitor struct {
+	phase  phase
+	lagMS  int64
+	began  uint64 // from requested on: the ordinal of the snapshot's request
+	listed []call // when detailing: the response to SnapshotDevice
 }
 
-func (p *player) name(q party) *fsmpb.Party {
-	if q == externalX && p.is("withheld") {
-		return &fsmpb.Party{Kind: fsmpb.Party_RESTRICTED}
-	}
-	return state.DeviceParty(q.String())
+type phase int
+
+const (
+	running phase = iota
+	stopped
+	requested
+	detailing
+)
+
+type laggingCopy struct {
+	event
+	dueMS int64
 }
 
-// connection is the device in a connection ID. The switch picks a trunk for a withheld party.
-func (p *player) connection(q party, linkage string) string {
-	if !state.IsDevice(p.name(q)) {
-		return "trunk " + linkage
-	}
-	return q.String()
-}
-
-// linkageOf is the linkage ID of the call in a slot after a move of a path. It names the call's start.
-func linkageOf(part string, moves []*move, slot int) string {
-	for i, m := range slices.Backward(moves) {
-		if e := m.events; len(e) > 0 && e[0].slot == slot && strings.Contains(m.name, " calls ") {
-			return fmt.Sprint(part, i)
-		}
-	}
-	return ""
-}
-
-func (p *player) send(f *fsmpb.Fact) {
-	p.Ordinal++
-	f.Link, f.Epoch, f.Ordinal = p.Link, p.Epoch, p.Ordinal
-	if res := p.Send(f); res.Err != nil {
-		p.Fatal(res.Err)
-	}
-	p.log(f)
-}
-
-func (p *player) log(step any) {
-	if p.trace == nil {
-		return
-	}
-	fmt.Fprintln(p.trace, step)
-	for _, rec := range p.Seen() {
-		if e := rec.GetRelayed(); e != nil {
-			fmt.Fprintf(p.trace, "\tstream %s: %v %v %d\n", e.Device, e.Type, e.Verbatim.GetIds(), e.Rebuilt.GetCall())
-		} else {
-			fmt.Fprintln(p.trace, "\tmodel:", fsmtest.Brief(rec))
-		}
-	}
-}
-
-func (p *player) event(x event, linkage string) {
-	e := &fsmpb.CallEvent{
-		Type: x.typ, Via: x.via.String(), Subject: &fsmpb.SwitchConn{Call: p.id(x.slot), Device: p.connection(x.subject, linkage)},
-		Local: x.call.legs[x.via], HasLocal: true, Cause: "normal",
-	}
-	switch x.typ {
-	case fsmpb.EventType_DIVERTED:
-		e.NewDestination = p.name(x.other)
-	case fsmpb.EventType_ORIGINATED, fsmpb.EventType_DELIVERED, fsmpb.EventType_QUEUED:
-		if e.Cause = "newCall"; x.other != 0 {
-			e.Cause, e.LastRedirection = "redirected", p.name(x.other)
-		}
-		fallthrough
-	case fsmpb.EventType_ESTABLISHED:
-		e.Calling, e.Called = p.name(x.call.calling), state.DeviceParty(x.call.called.String())
-	}
-	if x.typ != fsmpb.EventType_CONNECTION_CLEARED {
-		if e.Device = p.name(x.subject); p.is("linkage") {
-			e.Linkage = linkage
-		}
-	}
-	f := &fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}}
-	if !p.is("modelled") {
-		f.Verbatim = &fsmpb.Verbatim{Calls: []string{e.Subject.Call}}
-	}
-	p.send(f)
-}
-
-// snapshot compares a device, if the link would request that.
-func (p *player) snapshot(w world, linkages [slots]string, device party) {
-	data := fsmtest.Data(p.M)
-	if d, _ := data.Device("pbx", device.String()); data.Verified(d) || data.SnapshotWaits("pbx", d.Id) {
-		return
-	}
-	s := &fsmpb.DeviceSnapshot{Device: device.String(), Began: p.Ordinal, CallsKnown: true}
-	for slot, c := range w {
-		if c.legs[device] == null {
-			continue
-		}
-		listed := &fsmpb.SnapshotCall{Call: p.id(slot), State: c.legs[device]}
-		if s.Calls = append(s.Calls, listed); p.is("linkage") {
-			listed.Linkage = linkages[slot]
-		}
-		if p.is("bare") {
-			continue
-		}
-		listed.Detailed, listed.Calling, listed.Called = true, p.name(c.calling), state.DeviceParty(c.called.String())
-		for _, q := range c.parties() {
-			name := p.connection(q, linkages[slot])
-			listed.Parties = append(listed.Parties, &fsmpb.SnapshotParty{Device: name, Connection: name, State: c.legs[q]})
-		}
-	}
-	p.send(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: s}})
-}
-
-func (p *player) gap(link string, order []party) {
-	p.Down().Pass(3 * state.Second).Claim(link)
-	p.swapped = link == "two"
-	for _, device := range order {
-		p.Change(device.String(), func(d *fsmpb.Device) { d.MonitoredEpoch = 0 })
-	}
-	for _, device := range order {
-		p.send(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: device.String(), Up: true}}})
-	}
-}
-
-// outcome is the call number of each slot before and after a history; 0 if the slot is free.
-type outcome struct {
-	was, is [slots]uint64
-	into    [slots]uint64 // where the records of the old calls have continued
-	problem string
-}
-
-func playHistory(t *testing.T, k kind, h history, order []party, trace *strings.Builder) (o outcome) {
-	p := &player{Rig: fsmtest.NewRig(t, "100", "200", "300"), kind: k, trace: trace}
-	p.Raise(state.MaxLevel)
+// play plays a history at a feature level, lets the link finish its work, and returns the findings.
+func play(t *testing.T, level uint32, k kind, h history, trace *strings.Builder) findings {
+	p := &player{Rig: fsmtest.NewRig(t, "100", "200", "300", "400"), wire: wire{kind: k}, trace: trace}
+	p.judge = newJudge()
+	p.Raise(level)
 	p.SetRelay(!k.is("modelled")).Apply(fsmtest.Subscribe("n1", &fsmpb.Subscription{Switch: "pbx"})...)
 	for _, device := range monitored {
 		p.Change(device.String(), func(d *fsmpb.Device) { d.Compared = true })
 	}
 	p.Change(queue.String(), func(d *fsmpb.Device) { d.Kind = fsmpb.DeviceKind_ACD })
-	lags := func(e event) bool { return k.is("lagging") && e.via == stationB }
-	for i, m := range h.before.moves {
-		for _, e := range m.events {
-			if !lags(e) || i < len(h.before.moves)-1 || e.subject == e.via && len(m.events) < 3 {
-				p.event(e, linkageOf("before", h.before.moves[:i+1], e.slot))
-			}
-		}
-		p.Pass(2 * state.Second)
+	for _, s := range h {
+		p.log(s)
+		p.step(s)
 	}
-	for slot := range slots {
-		c, _ := fsmtest.Live(p.M).CallByName(p.Link, p.id(slot))
-		if h.before.world[slot].live() {
-			o.was[slot] = c.GetId()
+	p.log("the link settles")
+	p.reconnect()
+	for _, ms := range []int64{10, 10, 10, 1100, 5100, 10, 10100, 10, 10} {
+		p.wait(ms)
+		for _, device := range monitored {
+			p.resync(device)
 		}
 	}
-	linkage := func(c call, after int, slot int) string {
-		if c.was != 0 {
-			return linkageOf("before", h.before.moves, int(c.was-1))
-		}
-		return linkageOf("later", slices.Concat(h.gap.moves, h.after.moves[:after]), slot)
-	}
-	link := map[bool]string{false: "one", true: "two"}[k.is("other-link")]
-	p.gap(link, order)
-	deliver := func(lagging bool) {
-		for i, m := range h.after.moves {
-			for _, e := range m.events {
-				if lags(e) == lagging {
-					p.event(e, linkage(e.call, i+1, e.slot))
-				}
-			}
-		}
-	}
-	if deliver(false); k.is("late") {
-		p.Pass(6 * state.Second)
-		p.log("6 s pass")
-	}
-	end := h.after.world
-	linkages := [slots]string{linkage(end[0], len(h.after.moves), 0), linkage(end[1], len(h.after.moves), 1)}
-	for _, device := range order {
-		if device != stationB || !k.is("lagging") {
-			p.snapshot(end, linkages, device)
-		}
-		if device == order[0] && k.is("second-gap") {
-			p.gap(link, order)
-		}
-	}
-	deliver(true)
-	for _, wait := range []int64{10, 10, 1100, 5100, 10, 10100, 10} {
-		for _, device := range order {
-			p.snapshot(end, linkages, device)
-		}
-		p.Pass(wait)
-	}
-	p.log("end")
-	p.inspect(end, &o)
-	return o
+	p.judgeEnd()
+	return p.findings
 }
 
-// inspect reads the calls' numbers, and notes where the model, the streams or the journal differ from the
-// switch or from each other.
-func (p *player) inspect(w world, o *outcome) {
-	data := fsmtest.Data(p.M)
-	var want, model, streams []string
-	for slot, c := range w {
-		if m, _ := fsmtest.Live(p.M).CallByName(p.Link, p.id(slot)); c.live() {
-			o.is[slot] = m.GetId()
+func (p *player) data() *state.Data { return fsmtest.Data(p.M) }
+
+func (p *player) log(words ...any) {
+	if p.trace != nil {
+		fmt.Fprintln(p.trace, words...)
+	}
+}
+
+func (p *player) step(s step) {
+	switch s.verb {
+	case waits:
+		p.wait(s.ms)
+	case lags:
+		p.monitors[s.who].lagMS = s.ms
+	case cut:
+		p.cut()
+	case reconnects:
+		p.reconnect()
+	case monitors:
+		p.monitor(s.who)
+	case advances:
+		p.advance(s.who)
+	case resyncs:
+		p.resync(s.who)
+	case queries:
+		p.query(s.who)
+	default:
+		p.move(s)
+	}
+}
+
+func (p *player) move(s step) {
+	clear(p.world.resting[:])
+	for _, x := range p.pending {
+		for _, c := range x.calls() {
+			p.world.resting[c.slot] = true
 		}
+	}
+	events, possible := p.world.apply(s)
+	if !possible {
+		return
+	}
+	p.noteMove(s)
+	if s.verb == dialsByRequest {
+		c := *p.world.find(s.call)
+		q := &fsmpb.Request{Service: fsmpb.Service_MAKE_CALL, Device: s.who.String(), Destination: s.whom.String(), Relay: &fsmpb.Relay{Name: "MakeCall"}}
+		p.respond(q, &fsmpb.Outcome{Connection: p.connection(c, s.who)}, c)
+	}
+	for _, x := range events {
+		if m := p.monitors[x.via]; m.phase != stopped {
+			p.pending = append(p.pending, laggingCopy{x, p.Now + m.lagMS})
+		}
+	}
+	slices.SortStableFunc(p.pending, func(a, b laggingCopy) int { return cmp.Compare(a.dueMS, b.dueMS) })
+	p.wait(0)
+}
+
+// calls are the calls whose IDs an event has.
+func (x event) calls() []call {
+	if x.old != nil {
+		return x.old
+	}
+	return []call{x.call}
+}
+
+// wait delivers the copies that are due within a time. Before the first gap, the link also takes the
+// snapshots that the state requests, and these overtake lagging events.
+func (p *player) wait(ms int64) {
+	end := p.Now + ms
+	for len(p.pending) > 0 && p.pending[0].dueMS <= end {
+		x := p.pending[0]
+		p.pending = p.pending[1:]
+		p.Pass(x.dueMS - p.Now)
+		p.noteEvent(x.event)
+		p.send(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: p.event(x.event)}}, x.calls()...)
+	}
+	p.Pass(end - p.Now)
+	p.judgeRecords()
+	if p.gaps == 0 {
 		for _, device := range monitored {
-			if c.legs[device] != null {
-				want = append(want, fmt.Sprint(device, o.is[slot], c.legs[device]))
-			}
-		}
-		if c.live() && data.CallRecords.At(o.is[slot]) == nil {
-			o.problem = "the journal lacks a call"
-		}
-		if r, _ := fsmtest.Live(p.M).CallRecord("pbx", o.was[slot]); r != nil {
-			o.into[slot] = r.Into
+			p.resync(device)
 		}
 	}
+}
+
+// send commits a fact. For an event or a response, calls are those whose IDs it has.
+func (p *player) send(f *fsmpb.Fact, calls ...call) {
+	m := message{calls: calls, gaps: p.gaps, typ: f.GetCall().GetType()}
+	if !p.is("modelled") && (f.GetCall() != nil || f.GetOutcome() != nil) {
+		f.Verbatim = &fsmpb.Verbatim{Text: p.noteMessage(m)}
+		for _, c := range calls {
+			f.Verbatim.Calls = append(f.Verbatim.Calls, p.id(c))
+		}
+	}
+	if e := f.GetCall(); e != nil {
+		p.log("\t"+e.Via+":", e.Type, e.Subject.Call+"/"+e.Subject.Device)
+	} else if s := f.GetDeviceSnapshot(); s != nil {
+		p.log("\t"+s.Device+": snapshot of", len(s.Calls), "calls")
+	}
+	p.Ordinal++
+	f.Link, f.Epoch, f.Ordinal = p.Link, p.Epoch, p.Ordinal
+	result := p.Send(f)
+	if result.Err != nil {
+		p.Fatal(result.Err)
+	}
+	p.judgeRecords()
+	p.judgeModelID(m)
+}
+
+// respond has a client make a request, whose response overtakes lagging events.
+func (p *player) respond(q *fsmpb.Request, o *fsmpb.Outcome, calls ...call) {
+	if p.isCut {
+		return
+	}
+	if p.request == nil {
+		p.request = p.Client()
+	}
+	if p.is("modelled") {
+		q.Relay = nil
+	}
+	o.Intent, o.Result = p.request(q), fsmpb.OutcomeResult_DONE
+	p.send(&fsmpb.Fact{Body: &fsmpb.Fact_Outcome{Outcome: o}}, calls...)
+}
+
+// query is a client's SnapshotDevice, which reaches the switch only with the relay.
+func (p *player) query(device party) {
+	if p.is("modelled") {
+		return
+	}
+	calls, reported := p.world.callsAt(device), &fsmpb.DeviceSnapshot{Device: device.String(), CallsKnown: true}
+	for _, c := range calls {
+		others := slices.DeleteFunc(c.parties(), func(q party) bool { return q == device })
+		reported.Calls = append(reported.Calls, &fsmpb.SnapshotCall{Call: p.id(c), State: c.legs[device], Far: p.name(others[0])})
+	}
+	q := &fsmpb.Request{Service: fsmpb.Service_RELAYED, Device: device.String(), Relay: &fsmpb.Relay{Name: "SnapshotDevice", Query: true}}
+	p.respond(q, &fsmpb.Outcome{Reported: reported}, calls...)
+}
+
+// status is the SystemStatus by which the switch reports a gap; empty if the link is lost instead.
+func (p *player) status() string {
+	for _, status := range []string{state.StatusEnabled, state.StatusMessagesLost} {
+		if p.is(status) {
+			return status
+		}
+	}
+	return ""
+}
+
+func (p *player) cut() {
+	if p.isCut {
+		return
+	}
+	p.noteGap()
+	p.isCut, p.pending = true, nil
 	for _, device := range monitored {
-		d, _ := data.Device("pbx", device.String())
-		for _, id := range d.Calls {
-			model = append(model, fmt.Sprint(device, id, state.ConnOf(data.Calls.At(id), d.Id).State))
+		p.monitors[device].phase = stopped
+	}
+	if p.status() == "" {
+		p.Down()
+	}
+}
+
+func (p *player) reconnect() {
+	if !p.isCut {
+		return
+	}
+	p.isCut = false
+	if p.status() == "" {
+		p.swapped = p.is("other-link") && !p.swapped
+		p.Claim(map[bool]string{false: "one", true: "two"}[p.swapped])
+		for _, device := range monitored {
+			p.Change(device.String(), func(d *fsmpb.Device) { d.MonitoredEpoch = 0 })
 		}
-		for c, part := range data.Stream("pbx", d.Id) {
-			streams = append(streams, fmt.Sprint(device, c.Id, part.State))
+		return
+	}
+	for _, status := range []string{p.status(), state.StatusNormal} {
+		p.send(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: status}}})
+	}
+	if p.status() == state.StatusMessagesLost {
+		for _, device := range monitored {
+			p.monitors[device].phase = running
 		}
 	}
-	slices.Sort(want)
-	slices.Sort(model)
-	slices.Sort(streams)
-	switch {
-	case !slices.Equal(model, want):
-		o.problem = "the model differs from the switch"
-	case !p.is("modelled") && !slices.Equal(streams, want):
-		o.problem = "the streams differ from the model"
-	case o.is[0] != 0 && o.is[0] == o.is[1]:
-		o.problem = "two calls have one number"
-	case data.WaitingFacts.Len() > 0:
-		o.problem = "facts still wait"
+}
+
+func (p *player) monitor(device party) {
+	if m := &p.monitors[device]; m.phase == stopped && !p.isCut {
+		m.phase = running
+		p.send(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: device.String(), Up: true}}})
+	}
+}
+
+// advance takes the next step of a device's resync, if the state requests one. The snapshot that repairs a
+// gap overtakes no event, as the guarantees assume.
+func (p *player) advance(device party) {
+	switch m := &p.monitors[device]; m.phase {
+	case stopped:
+		p.monitor(device)
+	case running:
+		d, _ := p.data().Device("pbx", device.String())
+		overtakes := d.EventsLost && slices.ContainsFunc(p.pending, func(x laggingCopy) bool { return x.via == device })
+		if !p.data().Verified(d) && !p.data().SnapshotWaits("pbx", d.Id) && !overtakes {
+			m.phase, m.began = requested, p.Ordinal
+		}
+	case requested:
+		m.phase, m.listed = detailing, p.world.callsAt(device)
+	case detailing:
+		m.phase = running
+		s := &fsmpb.DeviceSnapshot{Device: device.String(), Began: m.began, CallsKnown: true}
+		for _, c := range m.listed {
+			s.Calls = append(s.Calls, p.listing(device, c, p.world.calls[c.slot]))
+		}
+		p.send(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: s}})
+	}
+}
+
+// resync takes all steps up to a device's next snapshot.
+func (p *player) resync(device party) {
+	p.monitor(device)
+	p.advance(device)
+	for p.monitors[device].phase >= requested {
+		p.advance(device)
 	}
 }

@@ -1,15 +1,12 @@
 package tracks_test
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// The reference switch has two stations, a queue, two external parties and at most two calls at a time.
-// A call takes the lowest free ID, and never changes its caller, callee or linkage ID.
+// The reference switch. It gives each call the lowest free ID, and knows the truth that the judge needs.
 
 type party uint8
 
@@ -19,12 +16,21 @@ const (
 	queue
 	externalX
 	externalY
+	stationC
+	unmonitored // an extension without a monitor
+	externalZ
+	partyLimit
 )
 
-var monitored = []party{stationA, stationB, queue}
+var monitored = []party{stationA, stationB, queue, stationC}
 
-func (p party) String() string { return [...]string{"", "100", "200", "300", "+1", "+2"}[p] }
-func (p party) isDN() bool     { return p != 0 && p <= queue }
+func (p party) String() string {
+	return [...]string{"", "100", "200", "300", "+1", "+2", "400", "900", "+3"}[p]
+}
+
+func (p party) isDN() bool       { return slices.Contains(monitored, p) }
+func (p party) isExternal() bool { return p == externalX || p == externalY || p == externalZ }
+func (p party) isPhone() bool    { return p != queue && !p.isExternal() }
 
 type legState = fsmpb.ConnectionState
 
@@ -35,16 +41,31 @@ const (
 	connected = fsmpb.ConnectionState_CONNECTED
 	held      = fsmpb.ConnectionState_HOLD
 	queued    = fsmpb.ConnectionState_QUEUED_STATE
+	failed    = fsmpb.ConnectionState_FAIL
 )
 
+// label names one call throughout a history. It is between 1 and maxLabel.
+type label uint8
+
+const maxLabel = 63
+
+// labels is a set.
+type labels uint64
+
+func (l label) set() labels       { return 1 << l }
+func (s labels) has(l label) bool { return s&l.set() != 0 }
+
 type call struct {
-	legs            [externalY + 1]legState
-	calling, called party
-	// From the gap on: the slot + 1 in which it was before, and a bit for each slot whose call it contains.
-	was, origins uint8
+	label                 label // 0 for a free ID
+	slot                  int   // its ID, counted from 0
+	legs                  [partyLimit]legState
+	calling, called, last party
+	contains              labels // itself, and the calls that were merged into it
+	heldBeside            labels // the calls that its caller had on hold when it dialled
+	data                  labels // the calls whose attached data it may have
 }
 
-func (c call) live() bool { return c.calling != 0 }
+func (c call) live() bool { return c.label != 0 }
 
 func (c call) parties() (all []party) {
 	for p, s := range c.legs {
@@ -55,237 +76,241 @@ func (c call) parties() (all []party) {
 	return all
 }
 
-const slots = 2
+func (c call) isMonitored() bool { return slices.ContainsFunc(c.parties(), party.isDN) }
 
-type world [slots]call
-
-func (w world) has(p party, states ...legState) bool {
-	return slices.ContainsFunc(w[:], func(c call) bool { return slices.Contains(states, c.legs[p]) })
+func (c call) isAnswered() bool {
+	return !slices.Contains(c.legs[:], alerting) && !slices.Contains(c.legs[:], queued)
 }
 
-// event is one monitor's copy. call is the call after the event.
+const slots = 8
+
+// world is the state of the switch.
+type world struct {
+	calls    [slots]call
+	lastHeld [partyLimit]label
+	resting  [slots]bool // a monitor still has events under the ID, so that it is not free
+}
+
+func (w *world) find(l label) *call {
+	i := slices.IndexFunc(w.calls[:], func(c call) bool { return c.live() && c.label == l })
+	if i < 0 {
+		return nil
+	}
+	return &w.calls[i]
+}
+
+func (w *world) liveCalls() []call {
+	return slices.DeleteFunc(slices.Clone(w.calls[:]), func(c call) bool { return !c.live() })
+}
+
+func (w *world) callsAt(p party) []call {
+	return slices.DeleteFunc(w.liveCalls(), func(c call) bool { return c.legs[p] == null })
+}
+
+func (w *world) has(p party, states ...legState) bool {
+	return slices.ContainsFunc(w.calls[:], func(c call) bool { return slices.Contains(states, c.legs[p]) })
+}
+
+// freeSlot returns the lowest free ID, or -1.
+func (w *world) freeSlot() int {
+	for slot, c := range w.calls {
+		if !c.live() && !w.resting[slot] {
+			return slot
+		}
+	}
+	return -1
+}
+
+// event is one monitor's copy.
 type event struct {
-	typ                 fsmpb.EventType
-	via, subject, other party // other: the new destination, or the last redirection
-	slot                int
-	call                call
+	typ          fsmpb.EventType
+	via, subject party
+	other        party // the new destination, or the added party
+	cause        string
+	call         call   // after the event
+	old          []call // of a transfer or conference, the primary call first
 }
 
-// move is one step of the switch. One without events occurs only in a gap.
+// move collects the events of one step.
 type move struct {
-	name   string
-	after  world
+	*world
 	events []event
 }
 
-func (m *move) change(slot int, p party, typ fsmpb.EventType, to legState, other party) *move {
-	c := &m.after[slot]
-	c.legs[p] = to
+// apply makes a move of the switch. It changes nothing and returns false if the move is not possible.
+func (w *world) apply(s step) (events []event, ok bool) {
+	if !w.allows(s) {
+		return nil, false
+	}
+	m, c := move{world: w}, w.find(s.call)
+	switch s.verb {
+	case dials, dialsByRequest, dialsBusy, consults:
+		m.dial(s)
+	case ends:
+		m.end(c)
+	case leaves:
+		m.change(c, null, event{typ: fsmpb.EventType_CONNECTION_CLEARED, subject: s.who})
+		if len(c.parties()) < 2 {
+			m.end(c)
+		}
+	case answers:
+		m.change(c, connected, event{typ: fsmpb.EventType_ESTABLISHED, subject: s.who})
+	case holds:
+		w.lastHeld[s.who] = c.label
+		m.change(c, held, event{typ: fsmpb.EventType_HELD, subject: s.who})
+	case retrieves:
+		m.change(c, connected, event{typ: fsmpb.EventType_RETRIEVED, subject: s.who})
+	case passes:
+		m.pass(c, s.who, s.whom)
+	case transfers, conferences:
+		m.merge(s)
+	}
+	return m.events, true
+}
+
+func (w *world) allows(s step) bool {
+	c := w.find(s.call)
+	switch {
+	case s.verb.startsCall():
+		return c == nil && w.allowsStart(s)
+	case c == nil:
+		return false
+	case s.verb == ends, slices.Contains(c.legs[:], failed):
+		return s.verb == ends
+	}
+	leg := c.legs[s.who]
+	talks := leg == connected && c.isAnswered()
+	switch s.verb {
+	case leaves:
+		return leg != null
+	case answers:
+		return leg == alerting && !w.has(s.who, connected)
+	case holds:
+		return talks && s.who.isPhone()
+	case retrieves:
+		return leg == held && !w.has(s.who, connected)
+	case passes:
+		isTarget := s.whom.isPhone() && c.legs[s.whom] == null && s.whom != c.calling
+		return isTarget && !s.who.isExternal() && (talks || leg == alerting || leg == queued)
+	}
+	primary, consultation := w.mergeable(s.who)
+	return primary != nil && (c == primary || c == consultation)
+}
+
+func (w *world) allowsStart(s step) bool {
+	isEngaged := func(p party) bool { return p.isExternal() && w.has(p, alerting, connected, failed) }
+	switch {
+	case s.who == s.whom, s.who == queue, s.who.isExternal() && s.whom.isExternal():
+		return false
+	case w.freeSlot() < 0, w.has(s.who, connected), isEngaged(s.who), isEngaged(s.whom):
+		return false
+	case s.verb == consults:
+		return w.heldBy(s.who) != nil
+	}
+	return s.verb != dialsByRequest || s.who.isDN()
+}
+
+// heldBy returns the call that a party has put on hold last, if it still holds it.
+func (w *world) heldBy(p party) *call {
+	c := w.find(w.lastHeld[p])
+	if c == nil || c.legs[p] != held {
+		return nil
+	}
+	return c
+}
+
+// mergeable returns the two calls that a party can transfer or conference, or nil.
+func (w *world) mergeable(p party) (primary, consultation *call) {
+	primary = w.heldBy(p)
+	i := slices.IndexFunc(w.calls[:], func(c call) bool { return c.calling == p && c.legs[p] == connected })
+	if primary == nil || i < 0 {
+		return nil, nil
+	}
+	consultation = &w.calls[i]
+	isObstacle := func(q party) bool { return q != p && primary.legs[q] != null || consultation.legs[q] == failed }
+	if slices.ContainsFunc(consultation.parties(), isObstacle) {
+		return nil, nil
+	}
+	return primary, consultation
+}
+
+// change gives an event's subject a state, and sends the event to the monitors of the call.
+func (m *move) change(c *call, to legState, e event) {
+	c.legs[e.subject] = to
 	for _, via := range monitored {
-		if via == p || c.legs[via] != null {
-			m.events = append(m.events, event{typ, via, p, other, slot, *c})
-		}
-	}
-	return m
-}
-
-func (w world) moves() (all []*move) {
-	begin := func(format string, args ...any) *move {
-		all = append(all, &move{name: fmt.Sprintf(format, args...), after: w})
-		return all[len(all)-1]
-	}
-	w.addStarts(begin)
-	for slot, c := range w {
-		if !c.live() {
-			continue
-		}
-		m := begin("call %d ends", slot+1)
-		for _, p := range c.parties() {
-			m.change(slot, p, fsmpb.EventType_CONNECTION_CLEARED, null, 0)
-		}
-		m.after[slot] = call{}
-		for _, p := range c.parties() {
-			w.addChanges(begin, slot, p)
-			w.addMergers(begin, slot, p)
-		}
-	}
-	return all
-}
-
-type beginner func(format string, args ...any) *move
-
-func (w world) addStarts(begin beginner) {
-	free := slices.IndexFunc(w[:], func(c call) bool { return !c.live() })
-	idle := func(p party) bool { return p.isDN() || !w.has(p, alerting, connected) }
-	for from := stationA; from <= externalY && free >= 0; from++ {
-		for to := stationA; to <= externalY; to++ {
-			if from == to || from == queue || !from.isDN() && !to.isDN() || !idle(from) || !idle(to) || w.has(from, connected) {
-				continue
-			}
-			m := begin("%v calls %v", from, to)
-			m.after[free] = call{calling: from, called: to}
-			m.change(free, from, fsmpb.EventType_SERVICE_INITIATED, initiated, 0).change(free, from, fsmpb.EventType_ORIGINATED, connected, 0)
-			if to == queue {
-				m.change(free, to, fsmpb.EventType_QUEUED, queued, 0)
-			} else {
-				m.change(free, to, fsmpb.EventType_DELIVERED, alerting, 0)
-			}
+		if via == e.subject || c.legs[via] != null {
+			e.via, e.call = via, *c
+			m.events = append(m.events, e)
 		}
 	}
 }
 
-func (w world) addChanges(begin beginner, slot int, p party) {
-	c := w[slot]
-	answered := !slices.Contains(c.legs[:], alerting) && !slices.Contains(c.legs[:], queued)
-	switch s := c.legs[p]; {
-	case s == alerting && !w.has(p, connected):
-		begin("%v answers call %d", p, slot+1).change(slot, p, fsmpb.EventType_ESTABLISHED, connected, 0)
-	case s == connected && p.isDN() && answered:
-		begin("%v holds call %d", p, slot+1).change(slot, p, fsmpb.EventType_HELD, held, 0)
-	case s == held && !w.has(p, connected):
-		begin("%v retrieves call %d", p, slot+1).change(slot, p, fsmpb.EventType_RETRIEVED, connected, 0)
-	}
-	for _, to := range []party{stationA, stationB} {
-		waits := c.legs[p] == alerting || c.legs[p] == queued
-		if p.isDN() && c.legs[to] == null && to != c.calling && (waits || c.legs[p] == connected && answered) {
-			m := begin("%v passes call %d to %v", p, slot+1, to)
-			m.change(slot, p, fsmpb.EventType_DIVERTED, null, to).change(slot, to, fsmpb.EventType_DELIVERED, alerting, p)
-			if !waits {
-				m.events = nil
-			}
+func (m *move) dial(s step) {
+	slot, cause := m.freeSlot(), "newCall"
+	c := &m.calls[slot]
+	*c = call{label: s.call, slot: slot, calling: s.who, called: s.whom, contains: s.call.set(), data: s.call.set()}
+	for _, other := range m.callsAt(s.who) {
+		if other.legs[s.who] == held {
+			c.heldBeside |= other.contains
 		}
+	}
+	if s.verb == consults {
+		cause = "consultation"
+		c.data |= m.heldBy(s.who).data
+	}
+	m.change(c, initiated, event{typ: fsmpb.EventType_SERVICE_INITIATED, subject: s.who, cause: cause})
+	m.change(c, connected, event{typ: fsmpb.EventType_ORIGINATED, subject: s.who, cause: cause})
+	switch {
+	case s.verb == dialsBusy:
+		m.change(c, failed, event{typ: fsmpb.EventType_FAILED, subject: s.whom, cause: "busy"})
+	case s.whom == queue:
+		m.change(c, queued, event{typ: fsmpb.EventType_QUEUED, subject: s.whom, cause: cause})
+	default:
+		m.change(c, alerting, event{typ: fsmpb.EventType_DELIVERED, subject: s.whom, cause: cause})
 	}
 }
 
-// addMergers lists the transfers and conferences of a call that p holds. Switches keep either call's ID.
-func (w world) addMergers(begin beginner, slot int, p party) {
-	primary, consultation := w[slot], w[1-slot]
-	if primary.legs[p] != held || consultation.calling != p || consultation.legs[p] != connected {
+func (m *move) end(c *call) {
+	for _, p := range c.parties() {
+		m.change(c, null, event{typ: fsmpb.EventType_CONNECTION_CLEARED, subject: p})
+	}
+	*c = call{}
+}
+
+// pass diverts a call, or makes a single-step transfer if it is answered.
+func (m *move) pass(c *call, from, to party) {
+	e := event{typ: fsmpb.EventType_DIVERTED, subject: from, other: to, cause: "redirected"}
+	if c.legs[from] == connected {
+		e.typ, e.cause, e.old = fsmpb.EventType_TRANSFERRED, "singleStepTransfer", []call{*c}
+	}
+	m.change(c, null, e)
+	c.last = from
+	m.change(c, alerting, event{typ: fsmpb.EventType_DELIVERED, subject: to, cause: e.cause})
+}
+
+// merge makes a transfer or conference. The step's call keeps its ID, caller, callee and linkage ID.
+func (m *move) merge(s step) {
+	result, retired := m.mergeable(s.who)
+	e := event{subject: s.who, old: []call{*result, *retired}}
+	e.other = slices.DeleteFunc(retired.parties(), func(p party) bool { return p == s.who })[0]
+	if retired.label == s.call {
+		result, retired = retired, result
+	}
+	for _, p := range retired.parties() {
+		result.legs[p] = retired.legs[p]
+		if m.lastHeld[p] == retired.label {
+			m.lastHeld[p] = result.label
+		}
+	}
+	result.contains |= retired.contains
+	result.data |= retired.data
+	result.heldBeside |= retired.heldBeside
+	*retired = call{}
+	if s.verb == conferences {
+		e.typ = fsmpb.EventType_CONFERENCED
+		m.change(result, connected, e)
 		return
 	}
-	for kept := range slots {
-		result := w[kept]
-		result.origins = primary.origins | consultation.origins
-		for _, q := range w[1-kept].parties() {
-			if q != p && result.legs[q] != null {
-				return
-			}
-			result.legs[q] = w[1-kept].legs[q]
-		}
-		for _, s := range []legState{null, connected} {
-			if result.legs[p] = s; slices.ContainsFunc(result.parties(), party.isDN) {
-				m := begin("%v merges into call %d and is %v", p, kept+1, s)
-				m.after[kept], m.after[1-kept] = result, call{}
-			}
-		}
-	}
-}
-
-// path is a sequence of moves and its result.
-type path struct {
-	moves []*move
-	world world
-}
-
-// reach returns a shortest path to each world within so many moves.
-func reach(from world, depth int, visible bool) []path {
-	all, seen := []path{{world: from}}, map[world]bool{from: true}
-	for i := 0; i < len(all) && len(all[i].moves) < depth; i++ {
-		for _, m := range all[i].world.moves() {
-			if !seen[m.after] && (!visible || m.events != nil) {
-				seen[m.after] = true
-				all = append(all, path{append(slices.Clip(all[i].moves), m), m.after})
-			}
-		}
-	}
-	return all
-}
-
-// beginnings lists the worlds with calls within so many moves, except those that only swap names. It adds
-// two calls at one station, a held call and its consultation, which lie deeper.
-func beginnings(depth int) (all []path) {
-	seen := map[world]bool{{}: true}
-	deeper := []path{
-		play("100 calls 200", "+1 calls 100"),
-		play("+1 calls 100", "100 answers call 1", "100 holds call 1"),
-		play("+1 calls 100", "100 answers call 1", "100 holds call 1", "100 calls 200"),
-		play("100 calls +1", "+1 answers call 1", "100 holds call 1", "100 calls +2"),
-	}
-	for _, p := range append(reach(world{}, depth, true), deeper...) {
-		if seen[p.world] {
-			continue
-		}
-		all = append(all, p)
-		for _, names := range [][]party{{0, 1, 2, 3, 4, 5}, {0, 2, 1, 3, 4, 5}, {0, 1, 2, 3, 5, 4}, {0, 2, 1, 3, 5, 4}} {
-			var w world
-			for i, c := range p.world {
-				w[i].calling, w[i].called = names[c.calling], names[c.called]
-				for q, s := range c.legs {
-					w[i].legs[names[q]] = s
-				}
-			}
-			seen[w] = true
-		}
-	}
-	return all
-}
-
-func play(names ...string) path { return playFrom(world{}, names) }
-
-func playFrom(start world, names []string) path {
-	p := path{world: start}
-	for _, name := range names {
-		moves := p.world.moves()
-		m := moves[slices.IndexFunc(moves, func(m *move) bool { return m.name == name })]
-		p = path{append(p.moves, m), m.after}
-	}
-	return p
-}
-
-// history is what happens before, in and after one gap. Snapshots follow it.
-type history struct{ before, gap, after path }
-
-func (h history) String() string {
-	names := func(p path) (all []string) {
-		for _, m := range p.moves {
-			all = append(all, m.name)
-		}
-		return all
-	}
-	return fmt.Sprintf("%q, in the gap %q, then %q", names(h.before), names(h.gap), names(h.after))
-}
-
-// historyOf plays three lists of moves, which commas separate.
-func historyOf(before, gap, after string) (h history) {
-	moves := func(list string) []string {
-		return slices.DeleteFunc(strings.Split(list, ", "), func(name string) bool { return name == "" })
-	}
-	h.before = play(moves(before)...)
-	h.gap = playFrom(h.before.world.marked(), moves(gap))
-	h.after = playFrom(h.gap.world, moves(after))
-	return h
-}
-
-// marked returns a world in which each live call is its own origin, as at the start of a gap.
-func (w world) marked() world {
-	for i := range w {
-		if w[i].live() {
-			w[i].was, w[i].origins = uint8(i+1), 1<<i
-		}
-	}
-	return w
-}
-
-// scope bounds the moves of each part of a history.
-type scope struct{ before, gap, after int }
-
-func (s scope) histories() (all []history) {
-	for _, before := range beginnings(s.before) {
-		for _, gap := range reach(before.world.marked(), s.gap, false) {
-			for _, after := range reach(gap.world, s.after, true) {
-				all = append(all, history{before, gap, after})
-			}
-		}
-	}
-	return all
+	e.typ, result.last = fsmpb.EventType_TRANSFERRED, s.who
+	m.change(result, null, e)
 }
