@@ -192,8 +192,8 @@ func TestShrunkHistories(t *testing.T) {
 		"two callers who ring at one phone have not merged": `+1 calls 300 in #1, 300 passes #1 to 100, +2 calls 300 in #2,
 			300 passes #2 to 100, the gap begins, 100 passes #1 to 200, the link returns, 200 is monitored,
 			100 passes #2 to 200, the gap begins, #2 ends`,
-		"an outbound call keeps its number in a single-step transfer": `the gap begins, the link returns, 100 is monitored,
-			200 is monitored, 100 calls +2 in #1, +2 answers #1, 100 passes #1 to 200, #1 ends`,
+		"a call from the gap takes an ended call's ID on the first link": `100 calls +1 in #1, the gap begins, #1 ends,
+			+2 calls 100 in #2, the link returns, 100 is monitored, 100 answers #2, the gap begins`,
 		"a call from the gap keeps its number when it is sent on": `the gap begins, +1 calls 100 in #1, the link returns,
 			100 is monitored, 200 is monitored, 100 answers #1, 100 passes #1 to 200`,
 		"a device that left in the gap dials under a retired ID": `+1 calls 100 in #1, the gap begins, 100 passes #1 to 200,
@@ -201,7 +201,7 @@ func TestShrunkHistories(t *testing.T) {
 			200 transfers into #2, #2 ends, 100 calls +1 in #3`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newTally(t, "parties")
+			s := newTally(t, "parties other-link")
 			s.play(parse(text))
 			s.report()
 		})

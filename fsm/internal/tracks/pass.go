@@ -311,11 +311,17 @@ func (p *pass) applyRow(r *row) {
 		return
 	}
 	for _, k := range r.tracks {
-		if k.verdict.Orphan == nil {
+		if p.isNewToModel(k) {
 			src.ReleaseCallID(k.ID)
 		}
 	}
 	p.apply(src, f)
+}
+
+// isNewToModel reports whether a track continues no orphan, or one that only the streams have.
+func (p *pass) isNewToModel(k *track) bool {
+	o := k.verdict.Orphan
+	return o == nil || p.orphans[o.Call].model == nil && p.Level >= state.LevelStaleConnections
 }
 
 // isInDoubt reports whether an event may start a known call again, or only leaves an unknown one.

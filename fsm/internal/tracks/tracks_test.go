@@ -179,6 +179,16 @@ func TestTransferBeforeTheSnapshotKeepsTheColleaguesCall(t *testing.T) {
 	r.want("B: delivered* 1", "B: established 1", "B: transferred 2 1").WantCalls("1 B=connected +1=connected")
 }
 
+// The switch still names the transferring device as the caller.
+func TestSingleStepTransferBeforeTheSnapshotDoesNotWait(t *testing.T) {
+	r := afterGap(t, "")
+	r.Copies(`A: Originated x/A calling=A called=+2 local=connected
+		A: Established x/+2 calling=A called=+2 local=connected
+		A: Transferred x/A other=B list=x/+2<x/+2 local=null`).Seen()
+	r.Copies("B: Delivered x/B calling=A called=+2 last=A cause=singleStepTransfer local=alerting")
+	r.want("B: delivered 1").WantCalls("1 +2=connected B=alerting")
+}
+
 func TestHoldFollowsAConferenceWhoseCopyTheGapTook(t *testing.T) {
 	r := newRig(t, state.MaxLevel, consulted)
 	r.SetRelay(false)
