@@ -13,8 +13,8 @@ import (
 	"github.com/holdline/holdline/linkd/links/internal/selection"
 )
 
-// changeoverGap is the period of the review of the spares.
-const changeoverGap = 100 * time.Millisecond
+// reviewEvery is the period of the review of the spares.
+const reviewEvery = 100 * time.Millisecond
 
 // Reasons for leaving an active link that works.
 var (
@@ -46,8 +46,8 @@ func (s *switchLeader) watchSpares(ctx context.Context, active *link) error {
 		}
 		select {
 		case <-changed:
-			clock.Sleep(ctx, changeoverGap/10) // bounds the work for a link that flaps
-		case <-time.After(changeoverGap):
+			clock.Sleep(ctx, reviewEvery/10) // bounds the work for a link that flaps
+		case <-time.After(reviewEvery):
 		case <-ctx.Done():
 		}
 	}

@@ -23,10 +23,10 @@ const (
 // notePlans takes this node's standby links from a survey.
 func (m *Manager) notePlans(plans map[string]placement.Standbys) {
 	for sw, standbys := range plans {
-		names := standbys[m.o.NodeID]
+		own := standbys[m.o.NodeID]
 		m.mu.Lock()
-		changed := !slices.Equal(m.plans[sw], names)
-		m.plans[sw] = names
+		changed := !slices.Equal(m.plans[sw].Links, own.Links)
+		m.plans[sw] = own
 		m.mu.Unlock()
 		if changed {
 			m.wake()
@@ -37,7 +37,9 @@ func (m *Manager) notePlans(plans map[string]placement.Standbys) {
 // followerUse returns what a follower wants of a link.
 func (l *link) followerUse() use {
 	c := l.config.Load()
-	chosen, useOfChosen := l.m.plannedLinks(c), standBy
+	plan := l.m.planFor(c.Switch)
+	chosen := l.m.linksWhere(c, func(p *fsm.Link) bool { return slices.Contains(plan.Links, p.Name) })
+	useOfChosen := standBy
 	if len(chosen) == 0 {
 		chosen = l.m.usualLinks(c)
 		if l.m.expectsPlan(c) {
@@ -49,6 +51,8 @@ func (l *link) followerUse() use {
 		return useOfChosen
 	case slices.ContainsFunc(chosen, (*link).established):
 		return keepClosed
+	case plan.Relieved && slices.ContainsFunc(chosen, (*link).metLimit): // it needs this link's monitors
+		return keepClosed
 	case l.standsBy():
 		return standBy
 	case slices.ContainsFunc(chosen, (*link).promising):
@@ -59,12 +63,17 @@ func (l *link) followerUse() use {
 	return keepClosed
 }
 
-// plannedLinks returns the enabled links of a switch that the leader has planned for this node.
-func (m *Manager) plannedLinks(c *config) []*link {
+func (m *Manager) planFor(sw string) placement.Standby {
 	m.mu.Lock()
-	names := m.plans[c.Switch]
-	m.mu.Unlock()
-	return m.linksWhere(c, func(p *fsm.Link) bool { return slices.Contains(names, p.Name) })
+	defer m.mu.Unlock()
+	return m.plans[sw]
+}
+
+// metLimit reports whether the link's hot standby has ever lacked a monitor for a limit.
+func (l *link) metLimit() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.standby != nil && l.standby.metLimit
 }
 
 // usualLinks returns the standby links without a plan: the link in use if it is not one of the best,

@@ -12,8 +12,8 @@ import (
 const (
 	// standbySweep is the period of a hot standby's checks of its buffer.
 	standbySweep = time.Second
-	// standbyGap is the least time between two looks at the state, which changes far more often than its monitors.
-	standbyGap = 100 * time.Millisecond
+	// standbyPause is the least time between two looks at the state, which changes far more often than its monitors.
+	standbyPause = 100 * time.Millisecond
 )
 
 // hotStandby runs a connection in phase.Standby with the monitors of the active link. Its proof buffers
@@ -27,9 +27,12 @@ type hotStandby struct {
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 
-	// complete is when the switch had first responded for every wanted monitor; zero: not yet. The link's
-	// lock guards it. The goroutine of run owns the fields below.
+	// The link's lock guards the next two fields, and the goroutine of run owns the rest.
+
+	// complete is when the switch had first responded for every wanted monitor; zero: not yet.
 	complete time.Time
+	// metLimit is true once a monitor has been refused or released.
+	metLimit bool
 
 	monitors standbyMonitors
 	unheard  unheardEvents
@@ -81,7 +84,7 @@ func (h *hotStandby) run(ctx context.Context) {
 		postponed := h.monitors.step(v, sw)
 		h.publish(h.monitors.complete(v, sw))
 		select {
-		case <-time.After(standbyGap):
+		case <-time.After(standbyPause):
 			if postponed {
 				continue
 			}
@@ -111,6 +114,7 @@ func (h *hotStandby) publish(complete bool) {
 		return
 	}
 	l.vitals.limited = h.monitors.limited
+	h.metLimit = h.metLimit || h.monitors.limited
 	if !complete {
 		return
 	}

@@ -142,9 +142,9 @@ type Manager struct {
 	// A link's lock comes before this one.
 	mu      sync.Mutex
 	links   map[string]*link
-	leaders map[string]*switchLeader // by switch; nil: this node doesn't lead
-	plans   map[string][]string      // by switch: the links on which the leader wants this node to stand by
-	changed chan struct{}            // closed when a link or the leadership changes
+	leaders map[string]*switchLeader     // by switch; nil: this node doesn't lead
+	plans   map[string]placement.Standby // by switch: the links on which the leader wants this node to stand by
+	changed chan struct{}                // closed when a link or the leadership changes
 	run     context.Context
 	looked  chan struct{} // closed once the state's links are there
 	wg      tasks
@@ -161,7 +161,7 @@ func New(o Options) *Manager {
 		run: none, looked: make(chan struct{}),
 		o: o, log: o.Logger, metrics: newMetrics(o.Metrics, o.Logger),
 		policy: placement.Policy{Nearest: o.Nearest, Site: o.PreferredSite},
-		links:  make(map[string]*link), plans: make(map[string][]string), changed: make(chan struct{}),
+		links:  make(map[string]*link), plans: make(map[string]placement.Standby), changed: make(chan struct{}),
 	}
 	if o.Metrics != nil {
 		if err := o.Metrics.Register(gauges{m}); err != nil {

@@ -12,17 +12,21 @@ import (
 const (
 	// openingTime is how long a follower may take to open a planned link before it counts as failing.
 	openingTime = 5 * time.Second
-	// failingMemory is how long a link counts as failing on a follower that no longer tries it.
-	failingMemory = 10 * time.Minute
+	// failingMemory is how long a link counts as failing on a follower that no longer tries it. The
+	// followers thus take turns at a link that fails for all.
+	failingMemory = 30 * time.Second
+	// planningWait is how long a survey waits for a new plan. With many switches, a later survey takes it.
+	planningWait = 10 * time.Millisecond
 )
 
 // planner spreads the followers' standbys over the links, during one term. The placer's goroutine
 // owns it, and sends its plans with each survey.
 type planner struct {
-	last planInput // that plan was made from
-	plan survival.Plan
+	last    planInput          // of the latest planning
+	pending chan survival.Plan // receives its result; nil: plan is that result
+	plan    survival.Plan
 	// missing has the planned links that a responding follower did not report as working.
-	missing map[survival.Connection]period
+	missing map[survival.Connection]absence
 }
 
 type planInput struct {
@@ -31,13 +35,17 @@ type planInput struct {
 	failing []survival.Connection
 }
 
-type period struct{ first, last time.Time }
+// absence counts the surveys in which a link was missing.
+type absence struct {
+	surveys int
+	last    time.Time
+}
 
 // standbys returns the followers' standby links for each switch that has several links and has been
 // claimed in this term. Followers keep their previous plan for the others.
 func (p *planner) standbys(m *Manager, term uint64, c *placement.Cluster) map[string]placement.Standbys {
 	if p.missing == nil { // the term's first survey only finds out where the standbys are
-		p.missing = make(map[survival.Connection]period)
+		p.missing = make(map[survival.Connection]absence)
 		return nil
 	}
 	in := planInput{layout: m.layoutToPlan(term, c), present: make(survival.Plan)}
@@ -48,17 +56,47 @@ func (p *planner) standbys(m *Manager, term uint64, c *placement.Cluster) map[st
 			}
 		}
 	}
-	if !reflect.DeepEqual(in, p.last) {
-		p.last, p.plan = in, in.layout.Spread(in.present, in.failing)
+	if !p.update(in, &m.wg) {
+		return nil
 	}
 	all := make(map[string]placement.Standbys)
 	for _, sw := range in.layout.Switches {
 		all[sw.Name] = make(placement.Standbys)
 		for _, follower := range c.Others {
-			all[sw.Name][follower.ID] = sw.StandbyLinks(p.plan, follower.ID)
+			relieves := func(other placement.Member) bool { return other.ID != follower.ID && p.covers(other, sw.Name) }
+			all[sw.Name][follower.ID] = placement.Standby{
+				Links:    sw.StandbyLinks(p.plan, follower.ID),
+				Relieved: slices.ContainsFunc(c.Others, relieves),
+			}
 		}
 	}
 	return all
+}
+
+// update plans again if the input has changed, and reports whether the plan is that of this input.
+func (p *planner) update(in planInput, background *tasks) bool {
+	if p.pending == nil && !reflect.DeepEqual(in, p.last) {
+		result := make(chan survival.Plan, 1)
+		p.last, p.pending = in, result
+		background.Go(func() { result <- in.layout.Spread(in.present, in.failing) })
+	}
+	if p.pending == nil {
+		return true
+	}
+	select {
+	case p.plan = <-p.pending:
+		p.pending = nil
+		return reflect.DeepEqual(in, p.last)
+	case <-time.After(planningWait):
+		return false
+	}
+}
+
+// covers reports whether a voter has all monitors on its planned link, and needs no other.
+func (p *planner) covers(m placement.Member, sw string) bool {
+	path := m.Report[sw]
+	planned := []string{p.plan[survival.Slot{Switch: sw, Node: m.ID}]}
+	return m.Voter && slices.Equal(path.Links, planned) && path.Standby > 0 && !path.Limited
 }
 
 // layoutToPlan returns the members, and the switches that need a plan with this node's connections.
@@ -104,9 +142,9 @@ func (p *planner) observe(in *planInput, sw survival.Switch, follower placement.
 	switch {
 	case planned != "":
 		in.present[slot] = planned
-	case slices.Contains(working, sw.Active.Link):
+	case len(working) == 0 || slices.Contains(working, sw.Active.Link): // without a plan, it opens that link
 		in.present[slot] = sw.Active.Link
-	case len(working) > 0:
+	default:
 		in.present[slot] = working[0]
 	}
 	in.failing = append(in.failing, p.failingLinks(sw, follower.ID, planned, working)...)
@@ -119,17 +157,17 @@ func (p *planner) failingLinks(sw survival.Switch, node, planned string, working
 		key := survival.Connection{Node: node, Link: link.Name}
 		missing := p.missing[key]
 		if now.Sub(missing.last) > failingMemory {
-			missing = period{now, now}
+			missing = absence{}
 		}
 		switch {
 		case slices.Contains(working, link.Name):
 			delete(p.missing, key)
 			continue
-		case link.Name == planned:
-			missing.last = now
+		case link.Name == planned || len(working) == 0:
+			missing = absence{missing.surveys + 1, now}
 			p.missing[key] = missing
 		}
-		if missing.last.Sub(missing.first) >= openingTime {
+		if missing.surveys >= int(openingTime/surveyEvery) {
 			failing = append(failing, key)
 		}
 	}

@@ -71,12 +71,43 @@ func TestStandbysAreSpreadOverTheLinksThatFollowersReach(t *testing.T) {
 			{"the start", func() {}, "[l1] [l2]"},
 			{"c loses l2", func() { cut("c") }, "[l2] [l1]"},
 			{"b loses l2", func() { cut("b") }, "[l1] [l1]"},
-			{"l2 returns for b", func() { r.net.Heal("node:b", "switch:2") }, "[l2] [l1]"},
+			{"l2 returns for c", func() { r.net.Heal("node:c", "switch:2") }, "[l1] [l2]"},
 		} {
 			step.change()
-			time.Sleep(25 * time.Second)
+			time.Sleep(time.Minute)
 			if got := r.standbys(); got != step.want {
 				t.Errorf("after %s, the followers stand by on %s, want %s", step.name, got, step.want)
+			}
+		}
+	})
+}
+
+// Both followers are on l1 after an outage of l2, and the leader's spare takes the last of four monitors.
+func TestStandbyMovesDespiteAMonitorLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, func(o *switchsim.Options) { o.Agents, o.CSTA.MaxDeviceMonitors = 2, 4 }, "a", "b", "c")
+		defer r.close()
+		r.leadWithSurveys(func(*rigNode, *Options) {})
+		for id := range r.nodes {
+			r.net.Cut("node:"+id, "switch:2")
+			r.net.Reset("node:"+id, "switch:2")
+		}
+		for _, id := range []string{"a", "b", "c"} {
+			for range 40 {
+				time.Sleep(time.Second)
+				if r.standbys() == "[] []" {
+					t.Fatal("no follower covers a failover")
+				}
+			}
+			r.net.Heal("node:"+id, "switch:2")
+		}
+		time.Sleep(time.Minute)
+		if got := r.standbys(); got != "[l1] [l2]" && got != "[l2] [l1]" {
+			t.Errorf("the followers stand by on %s, want one on each link", got)
+		}
+		for _, id := range []string{"b", "c"} {
+			if r.nodes[id].links.paths(nil)["sw"].Limited {
+				t.Errorf("%s still reports a limit", id)
 			}
 		}
 	})

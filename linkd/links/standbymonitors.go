@@ -11,8 +11,8 @@ import (
 const (
 	// standbyRetry is the pause before a standby repeats a monitor that the switch refused.
 	standbyRetry = 10 * time.Second
-	// passGapEach, times the number of monitors, is the least time between two passes over them.
-	passGapEach = 20 * time.Microsecond
+	// passPauseEach, times the number of monitors, is the least time between two passes over them.
+	passPauseEach = 20 * time.Microsecond
 )
 
 // standbyMonitors keeps a hot standby's monitors equal to those that clients want. A pass compares all
@@ -55,7 +55,7 @@ func (m *standbyMonitors) step(v *fsm.State, name string) (postponed bool) {
 	default:
 		return false
 	}
-	if time.Since(m.passAt) < time.Duration(len(m.jobs)+m.queued)*passGapEach {
+	if time.Since(m.passAt) < time.Duration(len(m.jobs)+m.queued)*passPauseEach {
 		return true
 	}
 	m.pass++
@@ -152,7 +152,7 @@ func (m *standbyMonitors) start(d *fsm.Device, j *job) {
 				j.again = time.Now().Add(standbyRetry)
 				m.passBy(j.again)
 			}
-			if j.stale {
+			if j.stale || !up || !first { // the last two can change limited
 				m.passBy(time.Now())
 			}
 		})

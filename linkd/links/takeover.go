@@ -90,8 +90,8 @@ func (t *tenure) handover(v *fsm.State) standbyproof.Claim {
 func (t *tenure) consult(ctx context.Context) error {
 	p := t.m.placer.Load()
 	sw, configured := t.m.o.Replica.View().Switch(t.sw)
-	if p == nil || !configured {
-		return errDeposed
+	if p == nil || !configured { // the claim fails with the reason
+		return nil
 	}
 	if err := p.consult(ctx, sw, t.state.Handover == phase.Overlapped); err != nil {
 		return err

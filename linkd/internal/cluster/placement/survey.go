@@ -30,8 +30,15 @@ type Survey struct {
 	Standbys map[string]Standbys `json:",omitempty"`
 }
 
-// Standbys has the links on which each follower should stand by.
-type Standbys map[string][]string
+// Standbys has each follower's part of a plan.
+type Standbys map[string]Standby
+
+// Standby is one follower's part.
+type Standby struct {
+	Links []string
+	// Relieved says that another follower has all monitors, so this one may be without for a moment.
+	Relieved bool `json:",omitempty"`
+}
 
 // Round asks for a probe on a switch's active link, whose response goes into the Raft log.
 type Round struct {

@@ -17,6 +17,8 @@ const (
 	// catchUpStep is how many Raft log entries count as much as one device: a restarted node starts its
 	// standbys only once it has caught up.
 	catchUpStep = 100
+	// setback is the loss of coverage from which progress counts afresh, as when a standby reconnects.
+	setback = 20
 )
 
 // Look returns the cluster's present layout.
@@ -90,6 +92,8 @@ func await(ctx context.Context, look Look, measure func(*survival.Layout) (succe
 		case time.Since(grown) >= Patience:
 			r.Ending = Stalled
 			return r
+		case work > least+setback:
+			least = work
 		}
 		clock.Sleep(ctx, poll)
 	}

@@ -34,10 +34,16 @@ func TestAwaitStop(t *testing.T) {
 		"coverage grows":      {func(l *survival.Layout, s int) { uncovered(l, 100-2*s) }, Done, 50 * time.Second},
 		"it grows too slowly": {func(l *survival.Layout, s int) { uncovered(l, 100-s) }, Growing, limit},
 		"it meets a limit":    {func(l *survival.Layout, s int) { uncovered(l, max(100-s, 90)) }, Stalled, 10*time.Second + Patience},
-		"it only fluctuates":  {func(l *survival.Layout, s int) { uncovered(l, 50+s%2) }, Stalled, Patience},
-		"n2 catches up":       {func(l *survival.Layout, s int) { l.Nodes[1].Behind = max(20-s, 0) * 500 }, Stalled, 20*time.Second + Patience},
-		"no quorum remains":   {func(l *survival.Layout, _ int) { l.Nodes[2].Up = false }, Done, 0},
-		"n1 is a follower":    {func(l *survival.Layout, _ int) { l.Leader = "n3" }, Done, 0},
+		"the standby reconnects": {func(l *survival.Layout, s int) {
+			if s >= 30 {
+				s -= 10
+			}
+			uncovered(l, max(100-3*s, 0))
+		}, Done, 44 * time.Second},
+		"it only fluctuates": {func(l *survival.Layout, s int) { uncovered(l, 50+s%2) }, Stalled, Patience},
+		"n2 catches up":      {func(l *survival.Layout, s int) { l.Nodes[1].Behind = max(20-s, 0) * 500 }, Stalled, 20*time.Second + Patience},
+		"no quorum remains":  {func(l *survival.Layout, _ int) { l.Nodes[2].Up = false }, Done, 0},
+		"n1 is a follower":   {func(l *survival.Layout, _ int) { l.Leader = "n3" }, Done, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), limit)

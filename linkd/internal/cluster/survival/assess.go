@@ -8,8 +8,9 @@ func (l *Layout) Assess() (outcomes []Outcome) {
 		outcomes = append(outcomes, l.After(OfNode(n.ID)))
 	}
 	for _, sw := range l.Switches {
+		alone := Layout{Leader: l.Leader, Nodes: l.Nodes, Switches: []Switch{sw}} // its links do not affect the others
 		for _, link := range sw.Links {
-			outcomes = append(outcomes, l.After(Loss{Kind: LinkLoss, Name: link.Name, Links: []string{link.Name}}))
+			outcomes = append(outcomes, alone.After(Loss{Kind: LinkLoss, Name: link.Name, Links: []string{link.Name}}))
 		}
 	}
 	for _, site := range l.sites() {
