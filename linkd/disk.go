@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
+	"github.com/holdline/holdline/linkd/internal/cluster/survival"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/transport/raftnet"
 )
@@ -77,7 +78,7 @@ func (d *Daemon) diskReport(ctx context.Context) diskhealth.Report {
 	for i, s := range voters {
 		probing.Go(func() { failures[i] = d.probe(ctx, s) })
 	}
-	r := diskhealth.Report{Sync: d.disk.Probe(ctx), LostSwitches: d.lostSwitches()}
+	r := diskhealth.Report{Sync: d.disk.Probe(ctx), LostSwitches: d.lostSwitches(), Uncovered: d.hasIncompleteStandby()}
 	probing.Wait()
 	for i, s := range voters {
 		if failures[i] != nil {
@@ -99,4 +100,15 @@ func (d *Daemon) lostSwitches() (lost []string) {
 		}
 	}
 	return slices.Compact(lost)
+}
+
+// hasIncompleteStandby reports whether a failover to this node would cause a gap that a hot standby
+// may yet prevent.
+func (d *Daemon) hasIncompleteStandby() bool {
+	v, own := d.node.Replica().View(), d.plane.Load().links.Status()
+	return slices.ContainsFunc(survival.Configured(v).Switches, func(sw survival.Switch) bool {
+		state, _ := v.Switch(sw.Name)
+		covers := func(l links.LinkInfo) bool { return l.Switch == sw.Name && l.CoversAll }
+		return state.GetLinkUp() && sw.Recovery == survival.FromStandby && !slices.ContainsFunc(own, covers)
+	})
 }

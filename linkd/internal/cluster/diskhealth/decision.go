@@ -26,6 +26,8 @@ type Report struct {
 	LostVoters []string `json:",omitempty"`
 	// LostSwitches lists the switches to which it has no path of its own.
 	LostSwitches []string `json:",omitempty"`
+	// Uncovered says that one of its hot standbys could not yet take over without a gap.
+	Uncovered bool `json:",omitempty"`
 }
 
 // Peer is another voter.
@@ -49,24 +51,43 @@ type verdict int
 const (
 	// stay keeps the node running, because its exit would not help.
 	stay verdict = iota
-	// lastResort ends the node once it has been the verdict for lastResortWait. The other voters may
-	// serve badly, but a disk that never returns must not block them for good.
+	// awaitCover keeps a slow leader while its exit would turn late events into lost ones. The wait is
+	// bounded, because a switch may never grant a standby all monitors.
+	awaitCover
+	// lastResort ends a stalled node after a wait. The other voters may serve badly, but a disk that
+	// never returns must not block them for good.
 	lastResort
 	// yield ends the node at once.
 	yield
 )
 
+// due reports whether a node exits after a verdict has held for so long.
+func (v verdict) due(held time.Duration) bool {
+	switch v {
+	case awaitCover:
+		return held >= coverWait
+	case lastResort:
+		return held >= lastResortWait
+	}
+	return v == yield
+}
+
 // decide returns the verdict for a node whose disk is in the given state.
 //
 // A stalled follower exits too, so that its clients move to another node. A slow follower delays no
-// commit, and would return with the same disk.
+// commit, and would return with the same disk. A stalled leader does not wait for a standby, whose
+// proof needs commits.
 func decide(disk State, c Cluster) verdict {
 	obstructs := disk == Stalled || disk == Slow && c.Leading
+	linked := slices.DeleteFunc(c.successors(Prompt), c.lacksSwitch)
+	covered := slices.ContainsFunc(linked, func(p Peer) bool { return !p.Uncovered })
 	switch {
 	case !obstructs:
 		return stay
-	case slices.ContainsFunc(c.successors(Prompt), c.reachesSwitches):
+	case covered, disk == Stalled && len(linked) > 0:
 		return yield
+	case len(linked) > 0:
+		return awaitCover
 	case disk == Stalled && len(c.successors(Doubtful)) > 0:
 		return lastResort
 	}
@@ -95,9 +116,9 @@ func (c Cluster) successors(least Sync) (all []Peer) {
 	return all
 }
 
-// reachesSwitches reports whether a peer reaches every switch that this node does.
-func (c Cluster) reachesSwitches(p Peer) bool {
-	return !slices.ContainsFunc(p.LostSwitches, func(sw string) bool { return !slices.Contains(c.LostSwitches, sw) })
+// lacksSwitch reports whether this node reaches a switch that a peer does not.
+func (c Cluster) lacksSwitch(p Peer) bool {
+	return slices.ContainsFunc(p.LostSwitches, func(sw string) bool { return !slices.Contains(c.LostSwitches, sw) })
 }
 
 const (
@@ -105,4 +126,5 @@ const (
 	promptSync = overdueAfter / 2
 	// lastResortWait outlasts a short stall of shared storage beside peers that cannot probe.
 	lastResortWait = 15 * time.Second
+	coverWait      = time.Minute
 )

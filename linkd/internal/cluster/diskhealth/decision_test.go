@@ -24,6 +24,7 @@ func TestNodeYieldsOnlyToAHealthyQuorum(t *testing.T) {
 	witness := Peer{Drained: true, Report: Report{Sync: Prompt, LostSwitches: pbx}}
 	drained := Peer{Drained: true, Report: prompt.Report}
 	unlinked := Peer{Report: witness.Report}
+	young := Peer{Report: Report{Sync: Prompt, Uncovered: true}}
 	cutFrom := func(id string) Peer { return Peer{Report: Report{Sync: Prompt, LostVoters: []string{id}}} }
 	for name, test := range map[string]struct {
 		cluster       Cluster
@@ -42,6 +43,8 @@ func TestNodeYieldsOnlyToAHealthyQuorum(t *testing.T) {
 		"a slow or older follower":    {leader(prompt, doubtful), stay, lastResort},
 		"no successor has a link":     {leader(unlinked, witness), stay, lastResort},
 		"no node has a link":          {Cluster{Leading: true, Voting: true, LostSwitches: pbx, Peers: []Peer{unlinked, unlinked}}, yield, yield},
+		"one young standby":           {leader(young, prompt), yield, yield},
+		"only young standbys":         {leader(young, young), awaitCover, yield},
 		"a follower":                  {Cluster{Voting: true, Peers: []Peer{prompt, prompt}}, stay, yield},
 		"a follower that is needed":   {Cluster{Voting: true, Peers: []Peer{prompt, missing}}, stay, stay},
 		"an edge":                     {Cluster{Peers: []Peer{prompt, prompt, missing}}, stay, yield},

@@ -159,16 +159,16 @@ func (m *Monitor) judge(ctx context.Context) {
 // Surveys begin while the disk is only Suspect. Peers that share a stall thereby notice it, and do
 // not pass for healthy if it ends a moment earlier for them.
 func (m *Monitor) awaitOutcome(ctx context.Context) (_ State, exit bool) {
-	lastStay := time.Now()
+	last, since := stay, time.Now()
 	logged := Suspect // the worst state that needs no further log line
 	for ; ctx.Err() == nil && m.State() != Healthy; clock.Sleep(ctx, surveyEvery) {
 		cluster := m.survey(ctx)
 		state := m.State()
 		v := decide(state, cluster)
-		if v == stay {
-			lastStay = time.Now()
+		if v != last {
+			last, since = v, time.Now()
 		}
-		if v == yield || time.Since(lastStay) >= lastResortWait {
+		if v.due(time.Since(since)) {
 			return state, true
 		}
 		if state > logged {

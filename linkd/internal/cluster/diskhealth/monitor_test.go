@@ -49,12 +49,15 @@ func TestLeaderExitsOnlyIfItsPeersDoBetter(t *testing.T) {
 	for name, test := range map[string]struct {
 		own, peers fault
 		oldPeers   bool
+		uncovered  bool
 		want       State // at the exit
 	}{
 		"a short stall":                   {own: stall(2 * time.Second), want: stays},
 		"a long stall":                    {own: stall(4 * time.Second), want: Stalled},
 		"a very slow disk":                {own: fault{1500 * ms, 8 * time.Second}, want: Slow},
 		"a slow disk":                     {own: fault{250 * ms, 20 * time.Second}, want: Slow},
+		"slow beside young standbys":      {own: fault{1500 * ms, time.Minute}, uncovered: true, want: stays},
+		"standbys that never cover":       {own: fault{1500 * ms, 80 * time.Second}, uncovered: true, want: Slow},
 		"a mediocre disk":                 {own: fault{80 * ms, time.Minute}, want: stays},
 		"slow shared storage":             {own: fault{500 * ms, time.Minute}, peers: fault{500 * ms, time.Minute}, want: stays},
 		"a shared stall":                  {own: stall(time.Minute), peers: stall(time.Minute), want: stays},
@@ -74,7 +77,7 @@ func TestLeaderExitsOnlyIfItsPeersDoBetter(t *testing.T) {
 						if test.oldPeers {
 							return doubtful.Report
 						}
-						return Report{Sync: peer.Probe(ctx)}
+						return Report{Sync: peer.Probe(ctx), Uncovered: test.uncovered}
 					},
 				})
 				m.Probe(t.Context())

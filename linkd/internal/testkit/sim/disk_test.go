@@ -21,19 +21,20 @@ func TestNodeExitsForItsDiskOnlyBesideAHealthyQuorum(t *testing.T) {
 		faults Episode
 		exits  bool
 	}{
-		"stalled leader":    {faults: Episode{stall(0)}, exits: true},
-		"stalled follower":  {faults: Episode{stall(1)}, exits: true},
-		"slow leader":       {faults: Episode{{SlowDisk, 0, 0, long, secondPerWrite}}, exits: true},
-		"slow follower":     {faults: Episode{{SlowDisk, 1, 0, long, secondPerWrite}}},
-		"slow storage":      {faults: Episode{{SlowStorage, 0, 0, long, secondPerWrite}}},
-		"stalled storage":   {faults: Episode{{StalledStorage, 0, 0, 60000, 0}}},
-		"one node":          {o: Options{Nodes: 1}, faults: Episode{stall(0)}},
-		"two of three":      {faults: Episode{stall(0), stall(1)}},
-		"both followers":    {faults: Episode{stall(1), stall(2)}},
-		"dead follower":     {faults: Episode{{Crash, 1, 0, long + 3000, 0}, stall(0)}},
-		"follower returns":  {faults: Episode{{Crash, 1, 0, 6000, 0}, stall(0)}, exits: true},
-		"followers are cut": {faults: Episode{{Cut, 0, 0, long + 3000, 1 << 2}, stall(0)}},
-		"witness":           {o: Options{Witness: true}, faults: Episode{stall(0)}, exits: true},
+		"stalled leader":                    {faults: Episode{stall(0)}, exits: true},
+		"stalled follower":                  {faults: Episode{stall(1)}, exits: true},
+		"slow leader":                       {faults: Episode{{SlowDisk, 0, 0, long, secondPerWrite}}, exits: true},
+		"slow leader beside young standbys": {faults: Episode{{SlowDisk, 0, 0, long + 25000, secondPerWrite}, {SwitchCut, 1, 0, 7000, 0}, {LinkReset, 1, 100, 100, 0}, {SwitchCut, 2, 0, 7000, 0}, {LinkReset, 2, 100, 100, 0}}, exits: true},
+		"slow follower":                     {faults: Episode{{SlowDisk, 1, 0, long, secondPerWrite}}},
+		"slow storage":                      {faults: Episode{{SlowStorage, 0, 0, long, secondPerWrite}}},
+		"stalled storage":                   {faults: Episode{{StalledStorage, 0, 0, 60000, 0}}},
+		"one node":                          {o: Options{Nodes: 1}, faults: Episode{stall(0)}},
+		"two of three":                      {faults: Episode{stall(0), stall(1)}},
+		"both followers":                    {faults: Episode{stall(1), stall(2)}},
+		"dead follower":                     {faults: Episode{{Crash, 1, 0, long + 3000, 0}, stall(0)}},
+		"follower returns":                  {faults: Episode{{Crash, 1, 0, 6000, 0}, stall(0)}, exits: true},
+		"followers are cut":                 {faults: Episode{{Cut, 0, 0, long + 3000, 1 << 2}, stall(0)}},
+		"witness":                           {o: Options{Witness: true}, faults: Episode{stall(0)}, exits: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := test.o

@@ -81,7 +81,8 @@ func (e Episode) replay() time.Duration {
 	for _, f := range e {
 		switch f.Kind {
 		case SlowDisk, SlowStorage:
-			d += 2 * diskDelay(f.Variant)
+			// A position waits for the commit of the last one, and each commit for two entries in flight.
+			d += 2 * 3 * diskDelay(f.Variant)
 		case Silence, OneWay, Partial, Bandwidth: // a node may still receive entries, and deliver them
 			d += time.Duration(f.For) * time.Millisecond
 		case Latency:
