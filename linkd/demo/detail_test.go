@@ -44,7 +44,7 @@ func TestPage_Details(t *testing.T) {
 	if rows := b.eval(`[...view.querySelectorAll("tbody tr")].filter(r => !r.querySelector("a[href^='#call/']")).length`); rows != "0" {
 		t.Errorf("%s idle DNs pass the filter", rows)
 	}
-	visit("ended/?answered", "Answered after")
+	visit("ended/?answered", "Waited", "Talked")
 	call := b.eval(`view.querySelector("tbody a").innerText`)
 	visit("call/"+call, "Call "+call, "answered at", "ended at")
 	if errs := b.complaints(); len(errs) > 1 || len(errs) == 1 && !strings.Contains(errs[0], "/Calls") { // the lookup among active calls fails

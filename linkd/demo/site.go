@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdline/holdline/linkd/drill"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -32,7 +33,7 @@ func (d *Demo) loseSite(ctx context.Context, index int) {
 		return
 	}
 	breakLink("refuse")
-	breakLink("blackhole")
+	breakLink(d.silentFault())
 	d.set(func() { d.away[n.ID], d.last.What, d.last.Object = "lost", "site", n.Site })
 	d.measure(ctx, began, func(s *apipb.StatusResponse) bool {
 		sw := s.Switches[0]
@@ -43,4 +44,12 @@ func (d *Demo) loseSite(ctx context.Context, index int) {
 	breakLink("clear")
 	_ = n.Thaw() // it fails only if the node has exited, and keep restarts it then
 	d.back(ctx, n)
+}
+
+// silentFault is the simulator's fault for a dead link. Its Asterisk can only close connections.
+func (d *Demo) silentFault() string {
+	if d.scene.Sides().Protocol == drill.Asterisk {
+		return "drop"
+	}
+	return "blackhole"
 }
