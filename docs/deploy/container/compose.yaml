@@ -17,7 +17,7 @@ x-node: &node
   <<: *image
   volumes: ["./linkd.hcl:/etc/holdline/linkd.hcl:ro"]
   restart: unless-stopped
-  stop_grace_period: 30s # it hands leadership over first
+  stop_grace_period: 6m # a leader first waits for a standby
 
 services:
   n1:
