@@ -72,7 +72,7 @@ func TestHAProxyMovesAClientOffASilentNode(t *testing.T) {
 	s.TServers = append(s.TServers, client)
 	for range 3 {
 		for _, n := range s.Cluster.Nodes {
-			s.aligned()
+			must(t, sleep(ctx, alignTime))
 			since, connections, led, frozen := s.mark(), client.Connections(), s.leader() == n, time.Now()
 			if err := n.Freeze(); err != nil {
 				t.Fatal(err)
