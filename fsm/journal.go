@@ -84,7 +84,7 @@ func (s *State) JournalAgents(d *Device) []*fsmpb.Agent {
 func (s *State) Webhook(name string) (*fsmpb.Webhook, bool) { return dataOf(s).Webhooks.Get(name) }
 
 // Webhooks yields the webhooks' queues by name.
-func (s *State) Webhooks() iter.Seq[*fsmpb.Webhook] { return dataOf(s).Webhooks.Values() }
+func (s *State) Webhooks() iter.Seq[*fsmpb.Webhook] { return s.queues(false) }
 
 // Delivered is the journal entry up to which a webhook has delivered every event.
 func Delivered(w *fsmpb.Webhook) uint64 { return journal.Delivered(w) }

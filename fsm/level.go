@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/journal"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -52,7 +53,14 @@ const (
 // Needs is the feature level that a node must support to understand a command.
 func Needs(c *fsmpb.Command) uint32 {
 	switch k := c.Kind.(type) {
+	case *fsmpb.Command_Restore:
+		return state.LevelRestore
+	case *fsmpb.Command_ArchiveProgress:
+		return state.LevelArchives
 	case *fsmpb.Command_PutClient:
+		if slices.Contains(k.PutClient.GetClient().GetMay(), journal.ArchiveRight) {
+			return state.LevelArchives
+		}
 		if slices.Contains(k.PutClient.GetClient().GetMay(), "delegate") {
 			return state.LevelDelegation
 		}
@@ -74,6 +82,9 @@ func Needs(c *fsmpb.Command) uint32 {
 		}
 		return state.LevelJournal
 	case *fsmpb.Command_Subscribe:
+		if slices.ContainsFunc(k.Subscribe.GetItems(), func(x *fsmpb.Subscription) bool { return x.GetFilter() != nil }) {
+			return state.LevelOwnBacklogs
+		}
 		if slices.ContainsFunc(k.Subscribe.GetItems(), func(x *fsmpb.Subscription) bool { return x.GetUrl() != "" }) {
 			return state.LevelListenerURLs
 		}
@@ -83,6 +94,9 @@ func Needs(c *fsmpb.Command) uint32 {
 	case *fsmpb.Command_Erase:
 		return state.LevelRetention
 	case *fsmpb.Command_PutSettings:
+		if k.PutSettings.GetSettings().GetCallRecords() != 0 {
+			return state.LevelRecordLimit
+		}
 		if k.PutSettings.GetSettings().GetCallRetentionMs() != 0 {
 			return state.LevelRetention
 		}

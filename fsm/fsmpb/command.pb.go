@@ -67,7 +67,7 @@ func (x RouteAnswer_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RouteAnswer_Kind.Descriptor instead.
 func (RouteAnswer_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{11, 0}
+	return file_command_proto_rawDescGZIP(), []int{13, 0}
 }
 
 // Entry is the data of one Raft log entry: all that waited at the proposer at
@@ -194,6 +194,8 @@ type Command struct {
 	//	*Command_WebhookProgress
 	//	*Command_KeyedRequest
 	//	*Command_Erase
+	//	*Command_Restore
+	//	*Command_ArchiveProgress
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -668,6 +670,24 @@ func (x *Command) GetErase() *Erase {
 	return nil
 }
 
+func (x *Command) GetRestore() *Restore {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_Restore); ok {
+			return x.Restore
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetArchiveProgress() *ArchiveProgress {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ArchiveProgress); ok {
+			return x.ArchiveProgress
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -874,6 +894,14 @@ type Command_Erase struct {
 	Erase *Erase `protobuf:"bytes,103,opt,name=erase,proto3,oneof"` // since feature level 13
 }
 
+type Command_Restore struct {
+	Restore *Restore `protobuf:"bytes,104,opt,name=restore,proto3,oneof"` // since feature level 14, like the next
+}
+
+type Command_ArchiveProgress struct {
+	ArchiveProgress *ArchiveProgress `protobuf:"bytes,105,opt,name=archive_progress,json=archiveProgress,proto3,oneof"`
+}
+
 func (*Command_Fact) isCommand_Kind() {}
 
 func (*Command_Client) isCommand_Kind() {}
@@ -970,6 +998,165 @@ func (*Command_KeyedRequest) isCommand_Kind() {}
 
 func (*Command_Erase) isCommand_Kind() {}
 
+func (*Command_Restore) isCommand_Kind() {}
+
+func (*Command_ArchiveProgress) isCommand_Kind() {}
+
+// Restore adds a part of a backup, and skips what the cluster already has. Backup files contain this
+// message, so its fields keep their meaning at every later level. All call IDs in it are public ones.
+type Restore struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	LastCallId    uint64                 `protobuf:"varint,1,opt,name=last_call_id,json=lastCallId,proto3" json:"last_call_id,omitempty"` // later calls get higher IDs
+	Tokens        []*Token               `protobuf:"bytes,2,rep,name=tokens,proto3" json:"tokens,omitempty"`                              // replace those of their names
+	Switch        string                 `protobuf:"bytes,3,opt,name=switch,proto3" json:"switch,omitempty"`                              // of the remaining fields
+	Archives      []*ArchiveProgress     `protobuf:"bytes,4,rep,name=archives,proto3" json:"archives,omitempty"`                          // without positions
+	Calls         []*CallRecord          `protobuf:"bytes,5,rep,name=calls,proto3" json:"calls,omitempty"`                                // ended ones, oldest first
+	Coverage      *RestoredCoverage      `protobuf:"bytes,6,opt,name=coverage,proto3" json:"coverage,omitempty"`                          // follows all of the switch's calls
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Restore) Reset() {
+	*x = Restore{}
+	mi := &file_command_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Restore) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Restore) ProtoMessage() {}
+
+func (x *Restore) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Restore.ProtoReflect.Descriptor instead.
+func (*Restore) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Restore) GetLastCallId() uint64 {
+	if x != nil {
+		return x.LastCallId
+	}
+	return 0
+}
+
+func (x *Restore) GetTokens() []*Token {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+func (x *Restore) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *Restore) GetArchives() []*ArchiveProgress {
+	if x != nil {
+		return x.Archives
+	}
+	return nil
+}
+
+func (x *Restore) GetCalls() []*CallRecord {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *Restore) GetCoverage() *RestoredCoverage {
+	if x != nil {
+		return x.Coverage
+	}
+	return nil
+}
+
+// RestoredCoverage is the span of wall time that a backup's records of a switch cover.
+type RestoredCoverage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs          int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	Outages       []*Outage              `protobuf:"bytes,3,rep,name=outages,proto3" json:"outages,omitempty"`
+	OldestCall    uint64                 `protobuf:"varint,4,opt,name=oldest_call,json=oldestCall,proto3" json:"oldest_call,omitempty"` // 0: it has no records
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoredCoverage) Reset() {
+	*x = RestoredCoverage{}
+	mi := &file_command_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoredCoverage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoredCoverage) ProtoMessage() {}
+
+func (x *RestoredCoverage) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoredCoverage.ProtoReflect.Descriptor instead.
+func (*RestoredCoverage) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RestoredCoverage) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *RestoredCoverage) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
+func (x *RestoredCoverage) GetOutages() []*Outage {
+	if x != nil {
+		return x.Outages
+	}
+	return nil
+}
+
+func (x *RestoredCoverage) GetOldestCall() uint64 {
+	if x != nil {
+		return x.OldestCall
+	}
+	return 0
+}
+
 // Erase removes a batch of a switch's traces of ended calls. The proposer has found them, so the
 // command does not contain the number that an operator wants erased. It skips what is already gone.
 type Erase struct {
@@ -984,7 +1171,7 @@ type Erase struct {
 
 func (x *Erase) Reset() {
 	*x = Erase{}
-	mi := &file_command_proto_msgTypes[2]
+	mi := &file_command_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +1183,7 @@ func (x *Erase) String() string {
 func (*Erase) ProtoMessage() {}
 
 func (x *Erase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[2]
+	mi := &file_command_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1196,7 @@ func (x *Erase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erase.ProtoReflect.Descriptor instead.
 func (*Erase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{2}
+	return file_command_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Erase) GetSwitch() string {
@@ -1060,7 +1247,7 @@ type KeyedRequest struct {
 
 func (x *KeyedRequest) Reset() {
 	*x = KeyedRequest{}
-	mi := &file_command_proto_msgTypes[3]
+	mi := &file_command_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1072,7 +1259,7 @@ func (x *KeyedRequest) String() string {
 func (*KeyedRequest) ProtoMessage() {}
 
 func (x *KeyedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[3]
+	mi := &file_command_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1085,7 +1272,7 @@ func (x *KeyedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedRequest.ProtoReflect.Descriptor instead.
 func (*KeyedRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{3}
+	return file_command_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *KeyedRequest) GetSwitch() string {
@@ -1191,7 +1378,7 @@ type ClientCommand struct {
 
 func (x *ClientCommand) Reset() {
 	*x = ClientCommand{}
-	mi := &file_command_proto_msgTypes[4]
+	mi := &file_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1203,7 +1390,7 @@ func (x *ClientCommand) String() string {
 func (*ClientCommand) ProtoMessage() {}
 
 func (x *ClientCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[4]
+	mi := &file_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1216,7 +1403,7 @@ func (x *ClientCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCommand.ProtoReflect.Descriptor instead.
 func (*ClientCommand) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{4}
+	return file_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ClientCommand) GetSession() uint64 {
@@ -1400,7 +1587,7 @@ type StartMonitor struct {
 
 func (x *StartMonitor) Reset() {
 	*x = StartMonitor{}
-	mi := &file_command_proto_msgTypes[5]
+	mi := &file_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1412,7 +1599,7 @@ func (x *StartMonitor) String() string {
 func (*StartMonitor) ProtoMessage() {}
 
 func (x *StartMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[5]
+	mi := &file_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1425,7 +1612,7 @@ func (x *StartMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartMonitor.ProtoReflect.Descriptor instead.
 func (*StartMonitor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{5}
+	return file_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StartMonitor) GetDevice() string {
@@ -1486,7 +1673,7 @@ type StopMonitor struct {
 
 func (x *StopMonitor) Reset() {
 	*x = StopMonitor{}
-	mi := &file_command_proto_msgTypes[6]
+	mi := &file_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1498,7 +1685,7 @@ func (x *StopMonitor) String() string {
 func (*StopMonitor) ProtoMessage() {}
 
 func (x *StopMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[6]
+	mi := &file_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1511,7 +1698,7 @@ func (x *StopMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMonitor.ProtoReflect.Descriptor instead.
 func (*StopMonitor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{6}
+	return file_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StopMonitor) GetXref() uint64 {
@@ -1532,7 +1719,7 @@ type ChangeFilter struct {
 
 func (x *ChangeFilter) Reset() {
 	*x = ChangeFilter{}
-	mi := &file_command_proto_msgTypes[7]
+	mi := &file_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1544,7 +1731,7 @@ func (x *ChangeFilter) String() string {
 func (*ChangeFilter) ProtoMessage() {}
 
 func (x *ChangeFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[7]
+	mi := &file_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1557,7 +1744,7 @@ func (x *ChangeFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeFilter.ProtoReflect.Descriptor instead.
 func (*ChangeFilter) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{7}
+	return file_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ChangeFilter) GetXref() uint64 {
@@ -1594,7 +1781,7 @@ type SetCallData struct {
 
 func (x *SetCallData) Reset() {
 	*x = SetCallData{}
-	mi := &file_command_proto_msgTypes[8]
+	mi := &file_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1793,7 @@ func (x *SetCallData) String() string {
 func (*SetCallData) ProtoMessage() {}
 
 func (x *SetCallData) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[8]
+	mi := &file_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1806,7 @@ func (x *SetCallData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCallData.ProtoReflect.Descriptor instead.
 func (*SetCallData) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{8}
+	return file_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SetCallData) GetConnection() *Conn {
@@ -1645,7 +1832,7 @@ type RegisterRouter struct {
 
 func (x *RegisterRouter) Reset() {
 	*x = RegisterRouter{}
-	mi := &file_command_proto_msgTypes[9]
+	mi := &file_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1844,7 @@ func (x *RegisterRouter) String() string {
 func (*RegisterRouter) ProtoMessage() {}
 
 func (x *RegisterRouter) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[9]
+	mi := &file_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1857,7 @@ func (x *RegisterRouter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterRouter.ProtoReflect.Descriptor instead.
 func (*RegisterRouter) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{9}
+	return file_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RegisterRouter) GetDevice() string {
@@ -1689,7 +1876,7 @@ type CancelRouter struct {
 
 func (x *CancelRouter) Reset() {
 	*x = CancelRouter{}
-	mi := &file_command_proto_msgTypes[10]
+	mi := &file_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1701,7 +1888,7 @@ func (x *CancelRouter) String() string {
 func (*CancelRouter) ProtoMessage() {}
 
 func (x *CancelRouter) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[10]
+	mi := &file_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1714,7 +1901,7 @@ func (x *CancelRouter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRouter.ProtoReflect.Descriptor instead.
 func (*CancelRouter) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{10}
+	return file_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CancelRouter) GetRegistration() uint64 {
@@ -1741,7 +1928,7 @@ type RouteAnswer struct {
 
 func (x *RouteAnswer) Reset() {
 	*x = RouteAnswer{}
-	mi := &file_command_proto_msgTypes[11]
+	mi := &file_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1940,7 @@ func (x *RouteAnswer) String() string {
 func (*RouteAnswer) ProtoMessage() {}
 
 func (x *RouteAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[11]
+	mi := &file_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1953,7 @@ func (x *RouteAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAnswer.ProtoReflect.Descriptor instead.
 func (*RouteAnswer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{11}
+	return file_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RouteAnswer) GetKind() RouteAnswer_Kind {
@@ -1840,7 +2027,7 @@ type ClaimLink struct {
 
 func (x *ClaimLink) Reset() {
 	*x = ClaimLink{}
-	mi := &file_command_proto_msgTypes[12]
+	mi := &file_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1852,7 +2039,7 @@ func (x *ClaimLink) String() string {
 func (*ClaimLink) ProtoMessage() {}
 
 func (x *ClaimLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[12]
+	mi := &file_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1865,7 +2052,7 @@ func (x *ClaimLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimLink.ProtoReflect.Descriptor instead.
 func (*ClaimLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{12}
+	return file_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ClaimLink) GetSwitch() string {
@@ -1912,7 +2099,7 @@ type LinkReport struct {
 
 func (x *LinkReport) Reset() {
 	*x = LinkReport{}
-	mi := &file_command_proto_msgTypes[13]
+	mi := &file_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1924,7 +2111,7 @@ func (x *LinkReport) String() string {
 func (*LinkReport) ProtoMessage() {}
 
 func (x *LinkReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[13]
+	mi := &file_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1937,7 +2124,7 @@ func (x *LinkReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkReport.ProtoReflect.Descriptor instead.
 func (*LinkReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{13}
+	return file_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *LinkReport) GetLink() string {
@@ -2000,7 +2187,7 @@ type SwitchReady struct {
 
 func (x *SwitchReady) Reset() {
 	*x = SwitchReady{}
-	mi := &file_command_proto_msgTypes[14]
+	mi := &file_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2199,7 @@ func (x *SwitchReady) String() string {
 func (*SwitchReady) ProtoMessage() {}
 
 func (x *SwitchReady) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[14]
+	mi := &file_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2212,7 @@ func (x *SwitchReady) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchReady.ProtoReflect.Descriptor instead.
 func (*SwitchReady) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{14}
+	return file_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SwitchReady) GetSwitch() string {
@@ -2053,7 +2240,7 @@ type IntentSent struct {
 
 func (x *IntentSent) Reset() {
 	*x = IntentSent{}
-	mi := &file_command_proto_msgTypes[15]
+	mi := &file_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2065,7 +2252,7 @@ func (x *IntentSent) String() string {
 func (*IntentSent) ProtoMessage() {}
 
 func (x *IntentSent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[15]
+	mi := &file_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2078,7 +2265,7 @@ func (x *IntentSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentSent.ProtoReflect.Descriptor instead.
 func (*IntentSent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{15}
+	return file_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *IntentSent) GetIntent() uint64 {
@@ -2110,7 +2297,7 @@ type IntentResolved struct {
 
 func (x *IntentResolved) Reset() {
 	*x = IntentResolved{}
-	mi := &file_command_proto_msgTypes[16]
+	mi := &file_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2122,7 +2309,7 @@ func (x *IntentResolved) String() string {
 func (*IntentResolved) ProtoMessage() {}
 
 func (x *IntentResolved) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[16]
+	mi := &file_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2135,7 +2322,7 @@ func (x *IntentResolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentResolved.ProtoReflect.Descriptor instead.
 func (*IntentResolved) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{16}
+	return file_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *IntentResolved) GetIntent() uint64 {
@@ -2187,7 +2374,7 @@ type RequestResync struct {
 
 func (x *RequestResync) Reset() {
 	*x = RequestResync{}
-	mi := &file_command_proto_msgTypes[17]
+	mi := &file_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2199,7 +2386,7 @@ func (x *RequestResync) String() string {
 func (*RequestResync) ProtoMessage() {}
 
 func (x *RequestResync) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[17]
+	mi := &file_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2212,7 +2399,7 @@ func (x *RequestResync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestResync.ProtoReflect.Descriptor instead.
 func (*RequestResync) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{17}
+	return file_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RequestResync) GetSwitch() string {
@@ -2275,7 +2462,7 @@ type OpenSession struct {
 
 func (x *OpenSession) Reset() {
 	*x = OpenSession{}
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2287,7 +2474,7 @@ func (x *OpenSession) String() string {
 func (*OpenSession) ProtoMessage() {}
 
 func (x *OpenSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2300,7 +2487,7 @@ func (x *OpenSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSession.ProtoReflect.Descriptor instead.
 func (*OpenSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{18}
+	return file_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *OpenSession) GetSwitch() string {
@@ -2415,7 +2602,7 @@ type AttachSession struct {
 
 func (x *AttachSession) Reset() {
 	*x = AttachSession{}
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2427,7 +2614,7 @@ func (x *AttachSession) String() string {
 func (*AttachSession) ProtoMessage() {}
 
 func (x *AttachSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2440,7 +2627,7 @@ func (x *AttachSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachSession.ProtoReflect.Descriptor instead.
 func (*AttachSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{19}
+	return file_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AttachSession) GetSession() uint64 {
@@ -2490,7 +2677,7 @@ type DetachSession struct {
 
 func (x *DetachSession) Reset() {
 	*x = DetachSession{}
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2502,7 +2689,7 @@ func (x *DetachSession) String() string {
 func (*DetachSession) ProtoMessage() {}
 
 func (x *DetachSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2515,7 +2702,7 @@ func (x *DetachSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachSession.ProtoReflect.Descriptor instead.
 func (*DetachSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{20}
+	return file_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DetachSession) GetSession() uint64 {
@@ -2550,7 +2737,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2562,7 +2749,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2575,7 +2762,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{21}
+	return file_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EndSession) GetSession() uint64 {
@@ -2609,7 +2796,7 @@ type SessionProgress struct {
 
 func (x *SessionProgress) Reset() {
 	*x = SessionProgress{}
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2621,7 +2808,7 @@ func (x *SessionProgress) String() string {
 func (*SessionProgress) ProtoMessage() {}
 
 func (x *SessionProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2634,7 +2821,7 @@ func (x *SessionProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionProgress.ProtoReflect.Descriptor instead.
 func (*SessionProgress) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{22}
+	return file_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SessionProgress) GetItems() []*SessionProgress_Item {
@@ -2656,7 +2843,7 @@ type Expire struct {
 
 func (x *Expire) Reset() {
 	*x = Expire{}
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2668,7 +2855,7 @@ func (x *Expire) String() string {
 func (*Expire) ProtoMessage() {}
 
 func (x *Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2681,7 +2868,7 @@ func (x *Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expire.ProtoReflect.Descriptor instead.
 func (*Expire) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{23}
+	return file_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Expire) GetKind() DeadlineKind {
@@ -2717,7 +2904,7 @@ type HashCheck struct {
 
 func (x *HashCheck) Reset() {
 	*x = HashCheck{}
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2729,7 +2916,7 @@ func (x *HashCheck) String() string {
 func (*HashCheck) ProtoMessage() {}
 
 func (x *HashCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2742,7 +2929,7 @@ func (x *HashCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashCheck.ProtoReflect.Descriptor instead.
 func (*HashCheck) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{24}
+	return file_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HashCheck) GetIndex() uint64 {
@@ -2768,7 +2955,7 @@ type RaiseLevel struct {
 
 func (x *RaiseLevel) Reset() {
 	*x = RaiseLevel{}
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2780,7 +2967,7 @@ func (x *RaiseLevel) String() string {
 func (*RaiseLevel) ProtoMessage() {}
 
 func (x *RaiseLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2793,7 +2980,7 @@ func (x *RaiseLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevel.ProtoReflect.Descriptor instead.
 func (*RaiseLevel) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{25}
+	return file_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RaiseLevel) GetLevel() uint32 {
@@ -2813,7 +3000,7 @@ type AdvanceClock struct {
 
 func (x *AdvanceClock) Reset() {
 	*x = AdvanceClock{}
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2825,7 +3012,7 @@ func (x *AdvanceClock) String() string {
 func (*AdvanceClock) ProtoMessage() {}
 
 func (x *AdvanceClock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2838,7 +3025,7 @@ func (x *AdvanceClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceClock.ProtoReflect.Descriptor instead.
 func (*AdvanceClock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{26}
+	return file_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AdvanceClock) GetToMs() int64 {
@@ -2863,7 +3050,7 @@ type Bootstrap struct {
 
 func (x *Bootstrap) Reset() {
 	*x = Bootstrap{}
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +3062,7 @@ func (x *Bootstrap) String() string {
 func (*Bootstrap) ProtoMessage() {}
 
 func (x *Bootstrap) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +3075,7 @@ func (x *Bootstrap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bootstrap.ProtoReflect.Descriptor instead.
 func (*Bootstrap) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{27}
+	return file_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Bootstrap) GetClusterId() string {
@@ -2936,7 +3123,7 @@ type PutSwitch struct {
 
 func (x *PutSwitch) Reset() {
 	*x = PutSwitch{}
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3135,7 @@ func (x *PutSwitch) String() string {
 func (*PutSwitch) ProtoMessage() {}
 
 func (x *PutSwitch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3148,7 @@ func (x *PutSwitch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSwitch.ProtoReflect.Descriptor instead.
 func (*PutSwitch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{28}
+	return file_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PutSwitch) GetSwitch() *Switch {
@@ -2987,7 +3174,7 @@ type DeleteSwitch struct {
 
 func (x *DeleteSwitch) Reset() {
 	*x = DeleteSwitch{}
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3186,7 @@ func (x *DeleteSwitch) String() string {
 func (*DeleteSwitch) ProtoMessage() {}
 
 func (x *DeleteSwitch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3199,7 @@ func (x *DeleteSwitch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSwitch.ProtoReflect.Descriptor instead.
 func (*DeleteSwitch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{29}
+	return file_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteSwitch) GetName() string {
@@ -3032,7 +3219,7 @@ type PutLink struct {
 
 func (x *PutLink) Reset() {
 	*x = PutLink{}
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3044,7 +3231,7 @@ func (x *PutLink) String() string {
 func (*PutLink) ProtoMessage() {}
 
 func (x *PutLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3057,7 +3244,7 @@ func (x *PutLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutLink.ProtoReflect.Descriptor instead.
 func (*PutLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{30}
+	return file_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PutLink) GetLink() *Link {
@@ -3083,7 +3270,7 @@ type DeleteLink struct {
 
 func (x *DeleteLink) Reset() {
 	*x = DeleteLink{}
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3282,7 @@ func (x *DeleteLink) String() string {
 func (*DeleteLink) ProtoMessage() {}
 
 func (x *DeleteLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3295,7 @@ func (x *DeleteLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteLink.ProtoReflect.Descriptor instead.
 func (*DeleteLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{31}
+	return file_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DeleteLink) GetName() string {
@@ -3129,7 +3316,7 @@ type PutDevices struct {
 
 func (x *PutDevices) Reset() {
 	*x = PutDevices{}
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3141,7 +3328,7 @@ func (x *PutDevices) String() string {
 func (*PutDevices) ProtoMessage() {}
 
 func (x *PutDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3154,7 +3341,7 @@ func (x *PutDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevices.ProtoReflect.Descriptor instead.
 func (*PutDevices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{32}
+	return file_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PutDevices) GetSwitch() string {
@@ -3188,7 +3375,7 @@ type DeleteDevices struct {
 
 func (x *DeleteDevices) Reset() {
 	*x = DeleteDevices{}
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3387,7 @@ func (x *DeleteDevices) String() string {
 func (*DeleteDevices) ProtoMessage() {}
 
 func (x *DeleteDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3400,7 @@ func (x *DeleteDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevices.ProtoReflect.Descriptor instead.
 func (*DeleteDevices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{33}
+	return file_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeleteDevices) GetSwitch() string {
@@ -3239,7 +3426,7 @@ type PutNode struct {
 
 func (x *PutNode) Reset() {
 	*x = PutNode{}
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3251,7 +3438,7 @@ func (x *PutNode) String() string {
 func (*PutNode) ProtoMessage() {}
 
 func (x *PutNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3264,7 +3451,7 @@ func (x *PutNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutNode.ProtoReflect.Descriptor instead.
 func (*PutNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{34}
+	return file_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PutNode) GetNode() *Node {
@@ -3283,7 +3470,7 @@ type DeleteNode struct {
 
 func (x *DeleteNode) Reset() {
 	*x = DeleteNode{}
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3295,7 +3482,7 @@ func (x *DeleteNode) String() string {
 func (*DeleteNode) ProtoMessage() {}
 
 func (x *DeleteNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3308,7 +3495,7 @@ func (x *DeleteNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteNode.ProtoReflect.Descriptor instead.
 func (*DeleteNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{35}
+	return file_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DeleteNode) GetId() string {
@@ -3327,7 +3514,7 @@ type PutSettings struct {
 
 func (x *PutSettings) Reset() {
 	*x = PutSettings{}
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3339,7 +3526,7 @@ func (x *PutSettings) String() string {
 func (*PutSettings) ProtoMessage() {}
 
 func (x *PutSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3352,7 +3539,7 @@ func (x *PutSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSettings.ProtoReflect.Descriptor instead.
 func (*PutSettings) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{36}
+	return file_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PutSettings) GetSettings() *Settings {
@@ -3372,7 +3559,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3384,7 +3571,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3397,7 +3584,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{37}
+	return file_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DrainNode) GetId() string {
@@ -3426,7 +3613,7 @@ type PutClient struct {
 
 func (x *PutClient) Reset() {
 	*x = PutClient{}
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3438,7 +3625,7 @@ func (x *PutClient) String() string {
 func (*PutClient) ProtoMessage() {}
 
 func (x *PutClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3451,7 +3638,7 @@ func (x *PutClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutClient.ProtoReflect.Descriptor instead.
 func (*PutClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{38}
+	return file_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PutClient) GetClient() *Client {
@@ -3477,7 +3664,7 @@ type DeleteClient struct {
 
 func (x *DeleteClient) Reset() {
 	*x = DeleteClient{}
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3676,7 @@ func (x *DeleteClient) String() string {
 func (*DeleteClient) ProtoMessage() {}
 
 func (x *DeleteClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3689,7 @@ func (x *DeleteClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteClient.ProtoReflect.Descriptor instead.
 func (*DeleteClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{39}
+	return file_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DeleteClient) GetName() string {
@@ -3522,7 +3709,7 @@ type Recover struct {
 
 func (x *Recover) Reset() {
 	*x = Recover{}
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3534,7 +3721,7 @@ func (x *Recover) String() string {
 func (*Recover) ProtoMessage() {}
 
 func (x *Recover) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3547,7 +3734,7 @@ func (x *Recover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recover.ProtoReflect.Descriptor instead.
 func (*Recover) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{40}
+	return file_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Recover) GetNode() string {
@@ -3573,7 +3760,7 @@ type PutToken struct {
 
 func (x *PutToken) Reset() {
 	*x = PutToken{}
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3585,7 +3772,7 @@ func (x *PutToken) String() string {
 func (*PutToken) ProtoMessage() {}
 
 func (x *PutToken) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3598,7 +3785,7 @@ func (x *PutToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutToken.ProtoReflect.Descriptor instead.
 func (*PutToken) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{41}
+	return file_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PutToken) GetToken() *Token {
@@ -3617,7 +3804,7 @@ type RevokeToken struct {
 
 func (x *RevokeToken) Reset() {
 	*x = RevokeToken{}
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3816,7 @@ func (x *RevokeToken) String() string {
 func (*RevokeToken) ProtoMessage() {}
 
 func (x *RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3829,7 @@ func (x *RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeToken.ProtoReflect.Descriptor instead.
 func (*RevokeToken) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{42}
+	return file_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RevokeToken) GetName() string {
@@ -3663,7 +3850,7 @@ type DraftPlan struct {
 
 func (x *DraftPlan) Reset() {
 	*x = DraftPlan{}
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3675,7 +3862,7 @@ func (x *DraftPlan) String() string {
 func (*DraftPlan) ProtoMessage() {}
 
 func (x *DraftPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3688,7 +3875,7 @@ func (x *DraftPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DraftPlan.ProtoReflect.Descriptor instead.
 func (*DraftPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{43}
+	return file_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DraftPlan) GetPlan() uint64 {
@@ -3717,7 +3904,7 @@ type AcceptPlan struct {
 
 func (x *AcceptPlan) Reset() {
 	*x = AcceptPlan{}
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3729,7 +3916,7 @@ func (x *AcceptPlan) String() string {
 func (*AcceptPlan) ProtoMessage() {}
 
 func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3742,7 +3929,7 @@ func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptPlan.ProtoReflect.Descriptor instead.
 func (*AcceptPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{44}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AcceptPlan) GetPlan() uint64 {
@@ -3783,7 +3970,7 @@ type TakeStep struct {
 
 func (x *TakeStep) Reset() {
 	*x = TakeStep{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3795,7 +3982,7 @@ func (x *TakeStep) String() string {
 func (*TakeStep) ProtoMessage() {}
 
 func (x *TakeStep) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3808,7 +3995,7 @@ func (x *TakeStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeStep.ProtoReflect.Descriptor instead.
 func (*TakeStep) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TakeStep) GetPlan() uint64 {
@@ -3834,7 +4021,7 @@ type NoteAction struct {
 
 func (x *NoteAction) Reset() {
 	*x = NoteAction{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3846,7 +4033,7 @@ func (x *NoteAction) String() string {
 func (*NoteAction) ProtoMessage() {}
 
 func (x *NoteAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3859,7 +4046,7 @@ func (x *NoteAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAction.ProtoReflect.Descriptor instead.
 func (*NoteAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *NoteAction) GetAction() *Action {
@@ -3882,7 +4069,7 @@ type ChangeAlarms struct {
 
 func (x *ChangeAlarms) Reset() {
 	*x = ChangeAlarms{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3894,7 +4081,7 @@ func (x *ChangeAlarms) String() string {
 func (*ChangeAlarms) ProtoMessage() {}
 
 func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3907,7 +4094,7 @@ func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlarms.ProtoReflect.Descriptor instead.
 func (*ChangeAlarms) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ChangeAlarms) GetTerm() uint64 {
@@ -3948,7 +4135,7 @@ type SignOns struct {
 
 func (x *SignOns) Reset() {
 	*x = SignOns{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3960,7 +4147,7 @@ func (x *SignOns) String() string {
 func (*SignOns) ProtoMessage() {}
 
 func (x *SignOns) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3973,7 +4160,7 @@ func (x *SignOns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns.ProtoReflect.Descriptor instead.
 func (*SignOns) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SignOns) GetItems() []*SignOns_Item {
@@ -3995,7 +4182,7 @@ type NodesReached struct {
 
 func (x *NodesReached) Reset() {
 	*x = NodesReached{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4007,7 +4194,7 @@ func (x *NodesReached) String() string {
 func (*NodesReached) ProtoMessage() {}
 
 func (x *NodesReached) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4020,7 +4207,7 @@ func (x *NodesReached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesReached.ProtoReflect.Descriptor instead.
 func (*NodesReached) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *NodesReached) GetTerm() uint64 {
@@ -4057,7 +4244,7 @@ type AgentReport struct {
 
 func (x *AgentReport) Reset() {
 	*x = AgentReport{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4069,7 +4256,7 @@ func (x *AgentReport) String() string {
 func (*AgentReport) ProtoMessage() {}
 
 func (x *AgentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4082,7 +4269,7 @@ func (x *AgentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentReport.ProtoReflect.Descriptor instead.
 func (*AgentReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AgentReport) GetSwitch() string {
@@ -4124,7 +4311,7 @@ type BeginIsland struct {
 
 func (x *BeginIsland) Reset() {
 	*x = BeginIsland{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4136,7 +4323,7 @@ func (x *BeginIsland) String() string {
 func (*BeginIsland) ProtoMessage() {}
 
 func (x *BeginIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4149,7 +4336,7 @@ func (x *BeginIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginIsland.ProtoReflect.Descriptor instead.
 func (*BeginIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BeginIsland) GetNode() string {
@@ -4178,7 +4365,7 @@ type EndIsland struct {
 
 func (x *EndIsland) Reset() {
 	*x = EndIsland{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4190,7 +4377,7 @@ func (x *EndIsland) String() string {
 func (*EndIsland) ProtoMessage() {}
 
 func (x *EndIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4203,7 +4390,7 @@ func (x *EndIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIsland.ProtoReflect.Descriptor instead.
 func (*EndIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *EndIsland) GetNode() string {
@@ -4245,7 +4432,7 @@ type DeviceSetup struct {
 
 func (x *DeviceSetup) Reset() {
 	*x = DeviceSetup{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4257,7 +4444,7 @@ func (x *DeviceSetup) String() string {
 func (*DeviceSetup) ProtoMessage() {}
 
 func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4270,7 +4457,7 @@ func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSetup.ProtoReflect.Descriptor instead.
 func (*DeviceSetup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DeviceSetup) GetId() string {
@@ -4351,7 +4538,7 @@ type SessionProgress_Item struct {
 
 func (x *SessionProgress_Item) Reset() {
 	*x = SessionProgress_Item{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4363,7 +4550,7 @@ func (x *SessionProgress_Item) String() string {
 func (*SessionProgress_Item) ProtoMessage() {}
 
 func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4376,7 +4563,7 @@ func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionProgress_Item.ProtoReflect.Descriptor instead.
 func (*SessionProgress_Item) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{22, 0}
+	return file_command_proto_rawDescGZIP(), []int{24, 0}
 }
 
 func (x *SessionProgress_Item) GetSession() uint64 {
@@ -4443,7 +4630,7 @@ type SignOns_Item struct {
 
 func (x *SignOns_Item) Reset() {
 	*x = SignOns_Item{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4455,7 +4642,7 @@ func (x *SignOns_Item) String() string {
 func (*SignOns_Item) ProtoMessage() {}
 
 func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4468,7 +4655,7 @@ func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns_Item.ProtoReflect.Descriptor instead.
 func (*SignOns_Item) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48, 0}
+	return file_command_proto_rawDescGZIP(), []int{50, 0}
 }
 
 func (x *SignOns_Item) GetSwitch() string {
@@ -4530,7 +4717,7 @@ const file_command_proto_rawDesc = "" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x124\n" +
 	"\bcommands\x18\x03 \x03(\v2\x18.holdline.fsm.v1.CommandR\bcommands\x12\x17\n" +
-	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\x8d\x18\n" +
+	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\x92\x19\n" +
 	"\aCommand\x12+\n" +
 	"\x04fact\x18\x01 \x01(\v2\x15.holdline.fsm.v1.FactH\x00R\x04fact\x128\n" +
 	"\x06client\x18\x02 \x01(\v2\x1e.holdline.fsm.v1.ClientCommandH\x00R\x06client\x12;\n" +
@@ -4597,8 +4784,24 @@ const file_command_proto_rawDesc = "" +
 	"\tsubscribe\x18d \x01(\v2\x1e.holdline.fsm.v1.SubscriptionsH\x00R\tsubscribe\x12E\n" +
 	"\x10webhook_progress\x18e \x01(\v2\x18.holdline.fsm.v1.WebhookH\x00R\x0fwebhookProgress\x12D\n" +
 	"\rkeyed_request\x18f \x01(\v2\x1d.holdline.fsm.v1.KeyedRequestH\x00R\fkeyedRequest\x12.\n" +
-	"\x05erase\x18g \x01(\v2\x16.holdline.fsm.v1.EraseH\x00R\x05eraseB\x06\n" +
-	"\x04kind\"\x82\x01\n" +
+	"\x05erase\x18g \x01(\v2\x16.holdline.fsm.v1.EraseH\x00R\x05erase\x124\n" +
+	"\arestore\x18h \x01(\v2\x18.holdline.fsm.v1.RestoreH\x00R\arestore\x12M\n" +
+	"\x10archive_progress\x18i \x01(\v2 .holdline.fsm.v1.ArchiveProgressH\x00R\x0farchiveProgressB\x06\n" +
+	"\x04kind\"\xa3\x02\n" +
+	"\aRestore\x12 \n" +
+	"\flast_call_id\x18\x01 \x01(\x04R\n" +
+	"lastCallId\x12.\n" +
+	"\x06tokens\x18\x02 \x03(\v2\x16.holdline.fsm.v1.TokenR\x06tokens\x12\x16\n" +
+	"\x06switch\x18\x03 \x01(\tR\x06switch\x12<\n" +
+	"\barchives\x18\x04 \x03(\v2 .holdline.fsm.v1.ArchiveProgressR\barchives\x121\n" +
+	"\x05calls\x18\x05 \x03(\v2\x1b.holdline.fsm.v1.CallRecordR\x05calls\x12=\n" +
+	"\bcoverage\x18\x06 \x01(\v2!.holdline.fsm.v1.RestoredCoverageR\bcoverage\"\x94\x01\n" +
+	"\x10RestoredCoverage\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x121\n" +
+	"\aoutages\x18\x03 \x03(\v2\x17.holdline.fsm.v1.OutageR\aoutages\x12\x1f\n" +
+	"\voldest_call\x18\x04 \x01(\x04R\n" +
+	"oldestCall\"\x82\x01\n" +
 	"\x05Erase\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05calls\x18\x02 \x03(\x04R\x05calls\x12\x18\n" +
@@ -4884,187 +5087,199 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_command_proto_goTypes = []any{
 	(RouteAnswer_Kind)(0),        // 0: holdline.fsm.v1.RouteAnswer.Kind
 	(*Entry)(nil),                // 1: holdline.fsm.v1.Entry
 	(*Command)(nil),              // 2: holdline.fsm.v1.Command
-	(*Erase)(nil),                // 3: holdline.fsm.v1.Erase
-	(*KeyedRequest)(nil),         // 4: holdline.fsm.v1.KeyedRequest
-	(*ClientCommand)(nil),        // 5: holdline.fsm.v1.ClientCommand
-	(*StartMonitor)(nil),         // 6: holdline.fsm.v1.StartMonitor
-	(*StopMonitor)(nil),          // 7: holdline.fsm.v1.StopMonitor
-	(*ChangeFilter)(nil),         // 8: holdline.fsm.v1.ChangeFilter
-	(*SetCallData)(nil),          // 9: holdline.fsm.v1.SetCallData
-	(*RegisterRouter)(nil),       // 10: holdline.fsm.v1.RegisterRouter
-	(*CancelRouter)(nil),         // 11: holdline.fsm.v1.CancelRouter
-	(*RouteAnswer)(nil),          // 12: holdline.fsm.v1.RouteAnswer
-	(*ClaimLink)(nil),            // 13: holdline.fsm.v1.ClaimLink
-	(*LinkReport)(nil),           // 14: holdline.fsm.v1.LinkReport
-	(*SwitchReady)(nil),          // 15: holdline.fsm.v1.SwitchReady
-	(*IntentSent)(nil),           // 16: holdline.fsm.v1.IntentSent
-	(*IntentResolved)(nil),       // 17: holdline.fsm.v1.IntentResolved
-	(*RequestResync)(nil),        // 18: holdline.fsm.v1.RequestResync
-	(*OpenSession)(nil),          // 19: holdline.fsm.v1.OpenSession
-	(*AttachSession)(nil),        // 20: holdline.fsm.v1.AttachSession
-	(*DetachSession)(nil),        // 21: holdline.fsm.v1.DetachSession
-	(*EndSession)(nil),           // 22: holdline.fsm.v1.EndSession
-	(*SessionProgress)(nil),      // 23: holdline.fsm.v1.SessionProgress
-	(*Expire)(nil),               // 24: holdline.fsm.v1.Expire
-	(*HashCheck)(nil),            // 25: holdline.fsm.v1.HashCheck
-	(*RaiseLevel)(nil),           // 26: holdline.fsm.v1.RaiseLevel
-	(*AdvanceClock)(nil),         // 27: holdline.fsm.v1.AdvanceClock
-	(*Bootstrap)(nil),            // 28: holdline.fsm.v1.Bootstrap
-	(*PutSwitch)(nil),            // 29: holdline.fsm.v1.PutSwitch
-	(*DeleteSwitch)(nil),         // 30: holdline.fsm.v1.DeleteSwitch
-	(*PutLink)(nil),              // 31: holdline.fsm.v1.PutLink
-	(*DeleteLink)(nil),           // 32: holdline.fsm.v1.DeleteLink
-	(*PutDevices)(nil),           // 33: holdline.fsm.v1.PutDevices
-	(*DeleteDevices)(nil),        // 34: holdline.fsm.v1.DeleteDevices
-	(*PutNode)(nil),              // 35: holdline.fsm.v1.PutNode
-	(*DeleteNode)(nil),           // 36: holdline.fsm.v1.DeleteNode
-	(*PutSettings)(nil),          // 37: holdline.fsm.v1.PutSettings
-	(*DrainNode)(nil),            // 38: holdline.fsm.v1.DrainNode
-	(*PutClient)(nil),            // 39: holdline.fsm.v1.PutClient
-	(*DeleteClient)(nil),         // 40: holdline.fsm.v1.DeleteClient
-	(*Recover)(nil),              // 41: holdline.fsm.v1.Recover
-	(*PutToken)(nil),             // 42: holdline.fsm.v1.PutToken
-	(*RevokeToken)(nil),          // 43: holdline.fsm.v1.RevokeToken
-	(*DraftPlan)(nil),            // 44: holdline.fsm.v1.DraftPlan
-	(*AcceptPlan)(nil),           // 45: holdline.fsm.v1.AcceptPlan
-	(*TakeStep)(nil),             // 46: holdline.fsm.v1.TakeStep
-	(*NoteAction)(nil),           // 47: holdline.fsm.v1.NoteAction
-	(*ChangeAlarms)(nil),         // 48: holdline.fsm.v1.ChangeAlarms
-	(*SignOns)(nil),              // 49: holdline.fsm.v1.SignOns
-	(*NodesReached)(nil),         // 50: holdline.fsm.v1.NodesReached
-	(*AgentReport)(nil),          // 51: holdline.fsm.v1.AgentReport
-	(*BeginIsland)(nil),          // 52: holdline.fsm.v1.BeginIsland
-	(*EndIsland)(nil),            // 53: holdline.fsm.v1.EndIsland
-	(*DeviceSetup)(nil),          // 54: holdline.fsm.v1.DeviceSetup
-	(*SessionProgress_Item)(nil), // 55: holdline.fsm.v1.SessionProgress.Item
-	(*SignOns_Item)(nil),         // 56: holdline.fsm.v1.SignOns.Item
-	(*Fact)(nil),                 // 57: holdline.fsm.v1.Fact
-	(*IslandPart)(nil),           // 58: holdline.fsm.v1.IslandPart
-	(*Subscriptions)(nil),        // 59: holdline.fsm.v1.Subscriptions
-	(*Webhook)(nil),              // 60: holdline.fsm.v1.Webhook
-	(*Record)(nil),               // 61: holdline.fsm.v1.Record
-	(*Request)(nil),              // 62: holdline.fsm.v1.Request
-	(MonitorType)(0),             // 63: holdline.fsm.v1.MonitorType
-	(*Conn)(nil),                 // 64: holdline.fsm.v1.Conn
-	(*CallData)(nil),             // 65: holdline.fsm.v1.CallData
-	(*Relay)(nil),                // 66: holdline.fsm.v1.Relay
-	(*VariableSet)(nil),          // 67: holdline.fsm.v1.VariableSet
-	(OutcomeResult)(0),           // 68: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 69: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 70: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 71: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 72: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 73: holdline.fsm.v1.Node
-	(*Client)(nil),               // 74: holdline.fsm.v1.Client
-	(*Token)(nil),                // 75: holdline.fsm.v1.Token
-	(*Step)(nil),                 // 76: holdline.fsm.v1.Step
-	(*Action)(nil),               // 77: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 78: holdline.fsm.v1.Alarm
-	(AgentState)(0),              // 79: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 80: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 81: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 82: holdline.fsm.v1.Position
+	(*Restore)(nil),              // 3: holdline.fsm.v1.Restore
+	(*RestoredCoverage)(nil),     // 4: holdline.fsm.v1.RestoredCoverage
+	(*Erase)(nil),                // 5: holdline.fsm.v1.Erase
+	(*KeyedRequest)(nil),         // 6: holdline.fsm.v1.KeyedRequest
+	(*ClientCommand)(nil),        // 7: holdline.fsm.v1.ClientCommand
+	(*StartMonitor)(nil),         // 8: holdline.fsm.v1.StartMonitor
+	(*StopMonitor)(nil),          // 9: holdline.fsm.v1.StopMonitor
+	(*ChangeFilter)(nil),         // 10: holdline.fsm.v1.ChangeFilter
+	(*SetCallData)(nil),          // 11: holdline.fsm.v1.SetCallData
+	(*RegisterRouter)(nil),       // 12: holdline.fsm.v1.RegisterRouter
+	(*CancelRouter)(nil),         // 13: holdline.fsm.v1.CancelRouter
+	(*RouteAnswer)(nil),          // 14: holdline.fsm.v1.RouteAnswer
+	(*ClaimLink)(nil),            // 15: holdline.fsm.v1.ClaimLink
+	(*LinkReport)(nil),           // 16: holdline.fsm.v1.LinkReport
+	(*SwitchReady)(nil),          // 17: holdline.fsm.v1.SwitchReady
+	(*IntentSent)(nil),           // 18: holdline.fsm.v1.IntentSent
+	(*IntentResolved)(nil),       // 19: holdline.fsm.v1.IntentResolved
+	(*RequestResync)(nil),        // 20: holdline.fsm.v1.RequestResync
+	(*OpenSession)(nil),          // 21: holdline.fsm.v1.OpenSession
+	(*AttachSession)(nil),        // 22: holdline.fsm.v1.AttachSession
+	(*DetachSession)(nil),        // 23: holdline.fsm.v1.DetachSession
+	(*EndSession)(nil),           // 24: holdline.fsm.v1.EndSession
+	(*SessionProgress)(nil),      // 25: holdline.fsm.v1.SessionProgress
+	(*Expire)(nil),               // 26: holdline.fsm.v1.Expire
+	(*HashCheck)(nil),            // 27: holdline.fsm.v1.HashCheck
+	(*RaiseLevel)(nil),           // 28: holdline.fsm.v1.RaiseLevel
+	(*AdvanceClock)(nil),         // 29: holdline.fsm.v1.AdvanceClock
+	(*Bootstrap)(nil),            // 30: holdline.fsm.v1.Bootstrap
+	(*PutSwitch)(nil),            // 31: holdline.fsm.v1.PutSwitch
+	(*DeleteSwitch)(nil),         // 32: holdline.fsm.v1.DeleteSwitch
+	(*PutLink)(nil),              // 33: holdline.fsm.v1.PutLink
+	(*DeleteLink)(nil),           // 34: holdline.fsm.v1.DeleteLink
+	(*PutDevices)(nil),           // 35: holdline.fsm.v1.PutDevices
+	(*DeleteDevices)(nil),        // 36: holdline.fsm.v1.DeleteDevices
+	(*PutNode)(nil),              // 37: holdline.fsm.v1.PutNode
+	(*DeleteNode)(nil),           // 38: holdline.fsm.v1.DeleteNode
+	(*PutSettings)(nil),          // 39: holdline.fsm.v1.PutSettings
+	(*DrainNode)(nil),            // 40: holdline.fsm.v1.DrainNode
+	(*PutClient)(nil),            // 41: holdline.fsm.v1.PutClient
+	(*DeleteClient)(nil),         // 42: holdline.fsm.v1.DeleteClient
+	(*Recover)(nil),              // 43: holdline.fsm.v1.Recover
+	(*PutToken)(nil),             // 44: holdline.fsm.v1.PutToken
+	(*RevokeToken)(nil),          // 45: holdline.fsm.v1.RevokeToken
+	(*DraftPlan)(nil),            // 46: holdline.fsm.v1.DraftPlan
+	(*AcceptPlan)(nil),           // 47: holdline.fsm.v1.AcceptPlan
+	(*TakeStep)(nil),             // 48: holdline.fsm.v1.TakeStep
+	(*NoteAction)(nil),           // 49: holdline.fsm.v1.NoteAction
+	(*ChangeAlarms)(nil),         // 50: holdline.fsm.v1.ChangeAlarms
+	(*SignOns)(nil),              // 51: holdline.fsm.v1.SignOns
+	(*NodesReached)(nil),         // 52: holdline.fsm.v1.NodesReached
+	(*AgentReport)(nil),          // 53: holdline.fsm.v1.AgentReport
+	(*BeginIsland)(nil),          // 54: holdline.fsm.v1.BeginIsland
+	(*EndIsland)(nil),            // 55: holdline.fsm.v1.EndIsland
+	(*DeviceSetup)(nil),          // 56: holdline.fsm.v1.DeviceSetup
+	(*SessionProgress_Item)(nil), // 57: holdline.fsm.v1.SessionProgress.Item
+	(*SignOns_Item)(nil),         // 58: holdline.fsm.v1.SignOns.Item
+	(*Fact)(nil),                 // 59: holdline.fsm.v1.Fact
+	(*IslandPart)(nil),           // 60: holdline.fsm.v1.IslandPart
+	(*Subscriptions)(nil),        // 61: holdline.fsm.v1.Subscriptions
+	(*Webhook)(nil),              // 62: holdline.fsm.v1.Webhook
+	(*ArchiveProgress)(nil),      // 63: holdline.fsm.v1.ArchiveProgress
+	(*Token)(nil),                // 64: holdline.fsm.v1.Token
+	(*CallRecord)(nil),           // 65: holdline.fsm.v1.CallRecord
+	(*Outage)(nil),               // 66: holdline.fsm.v1.Outage
+	(*Record)(nil),               // 67: holdline.fsm.v1.Record
+	(*Request)(nil),              // 68: holdline.fsm.v1.Request
+	(MonitorType)(0),             // 69: holdline.fsm.v1.MonitorType
+	(*Conn)(nil),                 // 70: holdline.fsm.v1.Conn
+	(*CallData)(nil),             // 71: holdline.fsm.v1.CallData
+	(*Relay)(nil),                // 72: holdline.fsm.v1.Relay
+	(*VariableSet)(nil),          // 73: holdline.fsm.v1.VariableSet
+	(OutcomeResult)(0),           // 74: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 75: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 76: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 77: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 78: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 79: holdline.fsm.v1.Node
+	(*Client)(nil),               // 80: holdline.fsm.v1.Client
+	(*Step)(nil),                 // 81: holdline.fsm.v1.Step
+	(*Action)(nil),               // 82: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 83: holdline.fsm.v1.Alarm
+	(AgentState)(0),              // 84: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 85: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 86: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 87: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
-	57, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
-	5,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
-	13, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
-	14, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
-	15, // 5: holdline.fsm.v1.Command.switch_ready:type_name -> holdline.fsm.v1.SwitchReady
-	17, // 6: holdline.fsm.v1.Command.intent_resolved:type_name -> holdline.fsm.v1.IntentResolved
-	16, // 7: holdline.fsm.v1.Command.intent_sent:type_name -> holdline.fsm.v1.IntentSent
-	18, // 8: holdline.fsm.v1.Command.request_resync:type_name -> holdline.fsm.v1.RequestResync
-	19, // 9: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
-	20, // 10: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
-	21, // 11: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
-	23, // 12: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
-	22, // 13: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
-	24, // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
-	25, // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
-	26, // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
-	27, // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
-	28, // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
-	29, // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
-	30, // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
-	31, // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
-	32, // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
-	33, // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
-	34, // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
-	35, // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
-	36, // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
-	37, // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
-	38, // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
-	41, // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
-	39, // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
-	40, // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
-	42, // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
-	43, // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
-	47, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
-	44, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
-	45, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
-	46, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
-	49, // 38: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
-	50, // 39: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
-	51, // 40: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
-	52, // 41: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
-	58, // 42: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
-	53, // 43: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
-	48, // 44: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
-	59, // 45: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
-	60, // 46: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
-	4,  // 47: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
-	3,  // 48: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
-	61, // 49: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
-	62, // 50: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
-	9,  // 51: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	6,  // 52: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
-	7,  // 53: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
-	8,  // 54: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
-	62, // 55: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
-	10, // 56: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
-	11, // 57: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
-	12, // 58: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
-	9,  // 59: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	63, // 60: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
-	64, // 61: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
-	65, // 62: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
-	0,  // 63: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	66, // 64: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
-	67, // 65: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
-	68, // 66: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	20, // 67: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	55, // 68: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	69, // 69: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	70, // 70: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	71, // 71: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	72, // 72: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	54, // 73: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	73, // 74: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	70, // 75: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	74, // 76: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	75, // 77: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	76, // 78: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	77, // 79: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	78, // 80: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	78, // 81: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	56, // 82: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	79, // 83: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	80, // 84: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	81, // 85: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	82, // 86: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	82, // 87: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
-	81, // 88: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	89, // [89:89] is the sub-list for method output_type
-	89, // [89:89] is the sub-list for method input_type
-	89, // [89:89] is the sub-list for extension type_name
-	89, // [89:89] is the sub-list for extension extendee
-	0,  // [0:89] is the sub-list for field type_name
+	59, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
+	7,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
+	15, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
+	16, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
+	17, // 5: holdline.fsm.v1.Command.switch_ready:type_name -> holdline.fsm.v1.SwitchReady
+	19, // 6: holdline.fsm.v1.Command.intent_resolved:type_name -> holdline.fsm.v1.IntentResolved
+	18, // 7: holdline.fsm.v1.Command.intent_sent:type_name -> holdline.fsm.v1.IntentSent
+	20, // 8: holdline.fsm.v1.Command.request_resync:type_name -> holdline.fsm.v1.RequestResync
+	21, // 9: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
+	22, // 10: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
+	23, // 11: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
+	25, // 12: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
+	24, // 13: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
+	26, // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
+	27, // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
+	28, // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
+	29, // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
+	30, // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
+	31, // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
+	32, // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
+	33, // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
+	34, // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
+	35, // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
+	36, // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
+	37, // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
+	38, // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
+	39, // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
+	40, // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
+	43, // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
+	41, // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
+	42, // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
+	44, // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
+	45, // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
+	49, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
+	46, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
+	47, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
+	48, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
+	51, // 38: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
+	52, // 39: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
+	53, // 40: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
+	54, // 41: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
+	60, // 42: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
+	55, // 43: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
+	50, // 44: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
+	61, // 45: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
+	62, // 46: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
+	6,  // 47: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
+	5,  // 48: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
+	3,  // 49: holdline.fsm.v1.Command.restore:type_name -> holdline.fsm.v1.Restore
+	63, // 50: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
+	64, // 51: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
+	63, // 52: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
+	65, // 53: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
+	4,  // 54: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
+	66, // 55: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
+	67, // 56: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
+	68, // 57: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
+	11, // 58: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	8,  // 59: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
+	9,  // 60: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
+	10, // 61: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
+	68, // 62: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
+	12, // 63: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
+	13, // 64: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
+	14, // 65: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
+	11, // 66: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	69, // 67: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
+	70, // 68: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
+	71, // 69: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
+	0,  // 70: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
+	72, // 71: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
+	73, // 72: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
+	74, // 73: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	22, // 74: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	57, // 75: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	75, // 76: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	76, // 77: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	77, // 78: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	78, // 79: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	56, // 80: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	79, // 81: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	76, // 82: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	80, // 83: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	64, // 84: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	81, // 85: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	82, // 86: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	83, // 87: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	83, // 88: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	58, // 89: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	84, // 90: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	85, // 91: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	86, // 92: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	87, // 93: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	87, // 94: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	86, // 95: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	96, // [96:96] is the sub-list for method output_type
+	96, // [96:96] is the sub-list for method input_type
+	96, // [96:96] is the sub-list for extension type_name
+	96, // [96:96] is the sub-list for extension extendee
+	0,  // [0:96] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -5124,12 +5339,14 @@ func file_command_proto_init() {
 		(*Command_WebhookProgress)(nil),
 		(*Command_KeyedRequest)(nil),
 		(*Command_Erase)(nil),
+		(*Command_Restore)(nil),
+		(*Command_ArchiveProgress)(nil),
 	}
-	file_command_proto_msgTypes[3].OneofWrappers = []any{
+	file_command_proto_msgTypes[5].OneofWrappers = []any{
 		(*KeyedRequest_Request)(nil),
 		(*KeyedRequest_SetCallData)(nil),
 	}
-	file_command_proto_msgTypes[4].OneofWrappers = []any{
+	file_command_proto_msgTypes[6].OneofWrappers = []any{
 		(*ClientCommand_StartMonitor)(nil),
 		(*ClientCommand_StopMonitor)(nil),
 		(*ClientCommand_ChangeFilter)(nil),
@@ -5145,7 +5362,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   56,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -943,8 +943,12 @@ type Journal struct {
 	CoveredMs         int64                  `protobuf:"varint,8,opt,name=covered_ms,json=coveredMs,proto3" json:"covered_ms,omitempty"`                            // level 13: every visit that began at this wall time or later is in a record, unless erased
 	Erased            uint64                 `protobuf:"varint,9,opt,name=erased,proto3" json:"erased,omitempty"`                                                   // level 13: the number of ended calls that Erase has removed
 	EndedBeforeIsland uint64                 `protobuf:"varint,20,opt,name=ended_before_island,json=endedBeforeIsland,proto3" json:"ended_before_island,omitempty"` // level 13, on an island: ended.last when it began
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Level 14.
+	Outages       []*Outage `protobuf:"bytes,30,rep,name=outages,proto3" json:"outages,omitempty"`                                  // disjoint, oldest first; only the last can be open
+	UnsureFromMs  int64     `protobuf:"varint,31,opt,name=unsure_from_ms,json=unsureFromMs,proto3" json:"unsure_from_ms,omitempty"` // while the link changes: the wall time of the last event before that
+	EndedEpoch    uint64    `protobuf:"varint,32,opt,name=ended_epoch,json=endedEpoch,proto3" json:"ended_epoch,omitempty"`         // log index of the last Restore that has renumbered the ended calls
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Journal) Reset() {
@@ -1047,6 +1051,80 @@ func (x *Journal) GetEndedBeforeIsland() uint64 {
 	return 0
 }
 
+func (x *Journal) GetOutages() []*Outage {
+	if x != nil {
+		return x.Outages
+	}
+	return nil
+}
+
+func (x *Journal) GetUnsureFromMs() int64 {
+	if x != nil {
+		return x.UnsureFromMs
+	}
+	return 0
+}
+
+func (x *Journal) GetEndedEpoch() uint64 {
+	if x != nil {
+		return x.EndedEpoch
+	}
+	return 0
+}
+
+// Outage is a span of wall time in which calls may have been missed. to_ms is 0 while it lasts. Level 14.
+type Outage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs          int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Outage) Reset() {
+	*x = Outage{}
+	mi := &file_journal_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Outage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Outage) ProtoMessage() {}
+
+func (x *Outage) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Outage.ProtoReflect.Descriptor instead.
+func (*Outage) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Outage) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *Outage) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
 // Span is the part of a numbered list that is kept: the items above floor, up to last.
 type Span struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1059,7 +1137,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_journal_proto_msgTypes[5]
+	mi := &file_journal_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1149,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[5]
+	mi := &file_journal_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1162,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{5}
+	return file_journal_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Span) GetFloor() uint64 {
@@ -1125,7 +1203,7 @@ type JournalEntry struct {
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1137,7 +1215,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1150,7 +1228,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{6}
+	return file_journal_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *JournalEntry) GetSwitch() string {
@@ -1218,7 +1296,7 @@ type Before struct {
 
 func (x *Before) Reset() {
 	*x = Before{}
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1230,7 +1308,7 @@ func (x *Before) String() string {
 func (*Before) ProtoMessage() {}
 
 func (x *Before) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1243,7 +1321,7 @@ func (x *Before) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Before.ProtoReflect.Descriptor instead.
 func (*Before) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{7}
+	return file_journal_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Before) GetKind() isBefore_Kind {
@@ -1313,7 +1391,7 @@ type DeviceAgents struct {
 
 func (x *DeviceAgents) Reset() {
 	*x = DeviceAgents{}
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1325,7 +1403,7 @@ func (x *DeviceAgents) String() string {
 func (*DeviceAgents) ProtoMessage() {}
 
 func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1338,7 +1416,7 @@ func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAgents.ProtoReflect.Descriptor instead.
 func (*DeviceAgents) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{8}
+	return file_journal_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DeviceAgents) GetDevice() string {
@@ -1370,7 +1448,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1460,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1473,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{9}
+	return file_journal_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *EndedCall) GetSwitch() string {
@@ -1451,7 +1529,7 @@ type Subscriptions struct {
 
 func (x *Subscriptions) Reset() {
 	*x = Subscriptions{}
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1463,7 +1541,7 @@ func (x *Subscriptions) String() string {
 func (*Subscriptions) ProtoMessage() {}
 
 func (x *Subscriptions) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1476,7 +1554,7 @@ func (x *Subscriptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscriptions.ProtoReflect.Descriptor instead.
 func (*Subscriptions) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{10}
+	return file_journal_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Subscriptions) GetNode() string {
@@ -1501,13 +1579,14 @@ type Subscription struct {
 	Webhook       string                 `protobuf:"bytes,3,opt,name=webhook,proto3" json:"webhook,omitempty"`  // a queue for the switch's events
 	Backlog       uint32                 `protobuf:"varint,4,opt,name=backlog,proto3" json:"backlog,omitempty"` // events that this queue holds
 	Url           string                 `protobuf:"bytes,5,opt,name=url,proto3" json:"url,omitempty"`          // level 13: where applications reach the node's listener for the switch
+	Filter        *EventFilter           `protobuf:"bytes,10,opt,name=filter,proto3" json:"filter,omitempty"`   // level 14: of the queue
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +1598,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +1611,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{11}
+	return file_journal_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Subscription) GetSwitch() string {
@@ -1570,27 +1649,246 @@ func (x *Subscription) GetUrl() string {
 	return ""
 }
 
+func (x *Subscription) GetFilter() *EventFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+// EventFilter selects the events that a queue holds. An empty list selects all. Level 14.
+type EventFilter struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Types         []JournalEvent_Type    `protobuf:"varint,1,rep,packed,name=types,proto3,enum=holdline.fsm.v1.JournalEvent_Type" json:"types,omitempty"`
+	Dns           []string               `protobuf:"bytes,2,rep,name=dns,proto3" json:"dns,omitempty"` // numbers, ranges and prefixes, as in Client.dns
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EventFilter) Reset() {
+	*x = EventFilter{}
+	mi := &file_journal_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EventFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EventFilter) ProtoMessage() {}
+
+func (x *EventFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EventFilter.ProtoReflect.Descriptor instead.
+func (*EventFilter) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *EventFilter) GetTypes() []JournalEvent_Type {
+	if x != nil {
+		return x.Types
+	}
+	return nil
+}
+
+func (x *EventFilter) GetDns() []string {
+	if x != nil {
+		return x.Dns
+	}
+	return nil
+}
+
+// Backlog describes the undelivered entries that a queue has taken over from its journal. Level 14.
+type Backlog struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"` // takes the place of JournalEntry.switch in them
+	Events        uint64                 `protobuf:"varint,2,opt,name=events,proto3" json:"events,omitempty"`
+	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Lost          uint64                 `protobuf:"varint,4,opt,name=lost,proto3" json:"lost,omitempty"` // undelivered entries up to this number may have been dropped
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Backlog) Reset() {
+	*x = Backlog{}
+	mi := &file_journal_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Backlog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Backlog) ProtoMessage() {}
+
+func (x *Backlog) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
+func (*Backlog) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Backlog) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *Backlog) GetEvents() uint64 {
+	if x != nil {
+		return x.Events
+	}
+	return 0
+}
+
+func (x *Backlog) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *Backlog) GetLost() uint64 {
+	if x != nil {
+		return x.Lost
+	}
+	return 0
+}
+
+// ArchiveProgress reports what a client has stored outside the cluster. The first one creates its queue.
+// Level 14.
+type ArchiveProgress struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Client        string                 `protobuf:"bytes,1,opt,name=client,proto3" json:"client,omitempty"`
+	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
+	Backlog       uint32                 `protobuf:"varint,3,opt,name=backlog,proto3" json:"backlog,omitempty"`                         // ended calls that the journal keeps for it
+	Events        uint64                 `protobuf:"varint,4,opt,name=events,proto3" json:"events,omitempty"`                           // the number of its last journal entry
+	Calls         uint64                 `protobuf:"varint,5,opt,name=calls,proto3" json:"calls,omitempty"`                             // the number of its last ended call
+	EndedEpoch    uint64                 `protobuf:"varint,6,opt,name=ended_epoch,json=endedEpoch,proto3" json:"ended_epoch,omitempty"` // the journal's, by which calls counts
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ArchiveProgress) Reset() {
+	*x = ArchiveProgress{}
+	mi := &file_journal_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ArchiveProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ArchiveProgress) ProtoMessage() {}
+
+func (x *ArchiveProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ArchiveProgress.ProtoReflect.Descriptor instead.
+func (*ArchiveProgress) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ArchiveProgress) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *ArchiveProgress) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *ArchiveProgress) GetBacklog() uint32 {
+	if x != nil {
+		return x.Backlog
+	}
+	return 0
+}
+
+func (x *ArchiveProgress) GetEvents() uint64 {
+	if x != nil {
+		return x.Events
+	}
+	return 0
+}
+
+func (x *ArchiveProgress) GetCalls() uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *ArchiveProgress) GetEndedEpoch() uint64 {
+	if x != nil {
+		return x.EndedEpoch
+	}
+	return 0
+}
+
 // Webhook is the queue of one receiver: the journal's events above position, those in pending, and
 // those of the held lanes.
 // As a command it reports the leader's progress.
 type Webhook struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
-	Backlog       uint32                 `protobuf:"varint,3,opt,name=backlog,proto3" json:"backlog,omitempty"`
-	Position      uint64                 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
-	Pending       []uint64               `protobuf:"varint,5,rep,packed,name=pending,proto3" json:"pending,omitempty"`                  // ascending
-	Term          uint64                 `protobuf:"varint,6,opt,name=term,proto3" json:"term,omitempty"`                               // only in a command
-	Held          []*HeldLane            `protobuf:"bytes,7,rep,name=held,proto3" json:"held,omitempty"`                                // by lane; a command has only those that changed
-	HeldFrom      uint64                 `protobuf:"varint,8,opt,name=held_from,json=heldFrom,proto3" json:"held_from,omitempty"`       // the lowest from in held; not in a command
-	HeldEvents    uint64                 `protobuf:"varint,9,opt,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"` // how many events the held lanes have
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Name       string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Switch     string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
+	Backlog    uint32                 `protobuf:"varint,3,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	Position   uint64                 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
+	Pending    []uint64               `protobuf:"varint,5,rep,packed,name=pending,proto3" json:"pending,omitempty"`                  // ascending
+	Term       uint64                 `protobuf:"varint,6,opt,name=term,proto3" json:"term,omitempty"`                               // only in a command
+	Held       []*HeldLane            `protobuf:"bytes,7,rep,name=held,proto3" json:"held,omitempty"`                                // by lane; a command has only those that changed
+	HeldFrom   uint64                 `protobuf:"varint,8,opt,name=held_from,json=heldFrom,proto3" json:"held_from,omitempty"`       // the lowest from in held; not in a command
+	HeldEvents uint64                 `protobuf:"varint,9,opt,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"` // how many events the held lanes have
+	// Level 14; not in a command.
+	Filter        *EventFilter     `protobuf:"bytes,20,opt,name=filter,proto3" json:"filter,omitempty"`
+	Kept          *Backlog         `protobuf:"bytes,21,opt,name=kept,proto3" json:"kept,omitempty"`       // absent: the journal has all that remains of the queue
+	Archive       *ArchiveProgress `protobuf:"bytes,22,opt,name=archive,proto3" json:"archive,omitempty"` // present: this is an archive's queue, which the leader does not send
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1900,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1913,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{12}
+	return file_journal_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Webhook) GetName() string {
@@ -1681,6 +1979,27 @@ func (x *Webhook) GetHeldEvents() uint64 {
 	return 0
 }
 
+func (x *Webhook) GetFilter() *EventFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *Webhook) GetKept() *Backlog {
+	if x != nil {
+		return x.Kept
+	}
+	return nil
+}
+
+func (x *Webhook) GetArchive() *ArchiveProgress {
+	if x != nil {
+		return x.Archive
+	}
+	return nil
+}
+
 // HeldLane is a call or an agent whose event a receiver has failed. The lane's events are undelivered
 // from that one on.
 type HeldLane struct {
@@ -1693,7 +2012,7 @@ type HeldLane struct {
 
 func (x *HeldLane) Reset() {
 	*x = HeldLane{}
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1705,7 +2024,7 @@ func (x *HeldLane) String() string {
 func (*HeldLane) ProtoMessage() {}
 
 func (x *HeldLane) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1718,7 +2037,7 @@ func (x *HeldLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldLane.ProtoReflect.Descriptor instead.
 func (*HeldLane) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{13}
+	return file_journal_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HeldLane) GetLane() uint64 {
@@ -1745,7 +2064,7 @@ type Voicemail struct {
 
 func (x *Voicemail) Reset() {
 	*x = Voicemail{}
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1757,7 +2076,7 @@ func (x *Voicemail) String() string {
 func (*Voicemail) ProtoMessage() {}
 
 func (x *Voicemail) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1770,7 +2089,7 @@ func (x *Voicemail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voicemail.ProtoReflect.Descriptor instead.
 func (*Voicemail) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{14}
+	return file_journal_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Voicemail) GetCall() uint64 {
@@ -1799,7 +2118,7 @@ type KeyedOutcome struct {
 
 func (x *KeyedOutcome) Reset() {
 	*x = KeyedOutcome{}
-	mi := &file_journal_proto_msgTypes[15]
+	mi := &file_journal_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1811,7 +2130,7 @@ func (x *KeyedOutcome) String() string {
 func (*KeyedOutcome) ProtoMessage() {}
 
 func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[15]
+	mi := &file_journal_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +2143,7 @@ func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedOutcome.ProtoReflect.Descriptor instead.
 func (*KeyedOutcome) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{15}
+	return file_journal_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *KeyedOutcome) GetNumber() uint64 {
@@ -2025,7 +2344,7 @@ const file_journal_proto_rawDesc = "" +
 	"\vSWITCH_DOWN\x10\x15\x12\r\n" +
 	"\tSWITCH_UP\x10\x16\x12\n" +
 	"\n" +
-	"\x06ERASED\x10\x1e\"\xc3\x02\n" +
+	"\x06ERASED\x10\x1e\"\xbd\x03\n" +
 	"\aJournal\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12-\n" +
@@ -2037,7 +2356,14 @@ const file_journal_proto_rawDesc = "" +
 	"\n" +
 	"covered_ms\x18\b \x01(\x03R\tcoveredMs\x12\x16\n" +
 	"\x06erased\x18\t \x01(\x04R\x06erased\x12.\n" +
-	"\x13ended_before_island\x18\x14 \x01(\x04R\x11endedBeforeIsland\"F\n" +
+	"\x13ended_before_island\x18\x14 \x01(\x04R\x11endedBeforeIsland\x121\n" +
+	"\aoutages\x18\x1e \x03(\v2\x17.holdline.fsm.v1.OutageR\aoutages\x12$\n" +
+	"\x0eunsure_from_ms\x18\x1f \x01(\x03R\funsureFromMs\x12\x1f\n" +
+	"\vended_epoch\x18  \x01(\x04R\n" +
+	"endedEpoch\"6\n" +
+	"\x06Outage\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"F\n" +
 	"\x04Span\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x14\n" +
@@ -2067,13 +2393,31 @@ const file_journal_proto_rawDesc = "" +
 	"\tstored_ms\x18\x06 \x01(\x03R\bstoredMs\"X\n" +
 	"\rSubscriptions\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x123\n" +
-	"\x05items\x18\x02 \x03(\v2\x1d.holdline.fsm.v1.SubscriptionR\x05items\"\x84\x01\n" +
+	"\x05items\x18\x02 \x03(\v2\x1d.holdline.fsm.v1.SubscriptionR\x05items\"\xba\x01\n" +
 	"\fSubscription\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x18\n" +
 	"\awebhook\x18\x03 \x01(\tR\awebhook\x12\x18\n" +
 	"\abacklog\x18\x04 \x01(\rR\abacklog\x12\x10\n" +
-	"\x03url\x18\x05 \x01(\tR\x03url\"\x86\x02\n" +
+	"\x03url\x18\x05 \x01(\tR\x03url\x124\n" +
+	"\x06filter\x18\n" +
+	" \x01(\v2\x1c.holdline.fsm.v1.EventFilterR\x06filter\"Y\n" +
+	"\vEventFilter\x128\n" +
+	"\x05types\x18\x01 \x03(\x0e2\".holdline.fsm.v1.JournalEvent.TypeR\x05types\x12\x10\n" +
+	"\x03dns\x18\x02 \x03(\tR\x03dns\"]\n" +
+	"\aBacklog\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
+	"\x06events\x18\x02 \x01(\x04R\x06events\x12\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x12\x12\n" +
+	"\x04lost\x18\x04 \x01(\x04R\x04lost\"\xaa\x01\n" +
+	"\x0fArchiveProgress\x12\x16\n" +
+	"\x06client\x18\x01 \x01(\tR\x06client\x12\x16\n" +
+	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x18\n" +
+	"\abacklog\x18\x03 \x01(\rR\abacklog\x12\x16\n" +
+	"\x06events\x18\x04 \x01(\x04R\x06events\x12\x14\n" +
+	"\x05calls\x18\x05 \x01(\x04R\x05calls\x12\x1f\n" +
+	"\vended_epoch\x18\x06 \x01(\x04R\n" +
+	"endedEpoch\"\xa6\x03\n" +
 	"\aWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x18\n" +
@@ -2084,7 +2428,10 @@ const file_journal_proto_rawDesc = "" +
 	"\x04held\x18\a \x03(\v2\x19.holdline.fsm.v1.HeldLaneR\x04held\x12\x1b\n" +
 	"\theld_from\x18\b \x01(\x04R\bheldFrom\x12\x1f\n" +
 	"\vheld_events\x18\t \x01(\x04R\n" +
-	"heldEvents\"2\n" +
+	"heldEvents\x124\n" +
+	"\x06filter\x18\x14 \x01(\v2\x1c.holdline.fsm.v1.EventFilterR\x06filter\x12,\n" +
+	"\x04kept\x18\x15 \x01(\v2\x18.holdline.fsm.v1.BacklogR\x04kept\x12:\n" +
+	"\aarchive\x18\x16 \x01(\v2 .holdline.fsm.v1.ArchiveProgressR\aarchive\"2\n" +
 	"\bHeldLane\x12\x12\n" +
 	"\x04lane\x18\x01 \x01(\x04R\x04lane\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\"\x1f\n" +
@@ -2116,7 +2463,7 @@ func file_journal_proto_rawDescGZIP() []byte {
 }
 
 var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_journal_proto_goTypes = []any{
 	(CallRecord_Direction)(0), // 0: holdline.fsm.v1.CallRecord.Direction
 	(CallRecord_Outcome)(0),   // 1: holdline.fsm.v1.CallRecord.Outcome
@@ -2127,47 +2474,57 @@ var file_journal_proto_goTypes = []any{
 	(*CallParty)(nil),         // 6: holdline.fsm.v1.CallParty
 	(*JournalEvent)(nil),      // 7: holdline.fsm.v1.JournalEvent
 	(*Journal)(nil),           // 8: holdline.fsm.v1.Journal
-	(*Span)(nil),              // 9: holdline.fsm.v1.Span
-	(*JournalEntry)(nil),      // 10: holdline.fsm.v1.JournalEntry
-	(*Before)(nil),            // 11: holdline.fsm.v1.Before
-	(*DeviceAgents)(nil),      // 12: holdline.fsm.v1.DeviceAgents
-	(*EndedCall)(nil),         // 13: holdline.fsm.v1.EndedCall
-	(*Subscriptions)(nil),     // 14: holdline.fsm.v1.Subscriptions
-	(*Subscription)(nil),      // 15: holdline.fsm.v1.Subscription
-	(*Webhook)(nil),           // 16: holdline.fsm.v1.Webhook
-	(*HeldLane)(nil),          // 17: holdline.fsm.v1.HeldLane
-	(*Voicemail)(nil),         // 18: holdline.fsm.v1.Voicemail
-	(*KeyedOutcome)(nil),      // 19: holdline.fsm.v1.KeyedOutcome
-	(*CallData)(nil),          // 20: holdline.fsm.v1.CallData
-	(ConnectionState)(0),      // 21: holdline.fsm.v1.ConnectionState
-	(*Agent)(nil),             // 22: holdline.fsm.v1.Agent
-	(OutcomeResult)(0),        // 23: holdline.fsm.v1.OutcomeResult
+	(*Outage)(nil),            // 9: holdline.fsm.v1.Outage
+	(*Span)(nil),              // 10: holdline.fsm.v1.Span
+	(*JournalEntry)(nil),      // 11: holdline.fsm.v1.JournalEntry
+	(*Before)(nil),            // 12: holdline.fsm.v1.Before
+	(*DeviceAgents)(nil),      // 13: holdline.fsm.v1.DeviceAgents
+	(*EndedCall)(nil),         // 14: holdline.fsm.v1.EndedCall
+	(*Subscriptions)(nil),     // 15: holdline.fsm.v1.Subscriptions
+	(*Subscription)(nil),      // 16: holdline.fsm.v1.Subscription
+	(*EventFilter)(nil),       // 17: holdline.fsm.v1.EventFilter
+	(*Backlog)(nil),           // 18: holdline.fsm.v1.Backlog
+	(*ArchiveProgress)(nil),   // 19: holdline.fsm.v1.ArchiveProgress
+	(*Webhook)(nil),           // 20: holdline.fsm.v1.Webhook
+	(*HeldLane)(nil),          // 21: holdline.fsm.v1.HeldLane
+	(*Voicemail)(nil),         // 22: holdline.fsm.v1.Voicemail
+	(*KeyedOutcome)(nil),      // 23: holdline.fsm.v1.KeyedOutcome
+	(*CallData)(nil),          // 24: holdline.fsm.v1.CallData
+	(ConnectionState)(0),      // 25: holdline.fsm.v1.ConnectionState
+	(*Agent)(nil),             // 26: holdline.fsm.v1.Agent
+	(OutcomeResult)(0),        // 27: holdline.fsm.v1.OutcomeResult
 }
 var file_journal_proto_depIdxs = []int32{
 	0,  // 0: holdline.fsm.v1.CallRecord.direction:type_name -> holdline.fsm.v1.CallRecord.Direction
 	6,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
 	1,  // 2: holdline.fsm.v1.CallRecord.outcome:type_name -> holdline.fsm.v1.CallRecord.Outcome
-	20, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
+	24, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
 	4,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
 	5,  // 5: holdline.fsm.v1.CallRecord.visits:type_name -> holdline.fsm.v1.Visit
 	2,  // 6: holdline.fsm.v1.Visit.result:type_name -> holdline.fsm.v1.Visit.Result
-	21, // 7: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	25, // 7: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
 	3,  // 8: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
 	4,  // 9: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
-	22, // 10: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
-	9,  // 11: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
-	9,  // 12: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
-	4,  // 13: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
-	12, // 14: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	22, // 15: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
-	15, // 16: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	17, // 17: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
-	23, // 18: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	26, // 10: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
+	10, // 11: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
+	10, // 12: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
+	9,  // 13: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
+	4,  // 14: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	13, // 15: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	26, // 16: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	16, // 17: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	17, // 18: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
+	3,  // 19: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
+	21, // 20: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	17, // 21: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
+	18, // 22: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
+	19, // 23: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
+	27, // 24: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }
@@ -2176,7 +2533,7 @@ func file_journal_proto_init() {
 		return
 	}
 	file_fact_proto_init()
-	file_journal_proto_msgTypes[7].OneofWrappers = []any{
+	file_journal_proto_msgTypes[8].OneofWrappers = []any{
 		(*Before_Call)(nil),
 		(*Before_Agents)(nil),
 		(*Before_SwitchUp)(nil),
@@ -2187,7 +2544,7 @@ func file_journal_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_journal_proto_rawDesc), len(file_journal_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   16,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

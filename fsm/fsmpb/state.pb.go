@@ -647,6 +647,7 @@ type Settings struct {
 	StuckConnectedMs int64    `protobuf:"varint,17,opt,name=stuck_connected_ms,json=stuckConnectedMs,proto3" json:"stuck_connected_ms,omitempty"`
 	Fixed            []string `protobuf:"bytes,20,rep,name=fixed,proto3" json:"fixed,omitempty"`                                               // level 12: limits that the operator set to their base value, so that they do not grow
 	CallRetentionMs  int64    `protobuf:"varint,21,opt,name=call_retention_ms,json=callRetentionMs,proto3" json:"call_retention_ms,omitempty"` // level 13: ended calls, journal entries and feed records are deleted at this age; 0: never
+	CallRecords      uint32   `protobuf:"varint,22,opt,name=call_records,json=callRecords,proto3" json:"call_records,omitempty"`               // level 14: ended calls that each journal keeps; 0: 50,000
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -810,6 +811,13 @@ func (x *Settings) GetFixed() []string {
 func (x *Settings) GetCallRetentionMs() int64 {
 	if x != nil {
 		return x.CallRetentionMs
+	}
+	return 0
+}
+
+func (x *Settings) GetCallRecords() uint32 {
+	if x != nil {
+		return x.CallRecords
 	}
 	return 0
 }
@@ -9484,7 +9492,7 @@ const file_state_proto_rawDesc = "" +
 	"fact.proto\x1a\rjournal.proto\"8\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\rR\x06offset\"\xb0\x05\n" +
+	"\x06offset\x18\x02 \x01(\rR\x06offset\"\xd3\x05\n" +
 	"\bSettings\x12!\n" +
 	"\ffeed_records\x18\x01 \x01(\rR\vfeedRecords\x12\x1d\n" +
 	"\n" +
@@ -9506,7 +9514,8 @@ const file_state_proto_rawDesc = "" +
 	"\rstuck_held_ms\x18\x10 \x01(\x03R\vstuckHeldMs\x12,\n" +
 	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\x12\x14\n" +
 	"\x05fixed\x18\x14 \x03(\tR\x05fixed\x12*\n" +
-	"\x11call_retention_ms\x18\x15 \x01(\x03R\x0fcallRetentionMs\"\xa0\x02\n" +
+	"\x11call_retention_ms\x18\x15 \x01(\x03R\x0fcallRetentionMs\x12!\n" +
+	"\fcall_records\x18\x16 \x01(\rR\vcallRecords\"\xa0\x02\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x15.holdline.fsm.v1.RoleR\x04role\x12\x12\n" +

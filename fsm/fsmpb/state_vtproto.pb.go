@@ -89,6 +89,13 @@ func (m *Settings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.CallRecords != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CallRecords))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb0
+	}
 	if m.CallRetentionMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CallRetentionMs))
 		i--
@@ -8818,6 +8825,9 @@ func (m *Settings) SizeVT() (n int) {
 	}
 	if m.CallRetentionMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.CallRetentionMs))
+	}
+	if m.CallRecords != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.CallRecords))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -65,7 +65,8 @@ func NewProvisioning(txn *state.Txn, w Tables, d Deps) *Provisioning {
 // needsQuorum reports whether a command's effect must outlast an island.
 func needsQuorum(c *fsmpb.Command) bool {
 	switch c.Kind.(type) {
-	case *fsmpb.Command_DrainNode, *fsmpb.Command_DeleteNode, *fsmpb.Command_PutToken, *fsmpb.Command_RevokeToken, *fsmpb.Command_DraftPlan, *fsmpb.Command_Erase:
+	case *fsmpb.Command_DrainNode, *fsmpb.Command_DeleteNode, *fsmpb.Command_PutToken, *fsmpb.Command_RevokeToken, *fsmpb.Command_DraftPlan, *fsmpb.Command_Erase,
+		*fsmpb.Command_Restore, *fsmpb.Command_ArchiveProgress:
 		return true
 	}
 	return IsConfiguration(c)

@@ -190,6 +190,9 @@ func (t *Provisioning) setSettings(s *fsmpb.Settings) {
 	if t.Level < state.LevelRetention {
 		s.CallRetentionMs = 0
 	}
+	if t.Level < state.LevelRecordLimit {
+		s.CallRecords = 0
+	}
 	t.Settings = s
 }
 

@@ -261,6 +261,8 @@ func (h *History) bend(c *fsmpb.Command) {
 		if w, ok := DataOf(s).Webhooks.First(); ok {
 			k.WebhookProgress = &fsmpb.Webhook{Name: w.Name, Switch: w.Switch, Position: w.Position + uint64(h.N(3)), Term: DataOf(s).Term}
 		}
+	case *fsmpb.Command_Restore:
+		k.Restore.Switch, k.Restore.Tokens = "pbx", nil
 	case *fsmpb.Command_KeyedRequest:
 		k.KeyedRequest.Switch, k.KeyedRequest.Client, k.KeyedRequest.AskedMs = "pbx", "crm", h.Now-int64(h.N(12_000))
 	case *fsmpb.Command_PutSettings:

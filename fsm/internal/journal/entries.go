@@ -6,11 +6,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A journal keeps keptEvents for streams to resume from, and older ones while a webhook needs them,
-// up to its backlog. Each limit also bounds the bytes, at bytesPerItem on average.
+// A journal keeps keptEvents for streams to resume from. Each limit on events or calls also bounds the
+// bytes, at bytesPerItem on average.
 const (
 	keptEvents   = 50_000
-	keptCalls    = 50_000
 	bytesPerItem = 512
 )
 
@@ -56,7 +55,11 @@ func (t *Journals) append(sw string, e *fsmpb.JournalEvent, before *fsmpb.Before
 func (t *Journals) dropOldestEntry(sw string, s *fsmpb.Span) {
 	s.Floor++
 	key := state.JournalKey(sw, s.Floor)
-	s.Bytes -= sizeOf(t.JournalEntries.At(key))
+	x := t.JournalEntries.At(key)
+	if t.Level >= state.LevelOwnBacklogs {
+		t.handOver(x)
+	}
+	s.Bytes -= sizeOf(x)
 	t.tables.Entries.Delete(key)
 }
 
@@ -71,15 +74,8 @@ func copyJournal(j *fsmpb.Journal) *fsmpb.Journal {
 	return &fsmpb.Journal{
 		Switch: j.Switch, Epoch: j.Epoch, Events: j.Events, Ended: j.Ended, Down: j.Down, LastGap: j.LastGap, Awaited: j.Awaited,
 		CoveredMs: j.CoveredMs, Erased: j.Erased, EndedBeforeIsland: j.EndedBeforeIsland,
+		Outages: j.Outages, UnsureFromMs: j.UnsureFromMs, EndedEpoch: j.EndedEpoch,
 	}
-}
-
-// oldestNeeded reports whether a journal's oldest event is within the backlog of a webhook that has
-// not delivered it.
-func (t *Journals) oldestNeeded(sw string, s *fsmpb.Span) bool {
-	return state.Any(t.Webhooks.Values(), func(w *fsmpb.Webhook) bool {
-		return w.Switch == sw && Delivered(w) <= s.Floor && !exceeds(s, uint64(w.Backlog))
-	})
 }
 
 // keep stores the record of an ended call.
@@ -91,7 +87,10 @@ func (t *Journals) keep(c *fsmpb.CallRecord) {
 	if j.CoveredMs > t.Now().WallMS+state.Minute { // a clock that was ahead has set it
 		j.CoveredMs = c.BeganMs
 	}
-	for exceeds(j.Ended, keptCalls) {
+	for n := 0; exceeds(j.Ended, t.callLimit(j)); n++ {
+		if n == state.BatchLimit && t.Level >= state.LevelRecordLimit {
+			break // the limit has fallen: later calls drop the rest
+		}
 		t.dropOldestCall(j)
 	}
 	t.tables.Journals.Put(j)

@@ -39,6 +39,7 @@ func (t *Journals) noteGap(sw string) {
 
 // awaitResync postpones a gap's event, and notes how much of the resync remains.
 func (t *Journals) awaitResync(sw string) {
+	t.openOutage(sw)
 	t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { j.Awaited = t.countResyncSteps(sw) })
 	t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw, t.TimeMS+gapStall)
 }
@@ -102,6 +103,7 @@ func (t *Journals) ReportGap(sw string) {
 		return
 	}
 	t.append(sw, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_GAP}, nil)
+	t.closeOutage(sw)
 	if t.Level >= state.LevelOneReset {
 		t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { j.LastGap = j.Events.Last })
 	}

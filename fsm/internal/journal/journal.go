@@ -78,6 +78,12 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 				t.resync(sw.Name)
 			}
 		}
+	case *fsmpb.Command_SwitchReady:
+		if sw := k.SwitchReady.Switch; t.Switches.At(sw).GetReady() && !t.owesGap(sw) {
+			t.closeOutage(sw)
+		}
+	case *fsmpb.Command_PutClient, *fsmpb.Command_DeleteClient:
+		t.dropArchives()
 	case *fsmpb.Command_BeginIsland:
 		t.restart()
 		t.markIsland()
@@ -86,6 +92,7 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 		t.restart()
 		t.dropStale()
 	case *fsmpb.Command_DeleteNode, *fsmpb.Command_DeleteSwitch, *fsmpb.Command_TakeStep:
+		t.dropArchives()
 		t.dropStale()
 	}
 }
@@ -128,6 +135,9 @@ func (t *Journals) followLevel() {
 			t.publishCorrectedAgents(j.Switch)
 			t.requestQueues(j.Switch)
 		}
+		if j.Down || t.owesGap(j.Switch) {
+			t.openOutage(j.Switch)
+		}
 	}
 }
 
@@ -135,6 +145,9 @@ func (t *Journals) followLevel() {
 func (t *Journals) begin(sw string) {
 	if t.Level >= state.LevelVisits {
 		t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { j.CoveredMs = t.Now().WallMS })
+	}
+	if !t.LinkUp(sw) {
+		t.openOutage(sw)
 	}
 	t.adoptAgents(sw)
 }
@@ -146,6 +159,8 @@ func (t *Journals) NoteLink(sw string, up bool) {
 		event := fsmpb.JournalEvent_SWITCH_DOWN
 		if up {
 			event = fsmpb.JournalEvent_SWITCH_UP
+		} else {
+			t.openOutage(sw)
 		}
 		t.append(sw, &fsmpb.JournalEvent{Type: event}, &fsmpb.Before{Kind: &fsmpb.Before_SwitchUp{SwitchUp: !up}})
 	}
@@ -153,6 +168,7 @@ func (t *Journals) NoteLink(sw string, up bool) {
 
 // linkChanged handles the claim or the loss of a switch's link.
 func (t *Journals) linkChanged(sw string, up bool) {
+	t.noteLinkChange(sw)
 	for _, c := range t.at(sw, "") {
 		t.touched = append(t.touched, c.Id) // below LevelSuspendedRecords, one without a call ends now
 	}

@@ -202,8 +202,10 @@ func TestWebhookHoldsEventsUpToItsBacklog(t *testing.T) {
 		for t := r.Txn(); n > 0; n-- {
 			t.Journals.ReportGap("pbx")
 		}
-		j, _ := r.M.View().Journal("pbx")
-		return j.Events
+		v := r.Pass(0).M.View()
+		w, _ := v.Webhook("crm")
+		kept := slices.Collect(v.Queued(w, 0))
+		return &fsmpb.Span{Floor: kept[0].Number - 1, Last: kept[len(kept)-1].Number}
 	}
 	if s := fill(51_000); s.Floor != 0 {
 		t.Errorf("within the backlog: %v", s)

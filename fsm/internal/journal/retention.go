@@ -47,7 +47,7 @@ func (t *Journals) DeleteOld() {
 		}
 		oldEntry := func(j *fsmpb.Journal) bool {
 			x, ok := t.JournalEntries.Get(state.JournalKey(j.Switch, j.Events.Floor+1))
-			return ok && cmp.Or(x.StoredMs, EventOf(x).TimeMs) <= limitMS
+			return ok && t.tooOld(x)
 		}
 		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) {
 			for ; room > 0 && oldCall(j); room-- {
@@ -57,6 +57,9 @@ func (t *Journals) DeleteOld() {
 				t.dropOldestEntry(j.Switch, j.Events)
 			}
 		})
+	}
+	for _, w := range t.backlogs() {
+		t.trimBacklog(w)
 	}
 	old := t.countOldRecords(limitMS, room)
 	if t.DropRecords(old); old == room {
@@ -101,9 +104,12 @@ func (t *Journals) Erase(c *fsmpb.Erase) state.Result {
 				t.eraseRecord(j, id)
 			}
 			for _, number := range c.Entries {
-				t.eraseEntry(j, number)
+				if number > j.Events.Floor {
+					j.Events.Bytes -= t.eraseEntry(j.Switch, number)
+				}
 			}
 		})
+		t.eraseFromBacklogs(c.Switch, c.Entries)
 	}
 	return state.Result{}
 }
@@ -116,15 +122,18 @@ func (t *Journals) eraseRecord(j *fsmpb.Journal, id uint64) {
 	}
 }
 
-// eraseEntry empties an entry of a journal that the caller owns, if it is an ended call's.
-func (t *Journals) eraseEntry(j *fsmpb.Journal, number uint64) {
-	x, ok := t.JournalEntries.Get(state.JournalKey(j.Switch, number))
-	if !ok || number <= j.Events.Floor {
-		return
+// eraseEntry empties an entry of a switch or a backlog if it is an ended call's, and returns the bytes
+// that this frees.
+func (t *Journals) eraseEntry(key string, number uint64) uint64 {
+	x, ok := t.JournalEntries.Get(state.JournalKey(key, number))
+	if !ok {
+		return 0
 	}
-	if e := EventOf(x); e.Call != nil && t.get(e.Call.Id) == nil {
-		empty := state.AppendEncoded(nil, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_ERASED, TimeMs: e.TimeMs})
-		j.Events.Bytes += uint64(len(empty)) - sizeOf(x)
-		t.tables.Entries.Put(&fsmpb.JournalEntry{Switch: x.Switch, Number: x.Number, Epoch: x.Epoch, Event: empty, StoredMs: x.StoredMs})
+	e := EventOf(x)
+	if e.Call == nil || t.get(e.Call.Id) != nil {
+		return 0
 	}
+	empty := state.AppendEncoded(nil, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_ERASED, TimeMs: e.TimeMs})
+	t.tables.Entries.Put(&fsmpb.JournalEntry{Switch: x.Switch, Number: x.Number, Epoch: x.Epoch, Event: empty, StoredMs: x.StoredMs})
+	return sizeOf(x) - uint64(len(empty))
 }

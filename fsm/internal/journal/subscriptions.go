@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -38,10 +39,8 @@ func (t *Journals) Subscribe(c *fsmpb.Subscriptions) state.Result {
 	}
 	t.replace(proto.CloneOf(c))
 	t.match()
-	for _, x := range c.Items { // the newest file decides a queue's size
-		if w := t.Webhooks.At(x.Webhook); w.GetSwitch() == x.Switch && w.Backlog != x.Backlog {
-			t.tables.Webhooks.Edit(w, func(w *fsmpb.Webhook) { w.Backlog = x.Backlog })
-		}
+	if t.Level < state.LevelOwnBacklogs {
+		t.sizeByNewestFile(c)
 	}
 	return state.Result{}
 }
@@ -110,18 +109,62 @@ func (t *Journals) match() {
 		t.deleteUnsubscribed(all)
 	}
 	for _, x := range all {
-		if !t.HasJournal(x.Switch) {
-			down := t.Switches.At(x.Switch).Epoch != 0 && !t.LinkUp(x.Switch)
-			events, ended := emptySpan(&t.JournalEntries, x.Switch), emptySpan(&t.EndedCalls, x.Switch)
-			t.tables.Journals.Put(&fsmpb.Journal{Switch: x.Switch, Epoch: t.Index, Events: events, Ended: ended, Down: down})
-			t.devices.WatchAll(x.Switch)
-			t.begin(x.Switch)
-			t.adoptCalls(x.Switch)
-		}
+		t.open(x.Switch)
 		if x.Webhook != "" && t.Webhooks.At(x.Webhook) == nil {
 			t.tables.Webhooks.Put(&fsmpb.Webhook{Name: x.Webhook, Switch: x.Switch, Backlog: x.Backlog, Position: t.Journals.At(x.Switch).Events.Last})
 		}
 	}
+	if t.Level >= state.LevelOwnBacklogs {
+		for _, w := range slices.Collect(t.Webhooks.Values()) {
+			t.fitQueue(w, all)
+		}
+	}
+}
+
+// fitQueue gives a queue the largest backlog and all the events that its subscriptions ask for, so that one
+// node's file cannot drop what the others want.
+func (t *Journals) fitQueue(w *fsmpb.Webhook, all []*fsmpb.Subscription) {
+	var backlog uint32
+	var types [][]fsmpb.JournalEvent_Type
+	var dns [][]string
+	for _, x := range all {
+		if x.Webhook == w.Name && x.Switch == w.Switch {
+			backlog = max(backlog, x.Backlog)
+			types, dns = append(types, x.Filter.GetTypes()), append(dns, x.Filter.GetDns())
+		}
+	}
+	if len(types) == 0 {
+		return
+	}
+	w = copyQueue(w)
+	w.Backlog, w.Filter = backlog, &fsmpb.EventFilter{Types: union(types), Dns: union(dns)}
+	if len(w.Filter.Types)+len(w.Filter.Dns) == 0 {
+		w.Filter = nil
+	}
+	t.tables.Webhooks.Put(w)
+}
+
+// union joins the lists of several filters. An empty list selects everything.
+func union[T cmp.Ordered](lists [][]T) []T {
+	if slices.ContainsFunc(lists, func(list []T) bool { return len(list) == 0 }) {
+		return nil
+	}
+	all := slices.Concat(lists...)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// open gives a switch a journal, unless it has one.
+func (t *Journals) open(sw string) {
+	if t.HasJournal(sw) {
+		return
+	}
+	down := t.Switches.At(sw).Epoch != 0 && !t.LinkUp(sw)
+	events, ended := emptySpan(&t.JournalEntries, sw), emptySpan(&t.EndedCalls, sw)
+	t.tables.Journals.Put(&fsmpb.Journal{Switch: sw, Epoch: t.Index, Events: events, Ended: ended, Down: down})
+	t.devices.WatchAll(sw)
+	t.begin(sw)
+	t.adoptCalls(sw)
 }
 
 // retireUnused deletes the journals and queues of deleted switches, and lets a queue without a
@@ -131,7 +174,7 @@ func (t *Journals) retireUnused(all []*fsmpb.Subscription) {
 		switch {
 		case t.Switches.At(w.Switch) == nil:
 			t.DeleteWebhook(w.Name)
-		case subscribesTo(all, w):
+		case subscribesTo(all, w), w.Archive != nil:
 			t.ClearDeadline(fsmpb.DeadlineKind_UNUSED_WEBHOOK, w.Name)
 		case !t.HasDeadline(fsmpb.DeadlineKind_UNUSED_WEBHOOK, w.Name):
 			t.SetDeadline(fsmpb.DeadlineKind_UNUSED_WEBHOOK, w.Name, t.TimeMS+unusedWebhookLife)
@@ -150,7 +193,11 @@ func subscribesTo(all []*fsmpb.Subscription, w *fsmpb.Webhook) bool {
 
 // DeleteWebhook deletes a webhook's queue.
 func (t *Journals) DeleteWebhook(name string) {
+	backlog := t.Webhooks.At(name).GetKept()
 	t.tables.Webhooks.Delete(name)
+	if backlog != nil {
+		t.Sweep(backlog.Key)
+	}
 	t.ClearDeadline(fsmpb.DeadlineKind_UNUSED_WEBHOOK, name)
 }
 

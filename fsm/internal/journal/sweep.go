@@ -22,8 +22,15 @@ func emptySpan[V row](rows *state.Table[string, V], sw string) *fsmpb.Span {
 	return new(fsmpb.Span)
 }
 
-// Sweep deletes a batch of the rows of a switch's closed journals.
+// Sweep deletes a batch of the rows of a switch's closed journals. In place of a switch it takes the key of
+// a backlog, of which it deletes what no queue needs.
 func (t *Journals) Sweep(sw string) {
+	for _, w := range t.backlogs() {
+		if w.Kept.Key == sw {
+			t.trimBacklog(w)
+			return
+		}
+	}
 	j := t.Journals.At(sw)
 	if sweep(&t.JournalEntries, t.tables.Entries, sw, j.GetEvents()) || sweep(&t.EndedCalls, t.tables.EndedCalls, sw, j.GetEnded()) {
 		t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_SWEEP, sw, t.TimeMS)

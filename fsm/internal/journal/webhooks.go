@@ -38,18 +38,15 @@ func (t *Journals) Progress(c *fsmpb.Webhook) state.Result {
 	case len(c.Pending) > MaxPending || !inOrder || c.Position > t.Journals.At(w.Switch).Events.Last:
 		return state.Refuse("operation", "valueOutOfRange", "progress of webhook %s: invalid position", c.Name)
 	}
-	// Edit would copy every held lane.
-	next := &fsmpb.Webhook{
-		Name: w.Name, Switch: w.Switch, Backlog: w.Backlog, Position: c.Position, Pending: slices.Clone(c.Pending),
-		Held: w.Held, HeldFrom: w.HeldFrom,
-	}
+	next := copyQueue(w)
+	next.Position, next.Pending, next.HeldEvents = c.Position, slices.Clone(c.Pending), 0
 	if t.Level >= state.LevelHeldLanes {
 		next.HeldEvents = c.HeldEvents
 		if !changeHeld(next, c.Held) {
 			return state.Refuse("operation", "valueOutOfRange", "progress of webhook %s: invalid held lanes", c.Name)
 		}
 	}
-	t.tables.Webhooks.Put(next)
+	t.trimBacklog(next)
 	return state.Result{}
 }
 

@@ -128,6 +128,10 @@ func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 		return t.Journals.Progress(k.WebhookProgress), nil
 	case *fsmpb.Command_Erase:
 		return t.Journals.Erase(k.Erase), nil
+	case *fsmpb.Command_Restore:
+		return t.restore(k.Restore), nil
+	case *fsmpb.Command_ArchiveProgress:
+		return t.Journals.ArchiveProgress(k.ArchiveProgress), nil
 	case *fsmpb.Command_KeyedRequest:
 		return t.Intents.Keyed(k.KeyedRequest), nil
 	case *fsmpb.Command_HashCheck: // only in old logs, and ignored: the proposer's hash may be the wrong one
@@ -145,6 +149,27 @@ func (t *Layers) beginIsland(c *fsmpb.BeginIsland) state.Result {
 	r := t.Islands.Begin(c)
 	if r.Err == nil {
 		t.Provisioning.DropPlan()
+	}
+	return r
+}
+
+// restore applies a part of a backup, whole or not at all.
+func (t *Layers) restore(c *fsmpb.Restore) state.Result {
+	switch {
+	case t.Txn.Level < state.LevelRestore:
+		return state.Refuse("operation", "serviceNotSupported", "restore: it needs feature level %d; upgrade all nodes first", state.LevelRestore)
+	case c.Switch != "" && t.Txn.Switches.At(c.Switch) == nil:
+		return state.Refuse("operation", "objectNotKnown", "restore call records: the cluster has no switch %.40q", c.Switch)
+	case t.Txn.HasDeadline(fsmpb.DeadlineKind_JOURNAL_SWEEP, c.Switch): // their numbers are those that it would take
+		return state.Refuse("operation", "requestIncompatibleWithObject", "restore call records: the earlier ones of switch %s are still being deleted", c.Switch)
+	}
+	r := t.Operators.RestoreTokens(c.Tokens)
+	if r.Err != nil {
+		return r
+	}
+	t.Txn.SkipCallIDs(c.LastCallId)
+	if c.Switch != "" {
+		t.Journals.Restore(c)
 	}
 	return r
 }

@@ -1,13 +1,19 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// LevelLastingJournals: a journal lasts as long as its switch, and a webhook's queue outlasts its subscriptions.
-const LevelLastingJournals = 14
+// DefaultCallRecords applies while Settings.CallRecords is 0.
+const DefaultCallRecords = 50_000
+
+// MaxCallRecords is the number of ended calls that each journal keeps, unless an archive needs more.
+func (s *Data) MaxCallRecords() uint64 {
+	return uint64(cmp.Or(s.Settings.CallRecords, DefaultCallRecords))
+}
 
 // JournalKey is the key of a switch's numbered journal entry or ended call.
 func JournalKey(sw string, number uint64) string {
@@ -29,6 +35,9 @@ func (s *Data) EndedCall(sw string, id uint64) *fsmpb.EndedCall {
 	}
 	return nil
 }
+
+// HasEndedCall reports whether any switch's journal keeps the record of an ended call.
+func (s *Data) HasEndedCall(id uint64) bool { return s.endedByID.At(id) != 0 }
 
 func (s *Data) endedCallChanged(old, c *fsmpb.EndedCall) {
 	if c != nil {

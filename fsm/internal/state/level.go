@@ -267,6 +267,24 @@ const (
 
 	// LevelIDsAcrossLinks: a softswitch's call ID names its call on every link of the switch.
 	LevelIDsAcrossLinks = 13
+
+	// LevelLastingJournals: a journal lasts as long as its switch, and a webhook's queue outlasts its subscriptions.
+	LevelLastingJournals = 14
+
+	// LevelRestore: a backup's tokens and call records can be restored.
+	LevelRestore = 14
+
+	// LevelOutages: a journal lists the periods in which it may have missed calls.
+	LevelOutages = 14
+
+	// LevelRecordLimit: the number of ended calls that a journal keeps is a setting.
+	LevelRecordLimit = 14
+
+	// LevelOwnBacklogs: a queue takes over the undelivered entries that it wants when the journal drops them.
+	LevelOwnBacklogs = 14
+
+	// LevelArchives: a journal keeps the calls and agent changes that an archive has not stored.
+	LevelArchives = 14
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -16,7 +16,26 @@ const (
 	// maxPublicBase is reached in the year 2112, and leaves room below an island's IDs.
 	maxPublicBase   = FirstIslandID - 1<<42
 	maxCallIDRanges = 1024
+	// restoredBit turns the public ID of a restored record into a number that no call can have.
+	restoredBit = 1 << 62
 )
+
+// RestoredCall is the number under which a restored record with a public ID is kept. 0 stays.
+func RestoredCall(id uint64) uint64 {
+	if id == 0 {
+		return 0
+	}
+	return id | restoredBit
+}
+
+// SkipCallIDs makes later public IDs higher than the last one of a backup. That is needed only if the
+// cluster was formed by a clock that was behind. It leaves room for the calls that followed the backup.
+func (t *Txn) SkipCallIDs(last uint64) {
+	const room = 1 << 32
+	if t.PublicCallID(t.Counters.Call+1) <= last {
+		t.StartCallIDs(int64((last+room)/publicIDsPerMS), 0)
+	}
+}
 
 // StartCallIDs makes the public IDs of later calls count from a wall time. skipped is how many of the
 // last numbers a recovery has left out. A time of 0, or of a clock that is behind the IDs, changes nothing.
@@ -36,11 +55,14 @@ func (s *Data) PublicCallID(call uint64) uint64 {
 			return r.Base + call - r.After
 		}
 	}
-	return call
+	return call &^ restoredBit
 }
 
 // CallOfPublicID is the inverse of PublicCallID; 0 if no call of this cluster can have the ID.
 func (s *Data) CallOfPublicID(id uint64) uint64 {
+	if id < restoredBit && s.HasEndedCall(RestoredCall(id)) {
+		return RestoredCall(id)
+	}
 	call := id
 	for _, r := range s.callIDRanges {
 		if id > r.Base && !OfIsland(id) {

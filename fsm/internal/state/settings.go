@@ -41,6 +41,7 @@ func settings(s *fsmpb.Settings) []setting {
 		{"stuck_held_ms", &s.StuckHeldMs, 10 * Minute, Second, 24 * Hour},
 		{"stuck_connected_ms", &s.StuckConnectedMs, Hour, Second, 7 * 24 * Hour},
 		{"call_retention_ms", &s.CallRetentionMs, 0, 0, 10 * 365 * 24 * Hour},
+		{"call_records", &s.CallRecords, 0, 0, 2_000_000},
 		{"snapshot_tries", &s.SnapshotTries, 3, 1, 100}, // snapshots that may fail to settle a device before messagesLost
 	}
 }

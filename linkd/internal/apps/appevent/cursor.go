@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
 // Cursor is a place in a journal, and means the same on every node.
@@ -23,6 +24,12 @@ func Origin(v *fsm.State, sw string, epoch uint64) uint64 {
 	h := fnv.New64a()
 	fmt.Fprint(h, v.ClusterID(), "/", sw, "/", epoch)
 	return h.Sum64()
+}
+
+// EndedOrigin is the Origin of the cursors that count the ended calls of a journal, which may be nil.
+func EndedOrigin(v *fsm.State, j *fsmpb.Journal) uint64 {
+	const spread = 0x9e3779b97f4a7c15 // keeps the sum away from the origins of other switches
+	return Origin(v, j.GetSwitch(), j.GetEpoch()) + 1 + j.GetEndedEpoch()*spread
 }
 
 func (c Cursor) String() string {

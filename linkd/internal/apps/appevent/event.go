@@ -16,6 +16,8 @@ const (
 	Answered = "call.answered"
 	Ended    = "call.ended"
 	Reset    = "reset"
+
+	AgentChanged = "agent.changed"
 )
 
 // The reasons for a reset.
@@ -33,11 +35,16 @@ var types = map[fsmpb.JournalEvent_Type]string{
 	fsmpb.JournalEvent_RETRIEVED: "call.retrieved", fsmpb.JournalEvent_TRANSFERRED: "call.transferred",
 	fsmpb.JournalEvent_CONFERENCED: "call.conferenced", fsmpb.JournalEvent_DIVERTED: "call.diverted", fsmpb.JournalEvent_FAILED: "call.failed",
 	fsmpb.JournalEvent_LEFT: "call.left", fsmpb.JournalEvent_UPDATED: "call.updated", fsmpb.JournalEvent_ENDED: Ended,
-	fsmpb.JournalEvent_AGENT: "agent.changed", fsmpb.JournalEvent_SWITCH_DOWN: "switch.down", fsmpb.JournalEvent_SWITCH_UP: "switch.up",
+	fsmpb.JournalEvent_AGENT: AgentChanged, fsmpb.JournalEvent_SWITCH_DOWN: "switch.down", fsmpb.JournalEvent_SWITCH_UP: "switch.up",
 }
 
 // Types lists the types of the journal's events.
 func Types() []string { return slices.Sorted(maps.Values(types)) }
+
+// JournalTypes returns the journal's types of the events with some names, in order.
+func JournalTypes(names ...string) []fsmpb.JournalEvent_Type {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(types)), func(t fsmpb.JournalEvent_Type) bool { return !slices.Contains(names, types[t]) })
+}
 
 // Event is the body of a stream's event or of a webhook.
 type Event struct {

@@ -59,11 +59,13 @@ func Find(v *fsm.State, sw, number string) Plan {
 	}
 	p.Calls, p.Spellings = len(f.calls), slices.Sorted(maps.Keys(f.spellings))
 	var entries []uint64
-	for x := range v.JournalAfter(sw, 0) {
+	for x := range f.entries {
 		if f.calls[fsm.EventOf(x).Call.GetId()] {
 			entries = append(entries, x.Number)
 		}
 	}
+	slices.Sort(entries)
+	entries = slices.Compact(entries)
 	p.Events = len(entries)
 	// Later commands hold what finds the calls again, in case the erasure is interrupted.
 	for some := range slices.Chunk(entries, fsm.MaxErased) {
@@ -74,6 +76,25 @@ func Find(v *fsm.State, sw, number string) Plan {
 		p.Commands = append(p.Commands, &fsmpb.Erase{Switch: sw, Calls: some})
 	}
 	return p
+}
+
+// entries yields the journal's entries, and the older ones of each webhook's backlog.
+func (f *finder) entries(yield func(*fsmpb.JournalEntry) bool) {
+	for x := range f.v.JournalAfter(f.sw, 0) {
+		if !yield(x) {
+			return
+		}
+	}
+	for w := range f.v.Webhooks() {
+		if w.Switch != f.sw || w.Kept == nil {
+			continue
+		}
+		for x := range f.v.JournalAfter(w.Kept.Key, 0) {
+			if !yield(x) {
+				return
+			}
+		}
+	}
 }
 
 func (f *finder) findCalls() {
@@ -94,7 +115,7 @@ func (f *finder) findCalls() {
 		c, _ := f.v.EndedCall(f.sw, n)
 		note(c)
 	}
-	for x := range f.v.JournalAfter(f.sw, 0) {
+	for x := range f.entries {
 		if bytes.Contains(x.Event, f.tail) {
 			note(fsm.EventOf(x).Call)
 		}

@@ -135,6 +135,9 @@ func (s *Subscriber) wanted(v *fsm.State) []*fsmpb.Subscription {
 		if v.Level() < fsm.LevelListenerURLs {
 			x.Url = ""
 		}
+		if v.Level() < fsm.LevelOwnBacklogs {
+			x.Filter = nil
+		}
 	}
 	if v.Level() < levelLastingJournals {
 		all = withStored(all, v.Subscriptions(s.node).GetItems())

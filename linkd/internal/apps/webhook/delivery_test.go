@@ -139,7 +139,7 @@ func TestRejectedCallAndAgentAreNamedAndRetriedEveryFiveMinutes(t *testing.T) {
 }
 
 func TestRejectedEventsExpireWithTheBacklog(t *testing.T) {
-	inBubble(t, func(o *Options) { o.Backlog, o.Events = 50_000, []string{appevent.Ended} }, func(r *rig) {
+	inBubble(t, func(o *Options) { o.Backlog, o.Events = 100, []string{appevent.Ended} }, func(r *rig) {
 		r.fail(http.StatusBadRequest, `"id":"1",`)
 		r.call("x")
 		r.after(time.Hour)

@@ -18,13 +18,14 @@ type message struct {
 // events returns what the receiver gets for a journal entry.
 func (o *Options) events(v *fsm.State, x *fsmpb.JournalEntry, e *fsmpb.JournalEvent) []*appevent.Event {
 	viewer := appevent.Viewer{Switch: o.Switch, Rights: o.DNs}
-	at := appevent.Cursor{Origin: appevent.Origin(v, x.Switch, x.Epoch), Number: x.Number}
+	at := appevent.Cursor{Origin: appevent.Origin(v, o.Switch, x.Epoch), Number: x.Number}
 	return slices.DeleteFunc(viewer.Events(v, at, e), func(e *appevent.Event) bool { return !o.wants(e) })
 }
 
-// overflow returns the reset for the events that the journal has dropped so far, if the format has one.
-func (o *Options) overflow(v *fsm.State, j *fsmpb.Journal) []*appevent.Event {
-	at := appevent.Cursor{Origin: appevent.Origin(v, o.Switch, j.Epoch), Number: j.Events.Floor}
+// overflow returns the reset for the events that were dropped up to a number, if the format has one.
+func (o *Options) overflow(v *fsm.State, floor uint64) []*appevent.Event {
+	j, _ := v.Journal(o.Switch)
+	at := appevent.Cursor{Origin: appevent.Origin(v, o.Switch, j.Epoch), Number: floor}
 	e := &appevent.Event{ID: at.String() + "-lost", Type: appevent.Reset, Time: appevent.Time(v.WallMS(v.TimeMS())), Switch: o.Switch, Reason: appevent.ReasonOverflow}
 	if !o.wants(e) {
 		return nil

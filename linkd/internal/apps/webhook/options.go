@@ -56,7 +56,21 @@ func (o *Options) Parts(v *fsm.State) (parts []Options) {
 
 // Subscription is what the cluster stores of the webhook.
 func (o *Options) Subscription() *fsmpb.Subscription {
-	return &fsmpb.Subscription{Switch: o.Switch, Webhook: o.Name, Backlog: uint32(o.Backlog)}
+	return &fsmpb.Subscription{Switch: o.Switch, Webhook: o.Name, Backlog: uint32(o.Backlog), Filter: o.filter()}
+}
+
+// filter selects the events of the webhook's backlog, or is nil for all.
+func (o *Options) filter() *fsmpb.EventFilter {
+	f := &fsmpb.EventFilter{Dns: o.DNs}
+	switch {
+	case o.Format == zammad:
+		f.Types = appevent.JournalTypes(appevent.Started, appevent.Answered, appevent.Ended)
+	case len(o.Events) > 0:
+		f.Types = appevent.JournalTypes(append(slices.Clip(o.Events), appevent.Reset)...)
+	case len(o.DNs) == 0:
+		return nil
+	}
+	return f
 }
 
 // Hold has the single DNs of dns monitored for good, provisioned or not: see subscriber.Subscriber.Hold.

@@ -33,7 +33,7 @@ type queue struct {
 
 	dropped      uint64 // events that left the journal undelivered
 	lost         uint64 // the newest of them
-	announced    uint64 // the journal's floor when the last overflow reset was sent
+	announced    uint64 // the floor when the last overflow reset was sent
 	nextOverflow time.Time
 }
 
@@ -49,7 +49,7 @@ func newQueue(o *Options, v *fsm.State, w *fsmpb.Webhook) *queue {
 		q.refillHeld(v, w.HeldFrom)
 	}
 	for _, n := range w.Pending {
-		if x := entry(v, o.Switch, n); x != nil {
+		if x := q.entry(v, n); x != nil {
 			q.add(v, x)
 		} else {
 			q.lose(v, n, 1)
@@ -60,7 +60,7 @@ func newQueue(o *Options, v *fsm.State, w *fsmpb.Webhook) *queue {
 
 // refillHeld appends to each held lane its entries between its first one and the queue's position.
 func (q *queue) refillHeld(v *fsm.State, after uint64) {
-	for x := range v.JournalAfter(q.o.Switch, after) {
+	for x := range v.Queued(q.stored(v), after) {
 		if x.Number > q.position {
 			break
 		}
@@ -71,9 +71,22 @@ func (q *queue) refillHeld(v *fsm.State, after uint64) {
 	}
 }
 
-// entry finds a journal entry; nil: it has been dropped.
-func entry(v *fsm.State, sw string, number uint64) *fsmpb.JournalEntry {
-	for x := range v.JournalAfter(sw, number-1) {
+// stored is the queue as the cluster has it.
+func (q *queue) stored(v *fsm.State) *fsmpb.Webhook {
+	w, _ := v.Webhook(q.o.Name)
+	return w
+}
+
+// floor is the number up to which undelivered entries may have been dropped.
+func (q *queue) floor(v *fsm.State) uint64 { return v.QueueFloor(q.stored(v)) }
+
+// entry finds an entry in the journal or the backlog; nil: it has been dropped.
+func (q *queue) entry(v *fsm.State, number uint64) *fsmpb.JournalEntry {
+	entries := v.JournalAfter(q.o.Switch, number-1) // even if the filter has changed since it was queued
+	if j, _ := v.Journal(q.o.Switch); number <= j.Events.Floor {
+		entries = v.Queued(q.stored(v), number-1)
+	}
+	for x := range entries {
 		if x.Number == number {
 			return x
 		}
@@ -90,16 +103,19 @@ func (q *queue) fill(v *fsm.State) {
 	if !ok || q.full() {
 		return
 	}
-	if floor := j.Events.Floor; q.position < floor {
+	if floor := q.floor(v); q.position < floor {
 		q.lose(v, floor, floor-q.position)
 		q.position, q.dirty = floor, true
 	}
-	for x := range v.JournalAfter(q.o.Switch, q.position) {
+	for x := range v.Queued(q.stored(v), q.position) {
 		if q.full() {
-			break
+			return
 		}
 		q.add(v, x)
 		q.position, q.dirty = x.Number, true
+	}
+	if q.position < j.Events.Last { // the filter excludes the rest
+		q.position, q.dirty = j.Events.Last, true
 	}
 }
 
@@ -168,13 +184,13 @@ func (q *queue) changed(l *lane) {
 // first returns the next event of a lane that was taken from its timetable. It skips the entries
 // that the journal has dropped, and returns nil if none is left.
 func (q *queue) first(v *fsm.State, l *lane) *appevent.Event {
-	j, _ := v.Journal(q.o.Switch)
 	for len(l.entries) > 0 {
 		var events []*appevent.Event
 		number := l.entries[0]
-		x := entry(v, q.o.Switch, number)
+		x := q.entry(v, number)
 		if l.id == overflowLane {
-			events, q.announced, q.nextOverflow = q.o.overflow(v, j), j.Events.Floor, time.Now().Add(overflowEvery)
+			q.announced = max(q.floor(v), q.lost)
+			events, q.nextOverflow = q.o.overflow(v, q.announced), time.Now().Add(overflowEvery)
 		} else if x != nil {
 			events = q.o.events(v, x, fsm.EventOf(x))
 		}
@@ -226,8 +242,7 @@ func (q *queue) clearFailure(l *lane) {
 // precedes reports whether an event that the receiver may accept is older than a lane's reset. The
 // receiver replaces its state at a reset, so no older event should follow it.
 func (q *queue) precedes(v *fsm.State, reset *lane) bool {
-	j, _ := v.Journal(q.o.Switch)
-	floor := j.Events.Floor
+	floor := q.floor(v)
 	for _, lanes := range []map[uint64]*lane{q.window, q.held} {
 		for _, l := range lanes {
 			next := 0

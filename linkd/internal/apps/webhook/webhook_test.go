@@ -236,13 +236,13 @@ func TestSingleDNsAreHeld(t *testing.T) {
 }
 
 func TestOverflowIsReported(t *testing.T) {
-	inBubble(t, func(o *Options) { o.Backlog, o.Events = 50_000, []string{appevent.Ended} }, func(r *rig) {
+	inBubble(t, func(o *Options) { o.Backlog = 50_000 }, func(r *rig) {
 		r.stop()
 		for i := range 420 { // large events reach the limit in bytes soon
 			r.call(fmt.Sprint(i), make([]byte, 16_000)...)
 		}
 		r.lead()
-		if got := r.after(time.Second); got["reset"] != "overflow" || got["1"] != "" || got["420"] != "4" {
+		if got := r.after(time.Second); got["reset"] != "overflow" || got["1"] != "" || got["420"] != "1234" {
 			t.Errorf("reset %q, first call %q, last call %q", got["reset"], got["1"], got["420"])
 		}
 	})

@@ -77,17 +77,24 @@ func backlog(v *fsm.State, name string) uint64 {
 	if !ok {
 		return 0
 	}
-	j, _ := v.Journal(w.Switch)
-	return j.Events.Last - max(w.Position, j.Events.Floor) + uint64(len(w.Pending)) + w.HeldEvents
+	events := uint64(len(w.Pending)) + w.HeldEvents
+	if j, _ := v.Journal(w.Switch); w.Filter == nil {
+		return events + j.Events.Last - max(w.Position, v.QueueFloor(w))
+	}
+	for range v.Queued(w, w.Position) {
+		events++
+	}
+	return events
 }
 
 // entryOverhead is about what a journal entry needs in memory beside its event, in bytes.
 const entryOverhead = 256
 
-// BacklogMemory estimates the bytes of memory that the journals of the webhooks' switches occupy.
+// BacklogMemory estimates the bytes of memory that the queues and their switches' journals occupy.
 func BacklogMemory(v *fsm.State) (total uint64) {
 	counted := make(map[string]bool)
-	for w := range v.Webhooks() {
+	for _, w := range slices.AppendSeq(slices.Collect(v.Webhooks()), v.Archives()) {
+		total += w.Kept.GetBytes() + w.Kept.GetEvents()*entryOverhead
 		if j, ok := v.Journal(w.Switch); ok && !counted[w.Switch] {
 			counted[w.Switch] = true
 			total += j.Events.Bytes + (j.Events.Last-j.Events.Floor)*entryOverhead
@@ -198,13 +205,12 @@ func isConfigured(v *fsm.State, q *fsmpb.Webhook) bool {
 }
 
 func overflowed(v *fsm.State, w *fsmpb.Webhook) bool {
-	j, _ := v.Journal(w.Switch)
-	return fsm.Delivered(w) < j.Events.Floor
+	return fsm.Delivered(w) < v.QueueFloor(w)
 }
 
 // delayed reports whether the first event that a webhook has not taken up has waited for maxDelay.
 func delayed(v *fsm.State, w *fsmpb.Webhook) bool {
-	for x := range v.JournalAfter(w.Switch, w.Position) {
+	for x := range v.Queued(w, w.Position) {
 		return v.WallMS(v.TimeMS())-fsm.EventOf(x).TimeMs > maxDelay.Milliseconds()
 	}
 	return false
