@@ -1,4 +1,4 @@
-# Every target needs Go and make, and nothing else.
+# A target needs only Go and make, unless its description names more.
 
 BUF         := go run github.com/bufbuild/buf/cmd/buf@v1.75.0
 STATICCHECK := go run honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -63,7 +63,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-asterisk test-freeswitch soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -184,6 +184,13 @@ api-check: $(OLD) ## check that the exported Go API of the last release still ex
 	$(APIDIFF) -m -incompatible bin/api-$(RELEASE) $(MODULE) > bin/api-changes
 	@! sed -E 's,/internal/([a-z]+/)+,/internal/,g' bin/api-changes | \
 	  grep -vE '/(fsm.MaxLevel|release.Version): value changed|: changed from (.*/internal/.*) to \2$$'
+
+# Debian keeps the server's programs outside the path.
+POSTGRES_BIN ?= $(dir $(lastword $(shell command -v initdb) $(sort $(wildcard /usr/lib/postgresql/*/bin/initdb))))
+
+test-archive: test-programs ## the archive on a private PostgreSQL (POSTGRES_BIN=directory): CALLS (200000) through KILLS (5) of each part
+	@test -n "$(POSTGRES_BIN)" || { echo "PostgreSQL was not found: install its server, or name the directory of initdb with POSTGRES_BIN"; exit 1; }
+	$(PROGRAMS) POSTGRES_BIN=$(POSTGRES_BIN) go test -vet=off ./linkd/e2e -run '^TestArchive' -count 1 -timeout 60m -v
 
 # Some would have it in /usr/sbin, which isn't in everybody's path.
 ASTERISK ?= $(shell PATH=$$PATH:/usr/sbin command -v asterisk)

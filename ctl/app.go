@@ -47,6 +47,7 @@ func newApp(std Std) *cli.App {
 		Commands: slices.Concat(
 			group("Cluster", statusCommand(), alarmsCommand(), membersCommand(), leaderCommand(), failoverCommand(), linksCommand(), sitesCommand()),
 			group("Configuration", dnCommand(), applyCommand(), exportCommand(), clientCommand(), tokenCommand(), secretCommand(), completionCommand()),
+			group("Records", backupCommand(), restoreCommand(), archiveCommand()),
 			group("Live state", callsCommand(), sessionsCommand(), monitorsCommand(), intentsCommand(), resyncCommand(), watchCommand()),
 			group("Troubleshooting", traceCommand(), logCommand(), debugCommand(), auditCommand()),
 		),

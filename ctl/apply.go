@@ -32,10 +32,10 @@ func applyCommand() *cli.Command {
 func exportCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "export",
-		Usage:     "back up switches, links, DNs, clients, limits and timers to a file",
+		Usage:     "write switches, links, DNs, clients, limits and timers to a file",
 		ArgsUsage: "[FILE]",
-		Description: "Writes to standard output, or replaces FILE atomically. linkctl apply restores the result. Calls\n" +
-			"need no backup: they are read from the switch.\n\n" +
+		Description: "Writes to standard output, or replaces FILE atomically. linkctl apply restores the result. Only\n" +
+			"linkctl backup also saves tokens and call records.\n\n" +
 			examples("linkctl export", "linkctl export pbx.hcl"),
 		Action: do(func(ctx context.Context, c *cmd) error {
 			r, err := c.api.Export(ctx, &apipb.ExportRequest{Read: c.read()})

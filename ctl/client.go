@@ -26,7 +26,7 @@ func clientCommand() *cli.Command {
 				&cli.StringSliceFlag{Name: "addresses", Usage: "IP `ADDRESSES` or prefixes from which it connects"},
 				&cli.BoolFlag{DisableDefaultText: true, Name: "token", Usage: "create a token for an app_listener, and print it once"},
 				&cli.UintFlag{Name: "days", Value: 90, Usage: "days until the token expires"},
-				&cli.StringSliceFlag{Name: "may", Usage: "its `RIGHTS`: monitor, control, route, record, listen, delegate (default: the first three)"},
+				&cli.StringSliceFlag{Name: "may", Usage: "its `RIGHTS`: monitor, control, route, record, listen, delegate, archive (default: the first three)"},
 				&cli.StringSliceFlag{Name: "dns", Usage: "`NUMBERS` to which the rights apply, such as 1000-1099 (default: all)"},
 				&cli.StringSliceFlag{Name: "switches", Usage: "`NAMES` of the switches that it may use, or * (default: any, on a listener of one)"},
 				&cli.StringSliceFlag{Name: "groups", Usage: "`QUEUES` that it may join (default: those in --dns, or else all)"},

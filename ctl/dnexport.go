@@ -55,7 +55,15 @@ func dnExport(ctx context.Context, c *cmd) error {
 }
 
 // replaceFile leaves the file as it was unless everything could be written.
-func replaceFile(file string, write func(io.Writer) error) (err error) {
+func replaceFile(file string, write func(io.Writer) error) error {
+	return replaceFileAs(file, 0o644, write)
+}
+
+// replaceFileAs is replaceFile with the file's permissions.
+func replaceFileAs(file string, mode os.FileMode, write func(io.Writer) error) (err error) {
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return errors.New("it is not a regular file")
+	}
 	tmp, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".*")
 	if err != nil {
 		return err
@@ -66,7 +74,7 @@ func replaceFile(file string, write func(io.Writer) error) (err error) {
 		}
 	}()
 	if err = write(tmp); err == nil {
-		err = tmp.Chmod(0o644)
+		err = errors.Join(tmp.Chmod(mode), tmp.Sync())
 	}
 	if err := errors.Join(err, tmp.Close()); err != nil {
 		return err

@@ -25,7 +25,7 @@ func TestEraseFailsWhileTheNumberHasACall(t *testing.T) {
 func TestHistoryAsCSV(t *testing.T) {
 	addr := []string{serve(t, newFake())}
 	r := run(t, addr, "calls", "history", "--csv")
-	r.want(t, exitOK, "")
+	r.want(t, exitOK, "calls of switch pbx1 may be missing")
 	lines := strings.Split(strings.TrimSpace(r.out), "\r\n")
 	if len(lines) != 3 || !strings.HasPrefix(lines[0], "id,switch,began,") || !strings.HasSuffix(lines[1], "Z,inbound,answered,•••17,,1800,1800,2001,a17,•••17,,12000,107000,0,,false,0x1D") {
 		t.Errorf("got %q", lines)

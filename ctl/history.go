@@ -17,7 +17,7 @@ func historyCommand() *cli.Command {
 		Name:      "history",
 		Usage:     "list ended calls, or show the events of one",
 		ArgsUsage: "[ID]",
-		Description: "Lists calls newest first, as far back as the feed reaches (limits.feed_records, limits.feed_bytes).\n" +
+		Description: "Lists calls newest first, as far back as the journal or the feed reaches (limits.call_records, limits.feed_records).\n" +
 			"The last line shows that time. External numbers are masked. To collect each call once, pass the\n" +
 			"cursor of one run to --after in the next.\n\n" +
 			examples("linkctl calls history --last 10m", "linkctl calls history --dn 1042", "linkctl calls history --json --after 184201.1",
@@ -28,7 +28,7 @@ func historyCommand() *cli.Command {
 			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
 			&cli.StringFlag{Name: "after", Usage: "only calls that ended after this `CURSOR`; --limit then keeps the oldest"},
 			&cli.StringFlag{Name: "before", Usage: "only calls that ended before this `CURSOR`, to page back"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "csv", Usage: "write the list as CSV"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "csv", Usage: "write the list as CSV; without --limit and --after, all of it"},
 			numbersFlag(),
 			newestFlag("calls"),
 		},
@@ -57,10 +57,10 @@ func history(ctx context.Context, c *cmd) (err error) {
 		return statusError{exitFailed, "the node's release does not support --after and --before: upgrade it"}
 	}
 	if r.CursorTooOld {
-		fmt.Fprintln(c.std.Err, "linkctl: cursor too old: the feed no longer reaches back to it, so calls may be missing")
+		fmt.Fprintln(c.std.Err, "linkctl: cursor too old: the history no longer reaches back to it, so calls may be missing")
 	}
 	if c.Bool("csv") {
-		err = c.writeHistoryCSV(r)
+		err = c.writeHistoryCSV(ctx, q, r)
 	} else {
 		err = c.out.show(historyOf(r, q.Id != 0))
 	}
@@ -69,7 +69,15 @@ func history(ctx context.Context, c *cmd) (err error) {
 }
 
 // writeHistoryCSV writes the calls with times in UTC. The cursor of any that were left out goes to standard error.
-func (c *cmd) writeHistoryCSV(r *apipb.CallHistoryResponse) error {
+func (c *cmd) writeHistoryCSV(ctx context.Context, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse) error {
+	for r.Older != "" && !c.IsSet("limit") {
+		q.Before, q.Most = r.Older, 0
+		older, err := c.api.CallHistory(ctx, q)
+		if err != nil {
+			return err
+		}
+		r.Calls, r.Older, r.More = append(r.Calls, older.Calls...), older.Older, older.More
+	}
 	rows := [][]string{{
 		"id", "switch", "began", "answered", "ended", "direction", "outcome", "calling", "calling_name", "called", "queue",
 		"answered_by", "agent", "hung_up_by", "cause", "wait_ms", "talk_ms", "hold_ms", "into", "gap", "switch_call_ids",
@@ -87,6 +95,7 @@ func (c *cmd) writeHistoryCSV(r *apipb.CallHistoryResponse) error {
 			strings.Join(each(e.Names, (*apipb.CallName).GetCall), "|"),
 		})
 	}
+	c.warn(each(r.Coverage.GetGaps(), func(g *apipb.HistoryGap) string { return "linkctl: " + gapText(g) }))
 	switch {
 	case r.Older != "":
 		fmt.Fprintf(c.std.Err, "linkctl: older calls were left out: raise --limit, or continue with --before %s\n", r.Older)
@@ -106,6 +115,9 @@ func historyOf(r *apipb.CallHistoryResponse, one bool) reply {
 	} else {
 		o = append(o, object{{"cursor", r.Cursor}, {"older", r.Older}, {"more", r.More}, {"cursor_too_old", r.CursorTooOld}, {"empty_because", r.EmptyBecause}}...)
 	}
+	if c := r.Coverage; c != nil {
+		o = append(o, object{{"counted_from", when(c.CountedFromMs)}, {"complete", c.Complete}, {"gaps", objectsOf(c.Gaps)}}...)
+	}
 	return reply{o, func(s *screen) {
 		if one && len(r.Calls) == 1 {
 			endedCall(s, r.Calls[0])
@@ -124,9 +136,19 @@ func historyOf(r *apipb.CallHistoryResponse, one bool) reply {
 				s.linef("(newer calls: --after %s)", r.Cursor)
 			}
 		}
-		s.linef("(the feed reaches back to %s)", or(when(r.SinceMs).local(), "no event yet"))
+		switch gaps := r.Coverage.GetGaps(); {
+		case len(gaps) == 1:
+			s.linef("(%s)", gapText(gaps[0]))
+		case len(gaps) > 1:
+			s.linef("(%s; --json lists all %d gaps)", gapText(gaps[len(gaps)-1]), len(gaps))
+		}
+		s.linef("(the history reaches back to %s)", or(when(r.SinceMs).local(), "no event yet"))
 		at.footnote(s)
 	}}
+}
+
+func gapText(g *apipb.HistoryGap) string {
+	return fmt.Sprintf("calls of switch %s may be missing from %s to %s: %s", g.Switch, when(g.FromMs).local(), or(when(g.ToMs).local(), "now"), g.Reason)
 }
 
 func endedCall(s *screen, e *apipb.EndedCall) {
@@ -148,7 +170,7 @@ func endedCall(s *screen, e *apipb.EndedCall) {
 		"hung up by", e.HungUpBy,
 		"ended", e.How,
 		"devices", strings.Join(e.Devices, ", "),
-		"switch call IDs", strings.Join(each(e.Names, func(n *apipb.CallName) string { return n.Call + " on " + n.Link }), ", "),
+		"switch call IDs", strings.Join(each(e.Names, func(n *apipb.CallName) string { return strings.TrimSuffix(n.Call+" on "+n.Link, " on ") }), ", "),
 	)
 }
 

@@ -20,17 +20,25 @@ func (c *cmd) readText(file string) (text []byte, err error) {
 	} else {
 		text, err = textfile.Read(file)
 	}
-	if err != nil || holder(c.Context, "timeout").IsSet("timeout") {
-		return text, err
-	}
-	c.apiConfig.Timeout += time.Duration(len(text)/1000) * timePerKB
-	client, err := api.NewClient(c.apiConfig)
 	if err != nil {
 		return nil, err
 	}
+	return text, c.extendTimeout(time.Duration(len(text)/1000) * timePerKB)
+}
+
+// extendTimeout gives each request more time, unless --timeout is set.
+func (c *cmd) extendTimeout(by time.Duration) error {
+	if holder(c.Context, "timeout").IsSet("timeout") {
+		return nil
+	}
+	c.apiConfig.Timeout += by
+	client, err := api.NewClient(c.apiConfig)
+	if err != nil {
+		return err
+	}
 	c.api.Close()
 	c.api = client
-	return text, nil
+	return nil
 }
 
 // warn prints the first lines of a list of errors or warnings on standard error.

@@ -54,7 +54,9 @@ var jsonKeys = map[protoreflect.Name]string{
 	"NodeLogLevel": "node level file until error",
 	"WatchEvent": "position time switch kind event call device cause text calling called last_redirection new_destination parties agent group " +
 		"reconstructed cursor_too_old record",
-	"EventParty": "device state",
+	"EventParty":    "device state",
+	"HistoryGap":    "switch reason from to",
+	"RestoredToken": "name action note",
 }
 
 // object is a JSON object whose members keep their order.

@@ -72,7 +72,9 @@ func (f *fake) CallHistory(_ context.Context, q *connect.Request[apipb.CallHisto
 		{Id: 4709, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x1D"}}, BeganMs: now - 190_000, AnsweredMs: now - 178_000, Queue: "1800", Agent: "a17", Direction: "inbound", Outcome: "answered", AnsweredBy: "2001", HungUpBy: "•••17", WaitMs: 12_000, TalkMs: 107_000, EndedMs: now - 71_000, Calling: "•••17", Called: "1800", Devices: []string{"1800", "2001"}, How: "•••17 left (normalClearing)"},
 		{Id: 4702, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x16"}}, EndedMs: now - 1790_000, Calling: "2002", Called: "2001", Devices: []string{"2001", "2002"}, Direction: "internal", Outcome: "transferred", Gap: true, How: "Transferred: continued as call 4703", Into: 4703},
 	}}
+	r.Coverage = &apipb.HistoryCoverage{CountedFromMs: r.SinceMs, Gaps: []*apipb.HistoryGap{{Switch: "pbx1", Reason: "outage", FromMs: now - 900_000, ToMs: now - 840_000}}}
 	if q.Msg.Id != 0 {
+		r.Coverage = nil
 		r.Calls, r.Events = r.Calls[:1], []*apipb.WatchEvent{
 			{Position: "183902.1", TimeMs: now - 190_000, Switch: "pbx1", Kind: "call", Call: 4709, Device: "2001", Event: "Delivered", Cause: "newCall", Text: "alerting"},
 			{Position: "183977.1", TimeMs: now - 183_000, Switch: "pbx1", Kind: "call", Call: 4709, Device: "2001", Event: "Established", Cause: "normal", Text: "connected"},

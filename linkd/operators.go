@@ -37,7 +37,7 @@ func (d *Daemon) operators(others *others) *operator.Service {
 		Members: d.members, Formed: n.Formed, DataRejected: n.DataRejected, Stranded: node.Stranded, Remove: d.node.Members().Remove, Probe: d.probe, Ready: d.notReady, Findings: func() []*apipb.Finding { return d.checks.Findings() }, NoLeader: func() *apipb.AlarmInfo { return d.alarms.NoLeader() },
 		DiskStalled: func() *apipb.AlarmInfo { return d.alarms.DiskStalled() },
 		Links:       d.linkInfos, SwitchLink: func(link string) error { return d.plane.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.plane.Load().links.Restart(link) }, Failover: d.failover.Last,
-		Timing: d.c.Node.Timing, Placement: d.c.Cluster.Placement, PreferredSite: d.c.Cluster.PreferredSite,
+		Timing: d.c.Node.Timing, Placement: d.c.Cluster.Placement, PreferredSite: d.c.Cluster.PreferredSite, EntryBytes: d.c.Limits.EntryBytes,
 		Trace: d.trace, Logbook: d.book, Files: d.files, NotApplied: d.c.NotApplied,
 		Dial: others.operator, Pin: d.pin, Secrets: d.secrets, Logger: d.log.Named("api"),
 	})

@@ -28,7 +28,7 @@ var mayImport = map[string][]string{
 	"fsm/fsmpb":     {},
 	"transport":     {"transport/markup", "transport/textfile", "transport/tlsfiles", "transport/crowd", "transport/iolock"}, // and its own sub-packages, see isOwn
 	"linkd":         {"fsm", "fsm/fsmpb", "transport/...", "linkd/..."},
-	"ctl":           {"transport/api/...", "transport/raftnet/secret", "transport/textfile", "transport/ami/...", "transport/esl/...", "transport/tlsfiles"},
+	"ctl":           {"ctl/...", "transport/api/...", "transport/raftnet/secret", "transport/textfile", "transport/ami/...", "transport/esl/...", "transport/tlsfiles"},
 	"docs/example":  {},
 	"cmd/linkd":     {"linkd", "linkd/config", "linkd/demo", "linkd/drill"},
 	"cmd/linkctl":   {"ctl"},

@@ -149,7 +149,9 @@ func (g *Guard) note(a *fsmpb.Action) (id uint64, err error) {
 }
 
 // looks tells whether a request of a method that changes something changes nothing.
-func looks(m proto.Message) bool { return set(m, "dry_run") || set(m, "follow_only") }
+func looks(m proto.Message) bool {
+	return set(m, "dry_run") || set(m, "follow_only") || set(m, "stale")
+}
 
 // set tells whether a request has a flag, and it is set.
 func set(m proto.Message, flag protoreflect.Name) bool {
@@ -208,6 +210,8 @@ func value(f protoreflect.FieldDescriptor, v protoreflect.Value) string {
 	switch {
 	case f.FullName() == "holdline.api.v1.EraseCallsRequest.number": // the audit log must not keep what was erased
 		return "•••" + string([]rune(v.String())[max(utf8.RuneCountInString(v.String())-2, 0):])
+	case f.Kind() == protoreflect.BytesKind:
+		return fmt.Sprintf("(%d bytes)", len(v.Bytes()))
 	case f.Enum() != nil:
 		return string(f.Enum().Values().ByNumber(v.Enum()).Name())
 	case f.Message() != nil: // an object that is put: its ID says which

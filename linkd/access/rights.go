@@ -58,6 +58,8 @@ var rights = map[string]right{
 	"CreateToken":  {admin, true},
 	"RevokeToken":  {admin, true},
 	"RemoveMember": {admin, true},
+	"Backup":       {admin, true},
+	"Restore":      {admin, true},
 	"EraseCalls":   {admin, true},
 }
 

@@ -37,7 +37,7 @@ type Known struct {
 	Certificates []string `hcl:"certificates" form:"text"`
 	Applications []string `hcl:"applications" form:"text"` // ECMA-354 application IDs
 	Tokens       []string `hcl:"tokens" form:"text"`       // names of application tokens
-	May          []string `hcl:"may" oneof:"monitor|control|route|record|listen|delegate"`
+	May          []string `hcl:"may" oneof:"monitor|control|route|record|listen|delegate|archive"`
 	DNs          []string `hcl:"dns" form:"numbers"`
 	Destinations []string `hcl:"destinations" form:"numbers"`
 	Groups       []string `hcl:"groups" form:"numbers"` // the queues that it may join

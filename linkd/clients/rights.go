@@ -24,6 +24,7 @@ const (
 	MayRecord   Right = "record"   // have a call recorded
 	MayListen   Right = "listen"   // join a call silently, intrude on it, or attach a media service to it
 	MayDelegate Right = "delegate" // create short-lived tokens
+	MayArchive  Right = "archive"  // copy all call records, and have the cluster keep a backlog
 )
 
 // Object is what a request is about: a device, a device's part in a call, or a call. The
@@ -192,7 +193,7 @@ func (c Client) May(v *fsm.State, sw string, r Right, objects ...Object) *fsm.Re
 	if refusal := c.MayUse(sw); refusal != nil {
 		return refusal
 	}
-	if (r == MayRecord || r == MayListen || r == MayDelegate) && !slices.Contains(may.GetMay(), string(r)) {
+	if slices.Contains([]Right{MayRecord, MayListen, MayDelegate, MayArchive}, r) && !slices.Contains(may.GetMay(), string(r)) {
 		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s may not %s: add that right to its client block", c.Name, r)}
 	}
 	if may == nil {

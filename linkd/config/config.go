@@ -124,6 +124,7 @@ type Limits struct {
 	MonitorsPerSession int   `hcl:"monitors_per_session" range:"1..1000000" off:"automatic" default:"0"` // of one client
 	Intents            int   `hcl:"intents" range:"16..100000" default:"10000"`                          // requests in progress at once
 	CallDataBytes      int   `hcl:"call_data_bytes" range:"256..65536" default:"16384"`                  // correlator, user data and variables of one call
+	CallRecords        int   `hcl:"call_records" range:"1000..2000000" default:"50000"`                  // ended calls that each switch's journal keeps
 	HandshakesPending  int   `hcl:"handshakes_pending" own:"true" range:"4..10000" default:"64"`         // connections on the Raft port that have not said who they are
 }
 

@@ -98,7 +98,7 @@ func TestFullFile(t *testing.T) {
 		}},
 		Limits: Limits{
 			EntryBytes: 65536, FeedRecords: 5000, FeedBytes: 1 << 32, Sessions: 12, MonitorsPerSession: 34,
-			Intents: 56, CallDataBytes: 1024, HandshakesPending: 8,
+			Intents: 56, CallDataBytes: 1024, CallRecords: 2000, HandshakesPending: 8,
 		},
 		Timers: Timers{
 			Tombstone: 90 * time.Second, UnclaimedMonitors: 45 * time.Second, Request: 20 * time.Second,
@@ -173,7 +173,7 @@ switch "s" {
 func TestErrors(t *testing.T) {
 	for _, tc := range []struct{ name, in, want string }{
 		{"syntax", "limits {", `x.hcl:10:8: Unclosed configuration block: There is no closing brace for this block before the end of the file. This may be caused by incorrect brace nesting elsewhere in this file.`},
-		{"unknown setting", "limits {\n  sesions = 5\n}", `x.hcl:11:3: limits has no setting "sesions": did you mean sessions? Allowed: entry_bytes, feed_records, feed_bytes, sessions, monitors_per_session, intents, call_data_bytes, handshakes_pending`},
+		{"unknown setting", "limits {\n  sesions = 5\n}", `x.hcl:11:3: limits has no setting "sesions": did you mean sessions? Allowed: entry_bytes, feed_records, feed_bytes, sessions, monitors_per_session, intents, call_data_bytes, call_records, handshakes_pending`},
 		{"unknown block", "swtch \"a\" {\n}", `x.hcl:10:1: the file has no block "swtch": did you mean switch? Allowed: node, tls, https, cluster, csta_listener, cisco_listener, ivr_listener, app_listener, webhook, sip_listener, sip_check, client, switch, limits, timers, alarms`},
 		{"syslog without a network", "alarms {\n  syslog = \"10.0.0.9:514\"\n}\n", `x.hcl:11:12: syslog is "10.0.0.9:514", but must be udp://host:port, tcp://host:port or tls://host:port`},
 		{"setting at top", "log_level = \"info\"", `x.hcl:10:1: the file has no setting "log_level": none is allowed here`},
@@ -210,7 +210,7 @@ func TestErrors(t *testing.T) {
 		{"nobody to ask", "sip_check {\n  targets = []\n}", `x.hcl:11:13: sip_check has no targets: list the addresses that may be checked, or remove the block`},
 		{"client without identity", "client \"a\" {}", `x.hcl:10:1: client "a" cannot be identified: set addresses, certificates or applications`},
 		{"no right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = []\n}", `x.hcl:12:9: client "a" has an empty may list: omit the setting to allow everything, or remove the client`},
-		{"unknown right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = [\"all\"]\n}", `x.hcl:12:9: may is "all", but must be "monitor", "control", "route", "record", "listen" or "delegate"`},
+		{"unknown right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = [\"all\"]\n}", `x.hcl:12:9: may is "all", but must be "monitor", "control", "route", "record", "listen", "delegate" or "archive"`},
 		{"numbers backwards", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  dns = [\"1999-1000\"]\n}", `x.hcl:12:9: dns is "1999-1000", but must be a number, a range like 1000-1999, or a prefix like 70*`},
 		{"identity twice", "client \"a\" {\n  applications = [\"x\"]\n}\nclient \"b\" {\n  applications = [\"x\"]\n}", `x.hcl:14:18: client "b" has the application "x" of client "a": it must identify only one client`},
 		{"address taken", "csta_listener \"l\" {\n  address = \":7500\"\n  switch = \"s\"\n}", `x.hcl:11:13: address of csta_listener "l" :7500 is already used by api_listen: each needs its own`},

@@ -67,18 +67,19 @@ func TestHistoryCursors(t *testing.T) {
 	for id := range uint64(7) {
 		all = append(all, &endedCall{EndedCall: &apipb.EndedCall{Id: id + 1}, last: fsm.Position{Index: 1 + id/2}})
 	}
-	for forward, want := range map[bool]string{true: "[4 3 2 1][7 6 5]", false: "[7 6 5][4 3 2 1]"} {
-		got, left := "", slices.Clone(all)
-		for more := true; more; {
-			r := new(apipb.CallHistoryResponse)
-			historyPage(r, left, 3, forward)
+	for forward, want := range map[bool]string{true: "[1 2 3 4][5 6 7]", false: "[7 6 5][4 3 2 1]"} {
+		got, h, left := "", &historyList{most: 3}, &candidates{calls: slices.Clone(all)}
+		if forward {
+			h.after = new(historyCursor)
+		} else {
+			slices.Reverse(left.calls)
+		}
+		for len(left.calls) > 0 {
 			var ids []uint64
-			for _, c := range r.Calls {
+			for _, c := range h.take([]*candidates{left}) {
 				ids = append(ids, c.Id)
 			}
-			got, more = got+fmt.Sprint(ids), r.More
-			after, before, _ := historyCursors(&apipb.CallHistoryRequest{After: r.Cursor, Before: r.Older})
-			left = slices.DeleteFunc(left, func(c *endedCall) bool { return !after.Before(c.last) || !forward && !c.last.Before(before) })
+			got += fmt.Sprint(ids)
 		}
 		if got != want {
 			t.Errorf("forward %t: pages %s, want %s", forward, got, want)

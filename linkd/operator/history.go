@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -17,7 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// CallHistory implements the call of this name: what the feed still has of calls that are over.
+// CallHistory implements the call of this name: the ended calls that the journals or the feed have.
 func (s *Service) CallHistory(ctx context.Context, req *connect.Request[apipb.CallHistoryRequest]) (*connect.Response[apipb.CallHistoryResponse], error) {
 	return read(ctx, s, req, apipbconnect.OperatorClient.CallHistory, func(v *fsm.State, q *apipb.CallHistoryRequest) (*apipb.CallHistoryResponse, error) {
 		return s.callHistory(ctx, v, q)
@@ -27,84 +29,79 @@ func (s *Service) CallHistory(ctx context.Context, req *connect.Request[apipb.Ca
 func (s *Service) callHistory(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest) (*apipb.CallHistoryResponse, error) {
 	q = proto.CloneOf(q)
 	q.Id = callNumber(v, q.Id)
-	after, before, err := historyCursors(q)
-	if err != nil {
-		return nil, connect.NewError(connect.CodeInvalidArgument, err)
-	}
-	r := &apipb.CallHistoryResponse{Applied: s.applied(v), CursorTooOld: q.After != "" && after.Before(v.Feed().Floor())}
-	calls, err := s.replay(ctx, v, q, r)
-	if err != nil {
-		return nil, err
-	}
-	since := int64(0)
-	if q.LastMs > 0 {
-		since = v.WallMS(s.o.Replica.NowMS()) - q.LastMs
-	}
-	var ended []*endedCall
-	for id, c := range calls {
-		_, alive := v.Call(id)
-		if !alive && !v.IsUnmonitored(id) && c.EndedMs >= since && after.Before(c.last) && (q.Before == "" || c.last.Before(before)) &&
-			(q.Device == "" || slices.Contains(c.ids, v.DeviceID(c.Switch, q.Device))) {
-			ended = append(ended, c)
+	r := &apipb.CallHistoryResponse{Applied: s.applied(v), SinceMs: feedTimeAfter(v.Feed(), v.Feed().Floor())}
+	for sw := range v.Switches() {
+		if j, ok := v.Journal(sw.Name); ok && v.Level() >= levelJournalHistory && cmp.Or(q.Switch, sw.Name) == sw.Name {
+			r.SinceMs = min(cmp.Or(r.SinceMs, j.CoveredMs), j.CoveredMs)
 		}
 	}
-	r.Cursor = v.Feed().Last().String()
-	if v.Feed().Last().Before(after) { // this node is behind the one that issued the cursor
-		r.Cursor = q.After
+	if q.Id != 0 {
+		return r, s.oneEndedCall(ctx, v, q, r)
 	}
-	historyPage(r, ended, int(min(cmp.Or(q.Most, mostEnded), mostAsked)), q.After != "")
-	if q.Id != 0 && len(r.Calls) == 0 {
-		return nil, connect.NewError(connect.CodeNotFound, notOver(v, q.Id, r.SinceMs))
-	}
+	err := s.listHistory(ctx, v, q, r)
 	if len(r.Calls) == 0 {
 		r.EmptyBecause = whyIdle(v, q.Switch, q.Device)
 	}
-	return r, nil
+	return r, err
 }
 
-func historyCursors(q *apipb.CallHistoryRequest) (after, before fsm.Position, err error) {
-	if q.After != "" {
-		after, err = parsePosition(q.After)
-	}
-	if q.Before != "" && err == nil {
-		before, err = parsePosition(q.Before)
-	}
-	return after, before, err
-}
-
-// historyPage puts up to most calls into r, newest first: the oldest ones if forward, else
-// the newest. Calls that ended with the same record share a cursor and stay on one page.
-func historyPage(r *apipb.CallHistoryResponse, ended []*endedCall, most int, forward bool) {
-	slices.SortFunc(ended, func(a, b *endedCall) int {
-		return cmp.Or(cmp.Compare(a.last.Index, b.last.Index), cmp.Compare(a.last.Offset, b.last.Offset), cmp.Compare(a.Id, b.Id))
-	})
-	if !forward {
-		slices.Reverse(ended)
-	}
-	for most < len(ended) && ended[most].last == ended[most-1].last {
-		most++
-	}
-	if r.More = most < len(ended); r.More {
-		if ended = ended[:most]; forward {
-			r.Cursor = ended[most-1].last.String()
-		} else {
-			r.Older = ended[most-1].last.String()
+// oneEndedCall fills r with a call, and with those of its events that the feed still has.
+func (s *Service) oneEndedCall(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse) error {
+	const margin = 60_000 // ms, for the records of its request and its last parties
+	var record *fsmpb.CallRecord
+	fromMS, toMS := int64(0), int64(math.MaxInt64)
+	for sw := range v.Switches() {
+		if c, _ := v.CallRecord(sw.Name, q.Id); c.GetEnded() && cmp.Or(q.Switch, sw.Name) == sw.Name {
+			record, fromMS, toMS = c, c.BeganMs-margin, c.ChangedMs+margin
 		}
 	}
-	for _, c := range ended {
-		r.Calls = append(r.Calls, c.EndedCall)
+	calls, err := s.replay(ctx, v, q, r, fromMS, toMS)
+	c := calls[q.Id]
+	switch {
+	case err != nil:
+		return err
+	case record != nil:
+		c = fromRecord(v, record, c, s.mask(v, record.Switch, q.Numbers))
+	case c == nil || isActive(v, q.Id):
+		return connect.NewError(connect.CodeNotFound, notOver(v, q.Id, r.SinceMs))
 	}
-	if forward {
-		slices.Reverse(r.Calls)
-	}
+	r.Calls, r.Cursor = []*apipb.EndedCall{c.EndedCall}, v.Feed().Last().String()
+	return nil
 }
 
-// replay builds the calls that the feed has records of, ended or not. It sets r.SinceMs and
-// r.Events.
-func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse) (map[uint64]*endedCall, error) {
+func isActive(v *fsm.State, id uint64) bool {
+	_, live := v.Call(id)
+	return live || v.IsUnmonitored(id)
+}
+
+// feedTimeAfter returns the wall time of the record that follows a position, or 0.
+func feedTimeAfter(feed *fsm.Feed, at fsm.Position) (ms int64) {
+	_ = feed.After(at, func(x *fsm.Record) bool {
+		ms = fsm.RecordWallMS(x)
+		return false
+	})
+	return ms
+}
+
+// feedBefore returns a position that precedes the records from a wall time on.
+func feedBefore(feed *fsm.Feed, ms int64) fsm.Position {
+	floor := feed.Floor()
+	earlier := sort.Search(int(feed.Last().Index-floor.Index), func(i int) bool {
+		return feedTimeAfter(feed, fsm.Position{Index: floor.Index + 1 + uint64(i)}) >= ms
+	})
+	if earlier == 0 {
+		return floor
+	}
+	return fsm.Position{Index: floor.Index + uint64(earlier)}
+}
+
+// replay builds the calls that the feed has records of between two wall times, ended or not. It sets r.Events.
+func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse, fromMS, toMS int64) (map[uint64]*endedCall, error) {
 	calls, agents, records := make(map[uint64]*endedCall), make(agentLog), fsm.NewCallHistory(v)
-	_, err := s.readFeed(ctx, v.Feed(), v.Feed().Floor(), func(x *fsm.Record) bool {
-		r.SinceMs = cmp.Or(r.SinceMs, fsm.RecordWallMS(x))
+	_, err := s.readFeed(ctx, v.Feed(), feedBefore(v.Feed(), fromMS), func(x *fsm.Record) bool {
+		if x.GetCall() != nil && fsm.RecordWallMS(x) > toMS {
+			return false
+		}
 		if q.Switch != "" && x.Switch != q.Switch || x.Erased {
 			return true
 		}
@@ -154,7 +151,7 @@ func notOver(v *fsm.State, id uint64, sinceMS int64) error {
 	if v.IsUnmonitored(id) {
 		return fmt.Errorf("call %d is still active, at no monitored device", id)
 	}
-	return fmt.Errorf("unknown call %d: it was erased, or is older than the feed, which reaches back to %s", id, time.UnixMilli(sinceMS).Format(time.DateTime))
+	return fmt.Errorf("unknown call %d: it was erased, or is older than the history, which reaches back to %s", id, time.UnixMilli(sinceMS).Format(time.DateTime))
 }
 
 // endedCall is put together from a call's records.
@@ -163,6 +160,38 @@ type endedCall struct {
 	ids      []string     // its devices, as they are
 	last     fsm.Position // of its last call record
 	answered bool
+
+	record *fsmpb.CallRecord // nil unless it is listed from a journal
+	number uint64            // there
+}
+
+// fromRecord describes a journal's record. e is what the feed still has of the call, or nil.
+func fromRecord(v *fsm.State, c *fsmpb.CallRecord, e *endedCall, mask trace.Mask) *endedCall {
+	shown := func(id uint64) uint64 {
+		if fsm.Restored(id) {
+			return v.PublicCallID(id)
+		}
+		return id
+	}
+	if e == nil {
+		e = &endedCall{EndedCall: &apipb.EndedCall{Id: shown(c.Id), Switch: c.Switch, Into: shown(c.Into)}}
+		if e.Into != 0 {
+			e.How = fmt.Sprintf("continued as call %d", e.Into)
+		}
+	}
+	for _, p := range c.Parties {
+		if !slices.Contains(e.ids, p.Device) {
+			e.ids, e.Devices = append(e.ids, p.Device), append(e.Devices, mask.Device(p.Device))
+		}
+	}
+	if len(e.Names) == 0 {
+		for _, id := range c.SwitchCallIds {
+			e.Names = append(e.Names, &apipb.CallName{Call: id})
+		}
+	}
+	e.EndedMs = c.ChangedMs
+	e.summarise(c, mask)
+	return e
 }
 
 func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {

@@ -47,6 +47,7 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 		look()
 	}
 	j.groups(s.o.Replica.View())
+	j.records(s.o.Replica.View(), r.Applied.NowMs)
 	j.preferredSite(s.o.Replica.View(), s.o.PreferredSite)
 	if r.Leader == "" {
 		j.say("", NoLeader.Finding(Unhealthy, "", "start the nodes that are down, or restore the network between them", "no leader: changes are blocked until a quorum of voters is up"))

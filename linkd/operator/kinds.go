@@ -66,6 +66,8 @@ const (
 	DiskSlow
 	DiskStalled
 	CertificateMismatch
+	recordsShort
+	archiveBehind
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -122,6 +124,8 @@ var kinds = [...]struct{ name, cause string }{
 	PublicNumbersMissing: {driver.PublicNumbersMissing, "configurationOrCustomizationError"},
 	ModuleMissing:        {driver.ModuleMissing, "configurationOrCustomizationError"},
 	AssumptionBroken:     {"assumption_broken", "timingProblem"},
+	recordsShort:         {"records_short", "resourceAtOrNearingCapacity"},
+	archiveBehind:        {"archive_behind", "delayedInformation"},
 	Overloaded:           {"overloaded", "congestion"},
 	SettingsDiffer:       {"settings_differ", "configurationOrCustomizationError"},
 }

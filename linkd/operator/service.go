@@ -50,6 +50,8 @@ type Options struct {
 	BootID  string
 	Replica Replica
 	Log     proposer.Log
+	// EntryBytes is the size of the largest Raft log entry; 0: the default.
+	EntryBytes int
 	// PreferredSite is the node's preferred_site; empty: none.
 	PreferredSite string
 	// Timing and Placement are the node's settings of these names.
@@ -138,6 +140,7 @@ func New(o Options) *Service {
 
 var (
 	_ apipbconnect.OperatorHandler = (*Service)(nil)
+	_ apipbconnect.BackupsHandler  = (*Service)(nil)
 	_ apipbconnect.RecordsHandler  = (*Service)(nil)
 )
 

@@ -87,8 +87,8 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 	for _, text := range append(to.GroupWarnings(), to.SwitchWarnings()...) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
-	if to.Timers.CallRetention != 0 && v.Level() < fsm.LevelRetention {
-		text := fmt.Sprintf("call_retention needs version 0.%d on every node: upgrade them first", fsm.LevelRetention)
+	if name, level := newestSetting(to); v.Level() < level {
+		text := fmt.Sprintf("%s needs version 0.%d on every node: upgrade them first", name, level)
 		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: text}.Error()}
 		return nil, nil
 	}
@@ -109,6 +109,17 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 	return to, nil
 }
 
+// newestSetting returns the limit or timer in use that needs the highest feature level, if one needs any.
+func newestSetting(s *config.Shared) (name string, level uint32) {
+	switch {
+	case s.Limits.CallRecords != fsm.DefaultCallRecords:
+		return "call_records", fsm.LevelRecordLimit
+	case s.Timers.CallRetention != 0:
+		return "call_retention", fsm.LevelRetention
+	}
+	return "", 0
+}
+
 // deletedRecords warns of the changes that delete call records.
 func deletedRecords(v *fsm.State, now, to *config.Shared) (warnings []string) {
 	was, is := now.Timers.CallRetention, to.Timers.CallRetention
@@ -120,6 +131,8 @@ func deletedRecords(v *fsm.State, now, to *config.Shared) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("removing or renaming switch %q deletes its call records and undelivered webhook events", sw.Name))
 		case is != 0 && (was == 0 || is < was):
 			warnings = append(warnings, fmt.Sprintf("call_retention deletes the call records of switch %q that are older than %v", sw.Name, is))
+		case to.Limits.CallRecords < min(now.Limits.CallRecords, int(j.Ended.Last-j.Ended.Floor)):
+			warnings = append(warnings, fmt.Sprintf("call_records deletes all but the newest %d call records of switch %q", to.Limits.CallRecords, sw.Name))
 		}
 	}
 	return warnings

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -33,6 +34,7 @@ func Of(v *fsm.State) *config.Shared {
 		}
 	}
 	clearGrowingLimits(now, s.Limits)
+	s.Limits.CallRecords = cmp.Or(s.Limits.CallRecords, fsm.DefaultCallRecords)
 	for c := range v.Clients() {
 		s.Clients = append(s.Clients, clients.KnownAs(c))
 	}

@@ -84,7 +84,7 @@ type limit struct {
 func limits(of *fsmpb.Settings, l *config.Limits, t *config.Timers) []limit {
 	return []limit{
 		{&of.FeedRecords, &l.FeedRecords}, {&of.FeedBytes, &l.FeedBytes}, {&of.Sessions, &l.Sessions}, {&of.MonitorsPerSession, &l.MonitorsPerSession},
-		{&of.Intents, &l.Intents}, {&of.CallDataBytes, &l.CallDataBytes},
+		{&of.Intents, &l.Intents}, {&of.CallDataBytes, &l.CallDataBytes}, {&of.CallRecords, &l.CallRecords},
 		{&of.TombstoneMs, &t.Tombstone}, {&of.UnclaimedMs, &t.UnclaimedMonitors}, {&of.IntentMs, &t.Request}, {&of.RouteMs, &t.RouteReply},
 		{&of.StuckAlertingMs, &t.StuckAlerting}, {&of.StuckQueuedMs, &t.StuckQueued}, {&of.StuckHeldMs, &t.StuckHeld}, {&of.StuckConnectedMs, &t.StuckConnected},
 		{&of.CallRetentionMs, &t.CallRetention},
@@ -102,6 +102,9 @@ func Settings(s *config.Shared) *fsmpb.Settings {
 func settings(s *config.Shared, out *fsmpb.Settings) {
 	stored := *s.Limits
 	out.Fixed = fixLimits(&stored)
+	if stored.CallRecords == fsm.DefaultCallRecords {
+		stored.CallRecords = 0 // which every feature level has
+	}
 	for _, l := range limits(out, &stored, s.Timers) {
 		var n int64
 		switch v := l.file.(type) {

@@ -28,7 +28,7 @@ func bound(s connect.Spec) []connect.HandlerOption {
 	switch s.Procedure {
 	case apipbconnect.OperatorPutDevicesProcedure, apipbconnect.OperatorDeleteDevicesProcedure:
 		return []connect.HandlerOption{connect.WithReadMaxBytes(maxMessage), countingCodecs()}
-	case apipbconnect.OperatorApplyProcedure:
+	case apipbconnect.OperatorApplyProcedure, apipbconnect.BackupsRestoreProcedure:
 		return []connect.HandlerOption{connect.WithReadMaxBytes(maxMessage)}
 	}
 	return []connect.HandlerOption{connect.WithReadMaxBytes(maxQuestion)}
@@ -47,13 +47,16 @@ var quickly = connect.WithCompression("gzip",
 		return w
 	})
 
-// NewHandler serves svc under the Operator's paths, and under those of Records if it implements that.
+// NewHandler serves svc under the Operator's paths, and under those of the other services that it implements.
 func NewHandler(svc Service, opts ...connect.HandlerOption) http.Handler {
 	opts = append([]connect.HandlerOption{connect.WithConditionalHandlerOptions(bound), connect.WithCompressMinBytes(1 << 10), quickly}, opts...)
 	mux := http.NewServeMux()
 	mux.Handle(apipbconnect.NewOperatorHandler(svc, opts...))
 	if records, ok := svc.(apipbconnect.RecordsHandler); ok {
 		mux.Handle(apipbconnect.NewRecordsHandler(records, opts...))
+	}
+	if backups, ok := svc.(apipbconnect.BackupsHandler); ok {
+		mux.Handle(apipbconnect.NewBackupsHandler(backups, opts...))
 	}
 	return mux
 }

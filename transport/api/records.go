@@ -10,12 +10,13 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
 
-// NewNodeClient returns a client of one node that is also an apipbconnect.RecordsClient.
+// NewNodeClient returns a client of one node that is also an apipbconnect.RecordsClient and BackupsClient.
 func NewNodeClient(c connect.HTTPClient, url string, opts ...connect.ClientOption) apipbconnect.OperatorClient {
 	return struct {
 		apipbconnect.OperatorClient
 		apipbconnect.RecordsClient
-	}{apipbconnect.NewOperatorClient(c, url, opts...), apipbconnect.NewRecordsClient(c, url, opts...)}
+		apipbconnect.BackupsClient
+	}{apipbconnect.NewOperatorClient(c, url, opts...), apipbconnect.NewRecordsClient(c, url, opts...), apipbconnect.NewBackupsClient(c, url, opts...)}
 }
 
 // EraseCallsAt sends the request to one node, whose client must come from NewNodeClient.

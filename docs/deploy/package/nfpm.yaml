@@ -21,6 +21,8 @@ contents:
     expand: true
   - src: docs/deploy/package/holdline.service
     dst: /usr/lib/systemd/system/holdline.service
+  - src: docs/deploy/package/holdline-archive.service
+    dst: /usr/lib/systemd/system/holdline-archive.service
   - src: dist/holdline@.service
     dst: /usr/lib/systemd/system/holdline@.service
   - src: dist/man/linkd.8.gz

@@ -5,8 +5,8 @@ set -e
 case $1 in
 remove | 0)
 	if [ -d /run/systemd/system ]; then
-		systemctl stop holdline 'holdline@*'
-		systemctl disable holdline holdline@.service
+		systemctl stop holdline 'holdline@*' holdline-archive
+		systemctl disable holdline holdline@.service holdline-archive
 	fi
 	;;
 esac

@@ -171,6 +171,7 @@ limits {
   monitors_per_session = 34
   intents              = 56
   call_data_bytes      = 1024
+  call_records         = 2000
   handshakes_pending   = 8
 }
 

@@ -7181,6 +7181,7 @@ type CallHistoryResponse struct {
 	More          bool                   `protobuf:"varint,17,opt,name=more,proto3" json:"more,omitempty"`                                       // calls were left out because of most
 	CursorTooOld  bool                   `protobuf:"varint,18,opt,name=cursor_too_old,json=cursorTooOld,proto3" json:"cursor_too_old,omitempty"` // the feed no longer reaches back to after: calls may be missing
 	EmptyBecause  string                 `protobuf:"bytes,19,opt,name=empty_because,json=emptyBecause,proto3" json:"empty_because,omitempty"`    // as in CallsResponse
+	Coverage      *HistoryCoverage       `protobuf:"bytes,20,opt,name=coverage,proto3" json:"coverage,omitempty"`                                // absent unless a listed switch has a journal
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7278,6 +7279,142 @@ func (x *CallHistoryResponse) GetEmptyBecause() string {
 	return ""
 }
 
+func (x *CallHistoryResponse) GetCoverage() *HistoryCoverage {
+	if x != nil {
+		return x.Coverage
+	}
+	return nil
+}
+
+// HistoryCoverage says whether the journals have every call of the period, as the JSON API does.
+type HistoryCoverage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CountedFromMs int64                  `protobuf:"varint,1,opt,name=counted_from_ms,json=countedFromMs,proto3" json:"counted_from_ms,omitempty"`
+	Complete      bool                   `protobuf:"varint,2,opt,name=complete,proto3" json:"complete,omitempty"`
+	Gaps          []*HistoryGap          `protobuf:"bytes,3,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryCoverage) Reset() {
+	*x = HistoryCoverage{}
+	mi := &file_api_proto_msgTypes[91]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryCoverage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryCoverage) ProtoMessage() {}
+
+func (x *HistoryCoverage) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[91]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryCoverage.ProtoReflect.Descriptor instead.
+func (*HistoryCoverage) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{91}
+}
+
+func (x *HistoryCoverage) GetCountedFromMs() int64 {
+	if x != nil {
+		return x.CountedFromMs
+	}
+	return 0
+}
+
+func (x *HistoryCoverage) GetComplete() bool {
+	if x != nil {
+		return x.Complete
+	}
+	return false
+}
+
+func (x *HistoryCoverage) GetGaps() []*HistoryGap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+type HistoryGap struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	FromMs        int64                  `protobuf:"varint,3,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs          int64                  `protobuf:"varint,4,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryGap) Reset() {
+	*x = HistoryGap{}
+	mi := &file_api_proto_msgTypes[92]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryGap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryGap) ProtoMessage() {}
+
+func (x *HistoryGap) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[92]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryGap.ProtoReflect.Descriptor instead.
+func (*HistoryGap) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{92}
+}
+
+func (x *HistoryGap) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *HistoryGap) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *HistoryGap) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *HistoryGap) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
 type EndedCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -7309,7 +7446,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7321,7 +7458,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7334,7 +7471,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{91}
+	return file_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *EndedCall) GetId() uint64 {
@@ -7511,7 +7648,7 @@ type EraseCallsRequest struct {
 
 func (x *EraseCallsRequest) Reset() {
 	*x = EraseCallsRequest{}
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7523,7 +7660,7 @@ func (x *EraseCallsRequest) String() string {
 func (*EraseCallsRequest) ProtoMessage() {}
 
 func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7536,7 +7673,7 @@ func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsRequest.ProtoReflect.Descriptor instead.
 func (*EraseCallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{92}
+	return file_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *EraseCallsRequest) GetNumber() string {
@@ -7579,7 +7716,7 @@ type EraseCallsResponse struct {
 
 func (x *EraseCallsResponse) Reset() {
 	*x = EraseCallsResponse{}
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7591,7 +7728,7 @@ func (x *EraseCallsResponse) String() string {
 func (*EraseCallsResponse) ProtoMessage() {}
 
 func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7604,7 +7741,7 @@ func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsResponse.ProtoReflect.Descriptor instead.
 func (*EraseCallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{93}
+	return file_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *EraseCallsResponse) GetCalls() uint32 {
@@ -7635,6 +7772,385 @@ func (x *EraseCallsResponse) GetActive() []uint64 {
 	return nil
 }
 
+type BackupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupRequest) Reset() {
+	*x = BackupRequest{}
+	mi := &file_api_proto_msgTypes[96]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupRequest) ProtoMessage() {}
+
+func (x *BackupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[96]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
+func (*BackupRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{96}
+}
+
+func (x *BackupRequest) GetStale() bool {
+	if x != nil {
+		return x.Stale
+	}
+	return false
+}
+
+// BackupPart is also the unit of a backup file. Only the first part has a header. The others are in the
+// order in which they are restored.
+type BackupPart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Header        *BackupHeader          `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`    // an encoded holdline.fsm.v1.Restore
+	Calls         uint32                 `protobuf:"varint,3,opt,name=calls,proto3" json:"calls,omitempty"` // in data
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupPart) Reset() {
+	*x = BackupPart{}
+	mi := &file_api_proto_msgTypes[97]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupPart) ProtoMessage() {}
+
+func (x *BackupPart) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[97]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
+func (*BackupPart) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{97}
+}
+
+func (x *BackupPart) GetHeader() *BackupHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *BackupPart) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *BackupPart) GetCalls() uint32 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+type BackupHeader struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Level         uint32                 `protobuf:"varint,1,opt,name=level,proto3" json:"level,omitempty"` // the cluster's feature level
+	ClusterId     string                 `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	TimeMs        int64                  `protobuf:"varint,3,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Calls         uint32                 `protobuf:"varint,4,opt,name=calls,proto3" json:"calls,omitempty"` // in all parts, like tokens
+	Tokens        uint32                 `protobuf:"varint,5,opt,name=tokens,proto3" json:"tokens,omitempty"`
+	Configuration string                 `protobuf:"bytes,6,opt,name=configuration,proto3" json:"configuration,omitempty"` // as Export writes it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupHeader) Reset() {
+	*x = BackupHeader{}
+	mi := &file_api_proto_msgTypes[98]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupHeader) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupHeader) ProtoMessage() {}
+
+func (x *BackupHeader) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[98]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
+func (*BackupHeader) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{98}
+}
+
+func (x *BackupHeader) GetLevel() uint32 {
+	if x != nil {
+		return x.Level
+	}
+	return 0
+}
+
+func (x *BackupHeader) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *BackupHeader) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *BackupHeader) GetCalls() uint32 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *BackupHeader) GetTokens() uint32 {
+	if x != nil {
+		return x.Tokens
+	}
+	return 0
+}
+
+func (x *BackupHeader) GetConfiguration() string {
+	if x != nil {
+		return x.Configuration
+	}
+	return ""
+}
+
+// Restore restores one part, after Apply has restored the configuration. Repeating it is harmless.
+type RestoreRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Level         uint32                 `protobuf:"varint,1,opt,name=level,proto3" json:"level,omitempty"` // of the header
+	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Rebind        bool                   `protobuf:"varint,4,opt,name=rebind,proto3" json:"rebind,omitempty"` // confirms that applications' tokens of another cluster secret are bound to this one
+	SkipTokens    bool                   `protobuf:"varint,5,opt,name=skip_tokens,json=skipTokens,proto3" json:"skip_tokens,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreRequest) Reset() {
+	*x = RestoreRequest{}
+	mi := &file_api_proto_msgTypes[99]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreRequest) ProtoMessage() {}
+
+func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[99]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
+func (*RestoreRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{99}
+}
+
+func (x *RestoreRequest) GetLevel() uint32 {
+	if x != nil {
+		return x.Level
+	}
+	return 0
+}
+
+func (x *RestoreRequest) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *RestoreRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *RestoreRequest) GetRebind() bool {
+	if x != nil {
+		return x.Rebind
+	}
+	return false
+}
+
+func (x *RestoreRequest) GetSkipTokens() bool {
+	if x != nil {
+		return x.SkipTokens
+	}
+	return false
+}
+
+type RestoreResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Calls         uint32                 `protobuf:"varint,1,opt,name=calls,proto3" json:"calls,omitempty"` // of the part, which the cluster has afterwards; 0 in a dry run
+	Tokens        []*RestoredToken       `protobuf:"bytes,2,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreResponse) Reset() {
+	*x = RestoreResponse{}
+	mi := &file_api_proto_msgTypes[100]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreResponse) ProtoMessage() {}
+
+func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[100]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
+func (*RestoreResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{100}
+}
+
+func (x *RestoreResponse) GetCalls() uint32 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *RestoreResponse) GetTokens() []*RestoredToken {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+type RestoredToken struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Action        string                 `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
+	Note          string                 `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoredToken) Reset() {
+	*x = RestoredToken{}
+	mi := &file_api_proto_msgTypes[101]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoredToken) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoredToken) ProtoMessage() {}
+
+func (x *RestoredToken) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[101]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoredToken.ProtoReflect.Descriptor instead.
+func (*RestoredToken) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{101}
+}
+
+func (x *RestoredToken) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RestoredToken) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *RestoredToken) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
 // LogLevel shows or changes what nodes log, until that time is over or they end.
 type LogLevelRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7648,7 +8164,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7660,7 +8176,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7673,7 +8189,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{94}
+	return file_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -7713,7 +8229,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7725,7 +8241,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7738,7 +8254,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{95}
+	return file_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -7761,7 +8277,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7773,7 +8289,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7786,7 +8302,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{96}
+	return file_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -7835,7 +8351,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7847,7 +8363,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7860,7 +8376,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{97}
+	return file_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -7889,7 +8405,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7901,7 +8417,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7914,7 +8430,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{98}
+	return file_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -8562,7 +9078,7 @@ const file_api_proto_rawDesc = "" +
 	"\x04most\x18\x06 \x01(\rR\x04most\x12\x18\n" +
 	"\anumbers\x18\a \x01(\bR\anumbers\x12\x14\n" +
 	"\x05after\x18\x12 \x01(\tR\x05after\x12\x16\n" +
-	"\x06before\x18\x13 \x01(\tR\x06before\"\xd8\x02\n" +
+	"\x06before\x18\x13 \x01(\tR\x06before\"\x96\x03\n" +
 	"\x13CallHistoryResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x120\n" +
 	"\x05calls\x18\x02 \x03(\v2\x1a.holdline.api.v1.EndedCallR\x05calls\x12\x19\n" +
@@ -8572,7 +9088,18 @@ const file_api_proto_rawDesc = "" +
 	"\x05older\x18\x10 \x01(\tR\x05older\x12\x12\n" +
 	"\x04more\x18\x11 \x01(\bR\x04more\x12$\n" +
 	"\x0ecursor_too_old\x18\x12 \x01(\bR\fcursorTooOld\x12#\n" +
-	"\rempty_because\x18\x13 \x01(\tR\femptyBecause\"\xe6\x04\n" +
+	"\rempty_because\x18\x13 \x01(\tR\femptyBecause\x12<\n" +
+	"\bcoverage\x18\x14 \x01(\v2 .holdline.api.v1.HistoryCoverageR\bcoverage\"\x86\x01\n" +
+	"\x0fHistoryCoverage\x12&\n" +
+	"\x0fcounted_from_ms\x18\x01 \x01(\x03R\rcountedFromMs\x12\x1a\n" +
+	"\bcomplete\x18\x02 \x01(\bR\bcomplete\x12/\n" +
+	"\x04gaps\x18\x03 \x03(\v2\x1b.holdline.api.v1.HistoryGapR\x04gaps\"j\n" +
+	"\n" +
+	"HistoryGap\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x17\n" +
+	"\afrom_ms\x18\x03 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x04 \x01(\x03R\x04toMs\"\xe6\x04\n" +
 	"\tEndedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -8610,7 +9137,36 @@ const file_api_proto_rawDesc = "" +
 	"\x05calls\x18\x01 \x01(\rR\x05calls\x12\x16\n" +
 	"\x06events\x18\x02 \x01(\rR\x06events\x12\x18\n" +
 	"\anumbers\x18\x03 \x03(\tR\anumbers\x12\x16\n" +
-	"\x06active\x18\x04 \x03(\x04R\x06active\"h\n" +
+	"\x06active\x18\x04 \x03(\x04R\x06active\"%\n" +
+	"\rBackupRequest\x12\x14\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\"m\n" +
+	"\n" +
+	"BackupPart\x125\n" +
+	"\x06header\x18\x01 \x01(\v2\x1d.holdline.api.v1.BackupHeaderR\x06header\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\x12\x14\n" +
+	"\x05calls\x18\x03 \x01(\rR\x05calls\"\xb0\x01\n" +
+	"\fBackupHeader\x12\x14\n" +
+	"\x05level\x18\x01 \x01(\rR\x05level\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x02 \x01(\tR\tclusterId\x12\x17\n" +
+	"\atime_ms\x18\x03 \x01(\x03R\x06timeMs\x12\x14\n" +
+	"\x05calls\x18\x04 \x01(\rR\x05calls\x12\x16\n" +
+	"\x06tokens\x18\x05 \x01(\rR\x06tokens\x12$\n" +
+	"\rconfiguration\x18\x06 \x01(\tR\rconfiguration\"\x8c\x01\n" +
+	"\x0eRestoreRequest\x12\x14\n" +
+	"\x05level\x18\x01 \x01(\rR\x05level\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\x12\x17\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x16\n" +
+	"\x06rebind\x18\x04 \x01(\bR\x06rebind\x12\x1f\n" +
+	"\vskip_tokens\x18\x05 \x01(\bR\n" +
+	"skipTokens\"_\n" +
+	"\x0fRestoreResponse\x12\x14\n" +
+	"\x05calls\x18\x01 \x01(\rR\x05calls\x126\n" +
+	"\x06tokens\x18\x02 \x03(\v2\x1e.holdline.api.v1.RestoredTokenR\x06tokens\"O\n" +
+	"\rRestoredToken\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06action\x18\x02 \x01(\tR\x06action\x12\x12\n" +
+	"\x04note\x18\x03 \x01(\tR\x04note\"h\n" +
 	"\x0fLogLevelRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\tR\x05level\x12\x15\n" +
@@ -8666,7 +9222,10 @@ const file_api_proto_rawDesc = "" +
 	"\x05Debug\x12\x1d.holdline.api.v1.DebugRequest\x1a\x1a.holdline.api.v1.DebugFile0\x012`\n" +
 	"\aRecords\x12U\n" +
 	"\n" +
-	"EraseCalls\x12\".holdline.api.v1.EraseCallsRequest\x1a#.holdline.api.v1.EraseCallsResponseB2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
+	"EraseCalls\x12\".holdline.api.v1.EraseCallsRequest\x1a#.holdline.api.v1.EraseCallsResponse2\xa0\x01\n" +
+	"\aBackups\x12G\n" +
+	"\x06Backup\x12\x1e.holdline.api.v1.BackupRequest\x1a\x1b.holdline.api.v1.BackupPart0\x01\x12L\n" +
+	"\aRestore\x12\x1f.holdline.api.v1.RestoreRequest\x1a .holdline.api.v1.RestoreResponseB2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
 
 var (
 	file_api_proto_rawDescOnce sync.Once
@@ -8681,7 +9240,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 99)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 107)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -8775,148 +9334,164 @@ var file_api_proto_goTypes = []any{
 	(*TraceField)(nil),             // 89: holdline.api.v1.TraceField
 	(*CallHistoryRequest)(nil),     // 90: holdline.api.v1.CallHistoryRequest
 	(*CallHistoryResponse)(nil),    // 91: holdline.api.v1.CallHistoryResponse
-	(*EndedCall)(nil),              // 92: holdline.api.v1.EndedCall
-	(*EraseCallsRequest)(nil),      // 93: holdline.api.v1.EraseCallsRequest
-	(*EraseCallsResponse)(nil),     // 94: holdline.api.v1.EraseCallsResponse
-	(*LogLevelRequest)(nil),        // 95: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 96: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 97: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 98: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 99: holdline.api.v1.DebugFile
+	(*HistoryCoverage)(nil),        // 92: holdline.api.v1.HistoryCoverage
+	(*HistoryGap)(nil),             // 93: holdline.api.v1.HistoryGap
+	(*EndedCall)(nil),              // 94: holdline.api.v1.EndedCall
+	(*EraseCallsRequest)(nil),      // 95: holdline.api.v1.EraseCallsRequest
+	(*EraseCallsResponse)(nil),     // 96: holdline.api.v1.EraseCallsResponse
+	(*BackupRequest)(nil),          // 97: holdline.api.v1.BackupRequest
+	(*BackupPart)(nil),             // 98: holdline.api.v1.BackupPart
+	(*BackupHeader)(nil),           // 99: holdline.api.v1.BackupHeader
+	(*RestoreRequest)(nil),         // 100: holdline.api.v1.RestoreRequest
+	(*RestoreResponse)(nil),        // 101: holdline.api.v1.RestoreResponse
+	(*RestoredToken)(nil),          // 102: holdline.api.v1.RestoredToken
+	(*LogLevelRequest)(nil),        // 103: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 104: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 105: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 106: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 107: holdline.api.v1.DebugFile
 }
 var file_api_proto_depIdxs = []int32{
-	3,  // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
-	9,  // 1: holdline.api.v1.StatusResponse.members:type_name -> holdline.api.v1.Member
-	12, // 2: holdline.api.v1.StatusResponse.switches:type_name -> holdline.api.v1.SwitchStatus
-	8,  // 3: holdline.api.v1.StatusResponse.counters:type_name -> holdline.api.v1.Counter
-	11, // 4: holdline.api.v1.StatusResponse.findings:type_name -> holdline.api.v1.Finding
-	32, // 5: holdline.api.v1.StatusResponse.links:type_name -> holdline.api.v1.LinkInfo
-	6,  // 6: holdline.api.v1.StatusResponse.survival:type_name -> holdline.api.v1.Survival
-	7,  // 7: holdline.api.v1.Survival.losses:type_name -> holdline.api.v1.Loss
-	10, // 8: holdline.api.v1.Member.unreached:type_name -> holdline.api.v1.Unreached
-	11, // 9: holdline.api.v1.Member.findings:type_name -> holdline.api.v1.Finding
-	3,  // 10: holdline.api.v1.AlarmsResponse.applied:type_name -> holdline.api.v1.Applied
-	15, // 11: holdline.api.v1.AlarmsResponse.alarms:type_name -> holdline.api.v1.AlarmInfo
-	3,  // 12: holdline.api.v1.FailoverResponse.applied:type_name -> holdline.api.v1.Applied
-	24, // 13: holdline.api.v1.FailoverResponse.failover:type_name -> holdline.api.v1.FailoverInfo
-	26, // 14: holdline.api.v1.FailoverInfo.steps:type_name -> holdline.api.v1.FailoverStep
-	25, // 15: holdline.api.v1.FailoverInfo.gaps:type_name -> holdline.api.v1.FailoverGap
-	3,  // 16: holdline.api.v1.RatesResponse.applied:type_name -> holdline.api.v1.Applied
-	29, // 17: holdline.api.v1.RatesResponse.switches:type_name -> holdline.api.v1.SwitchRates
-	3,  // 18: holdline.api.v1.LinksResponse.applied:type_name -> holdline.api.v1.Applied
-	32, // 19: holdline.api.v1.LinksResponse.links:type_name -> holdline.api.v1.LinkInfo
-	33, // 20: holdline.api.v1.LinkInfo.broken_assumptions:type_name -> holdline.api.v1.BrokenAssumption
-	0,  // 21: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
-	2,  // 22: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 23: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
-	38, // 24: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
-	40, // 25: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
-	41, // 26: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
-	39, // 27: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
-	2,  // 28: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 29: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
-	44, // 30: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
-	46, // 31: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
-	47, // 32: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
-	45, // 33: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
-	44, // 34: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
-	49, // 35: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
-	51, // 36: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	51, // 37: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	3,  // 38: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
-	56, // 39: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
-	2,  // 40: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 41: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
-	2,  // 42: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 43: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
-	61, // 44: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
-	2,  // 45: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 46: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
-	64, // 47: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
-	2,  // 48: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 49: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
-	67, // 50: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
-	2,  // 51: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 52: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
-	70, // 53: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
-	75, // 54: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
-	3,  // 55: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
-	80, // 56: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
-	80, // 57: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	87, // 58: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
-	88, // 59: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
-	89, // 60: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
-	2,  // 61: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 62: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
-	92, // 63: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
-	74, // 64: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
-	40, // 65: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	97, // 66: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	4,  // 67: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	13, // 68: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	16, // 69: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	18, // 70: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	20, // 71: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	22, // 72: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	27, // 73: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	30, // 74: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	34, // 75: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	36, // 76: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	42, // 77: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	48, // 78: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	52, // 79: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	59, // 80: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	62, // 81: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	65, // 82: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	68, // 83: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	54, // 84: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	57, // 85: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	71, // 86: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	73, // 87: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	76, // 88: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	78, // 89: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	81, // 90: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	83, // 91: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	85, // 92: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	90, // 93: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	95, // 94: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	98, // 95: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	93, // 96: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
-	5,  // 97: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	14, // 98: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	17, // 99: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	19, // 100: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	21, // 101: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	23, // 102: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	28, // 103: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	31, // 104: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	35, // 105: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	37, // 106: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	43, // 107: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	50, // 108: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	53, // 109: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	60, // 110: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	63, // 111: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	66, // 112: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	69, // 113: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	55, // 114: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	58, // 115: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	72, // 116: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	74, // 117: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	77, // 118: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	79, // 119: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	82, // 120: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	84, // 121: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	86, // 122: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	91, // 123: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	96, // 124: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	99, // 125: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	94, // 126: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	97, // [97:127] is the sub-list for method output_type
-	67, // [67:97] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	3,   // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
+	9,   // 1: holdline.api.v1.StatusResponse.members:type_name -> holdline.api.v1.Member
+	12,  // 2: holdline.api.v1.StatusResponse.switches:type_name -> holdline.api.v1.SwitchStatus
+	8,   // 3: holdline.api.v1.StatusResponse.counters:type_name -> holdline.api.v1.Counter
+	11,  // 4: holdline.api.v1.StatusResponse.findings:type_name -> holdline.api.v1.Finding
+	32,  // 5: holdline.api.v1.StatusResponse.links:type_name -> holdline.api.v1.LinkInfo
+	6,   // 6: holdline.api.v1.StatusResponse.survival:type_name -> holdline.api.v1.Survival
+	7,   // 7: holdline.api.v1.Survival.losses:type_name -> holdline.api.v1.Loss
+	10,  // 8: holdline.api.v1.Member.unreached:type_name -> holdline.api.v1.Unreached
+	11,  // 9: holdline.api.v1.Member.findings:type_name -> holdline.api.v1.Finding
+	3,   // 10: holdline.api.v1.AlarmsResponse.applied:type_name -> holdline.api.v1.Applied
+	15,  // 11: holdline.api.v1.AlarmsResponse.alarms:type_name -> holdline.api.v1.AlarmInfo
+	3,   // 12: holdline.api.v1.FailoverResponse.applied:type_name -> holdline.api.v1.Applied
+	24,  // 13: holdline.api.v1.FailoverResponse.failover:type_name -> holdline.api.v1.FailoverInfo
+	26,  // 14: holdline.api.v1.FailoverInfo.steps:type_name -> holdline.api.v1.FailoverStep
+	25,  // 15: holdline.api.v1.FailoverInfo.gaps:type_name -> holdline.api.v1.FailoverGap
+	3,   // 16: holdline.api.v1.RatesResponse.applied:type_name -> holdline.api.v1.Applied
+	29,  // 17: holdline.api.v1.RatesResponse.switches:type_name -> holdline.api.v1.SwitchRates
+	3,   // 18: holdline.api.v1.LinksResponse.applied:type_name -> holdline.api.v1.Applied
+	32,  // 19: holdline.api.v1.LinksResponse.links:type_name -> holdline.api.v1.LinkInfo
+	33,  // 20: holdline.api.v1.LinkInfo.broken_assumptions:type_name -> holdline.api.v1.BrokenAssumption
+	0,   // 21: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
+	2,   // 22: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 23: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
+	38,  // 24: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
+	40,  // 25: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
+	41,  // 26: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
+	39,  // 27: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
+	2,   // 28: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 29: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
+	44,  // 30: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
+	46,  // 31: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
+	47,  // 32: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
+	45,  // 33: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
+	44,  // 34: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
+	49,  // 35: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
+	51,  // 36: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	51,  // 37: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	3,   // 38: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
+	56,  // 39: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
+	2,   // 40: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 41: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
+	2,   // 42: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 43: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
+	61,  // 44: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
+	2,   // 45: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 46: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
+	64,  // 47: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
+	2,   // 48: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 49: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
+	67,  // 50: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
+	2,   // 51: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 52: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
+	70,  // 53: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
+	75,  // 54: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
+	3,   // 55: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
+	80,  // 56: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
+	80,  // 57: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	87,  // 58: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
+	88,  // 59: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
+	89,  // 60: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
+	2,   // 61: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 62: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
+	94,  // 63: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
+	74,  // 64: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
+	92,  // 65: holdline.api.v1.CallHistoryResponse.coverage:type_name -> holdline.api.v1.HistoryCoverage
+	93,  // 66: holdline.api.v1.HistoryCoverage.gaps:type_name -> holdline.api.v1.HistoryGap
+	40,  // 67: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
+	99,  // 68: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
+	102, // 69: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
+	105, // 70: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	4,   // 71: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	13,  // 72: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	16,  // 73: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	18,  // 74: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	20,  // 75: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	22,  // 76: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	27,  // 77: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	30,  // 78: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	34,  // 79: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	36,  // 80: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	42,  // 81: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	48,  // 82: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	52,  // 83: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	59,  // 84: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	62,  // 85: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	65,  // 86: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	68,  // 87: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	54,  // 88: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	57,  // 89: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	71,  // 90: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	73,  // 91: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	76,  // 92: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	78,  // 93: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	81,  // 94: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	83,  // 95: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	85,  // 96: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	90,  // 97: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	103, // 98: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	106, // 99: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	95,  // 100: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
+	97,  // 101: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
+	100, // 102: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
+	5,   // 103: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	14,  // 104: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	17,  // 105: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	19,  // 106: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	21,  // 107: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	23,  // 108: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	28,  // 109: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	31,  // 110: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	35,  // 111: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	37,  // 112: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	43,  // 113: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	50,  // 114: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	53,  // 115: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	60,  // 116: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	63,  // 117: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	66,  // 118: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	69,  // 119: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	55,  // 120: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	58,  // 121: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	72,  // 122: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	74,  // 123: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	77,  // 124: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	79,  // 125: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	82,  // 126: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	84,  // 127: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	86,  // 128: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	91,  // 129: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	104, // 130: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	107, // 131: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	96,  // 132: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	98,  // 133: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
+	101, // 134: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
+	103, // [103:135] is the sub-list for method output_type
+	71,  // [71:103] is the sub-list for method input_type
+	71,  // [71:71] is the sub-list for extension type_name
+	71,  // [71:71] is the sub-list for extension extendee
+	0,   // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -8930,9 +9505,9 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   99,
+			NumMessages:   107,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   3,
 		},
 		GoTypes:           file_api_proto_goTypes,
 		DependencyIndexes: file_api_proto_depIdxs,

@@ -113,6 +113,8 @@ func credentialOf(r *http.Request) string {
 // neededRight is the right that a request needs.
 func neededRight(r *http.Request) clients.Right {
 	switch {
+	case strings.HasPrefix(r.Pattern, archivePath):
+		return clients.MayArchive
 	case r.Method == http.MethodGet:
 		return clients.MayMonitor
 	case r.Pattern == tokensPath:
@@ -132,6 +134,8 @@ func (s *Server) authorise(q *request, credential string) (p *problem) {
 		return unauthorised("call control needs a token: create one with linkctl token create --role application")
 	case right == clients.MayDelegate:
 		return unauthorised("creating a token needs a token from linkctl token create --role application")
+	case right == clients.MayArchive:
+		return unauthorised("an archive needs a token: create one with linkctl client add --token --may archive NAME")
 	case s.mayBeFromPage(q.Request):
 		return unauthorised("a request from a web page, or to a host name that is not in host_names, needs a token")
 	}

@@ -219,6 +219,7 @@ func TestDescriptionMatchesTheCode(t *testing.T) {
 		"EndedCallPage": endedPage{}, "Done": done{}, "Problem": problem{},
 		"Visit": appevent.Visit{}, "Membership": appevent.Membership{}, "Queues": report.Queues{}, "Queue": report.Queue{},
 		"Bucket": report.Bucket{}, "Backlog": report.Backlog{}, "Staff": report.Staff{}, "Figures": report.Figures{},
+		"Coverage": report.Coverage{}, "ArchivePage": report.ArchivePage{},
 	} {
 		var fields []string
 		for f := range reflect.TypeOf(value).Fields() {

@@ -1,16 +1,11 @@
 package appserver
 
 import (
-	"fmt"
-	"net/http"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	"github.com/holdline/holdline/linkd/internal/apps/report"
-	"github.com/holdline/holdline/transport/textfile"
 )
 
 // The number of ended calls on a page.
@@ -23,9 +18,11 @@ type endedPage struct {
 	Older        string           `json:"older,omitempty"`
 	More         bool             `json:"more"`
 	CursorTooOld bool             `json:"cursor_too_old"`
+	report.Coverage
 }
 
-// endedCalls lists the matching calls that ended after a cursor, or else the newest ones before one.
+// endedCalls lists the matching calls that ended after a cursor, or else the newest ones before one. A CSV
+// without a limit has them all.
 func (s *Server) endedCalls(q *request) (any, *problem) {
 	w, bad := q.viewer("after", "before", "limit", "format", "from", "to", "number", "queue", "outcome", "direction", "switch_call_id", "called_back")
 	if bad != nil {
@@ -49,13 +46,20 @@ func (s *Server) endedCalls(q *request) (any, *problem) {
 			p.reject("specify either after or before, with a cursor that this list returned")
 		}
 	}
-	page, forward := new(endedPage), p.Has("after")
+	page := &endedPage{Coverage: report.Coverage{Complete: true, Gaps: []report.Gap{}}}
+	whole := asCSV && !p.Has("limit") && !p.Has("before")
+	forward := whole || p.Has("after")
 	var searches []*endedSearch
 	for q := range q.each() {
 		x := newEndedSearch(q, cursors)
 		own := filter
 		own.Viewer.Switch = q.sw
-		x.run = func(limit int) { x.Found = s.sources.of(q.sw).index.Search(q.v, own, x.at, forward, limit) }
+		search := s.sources.of(q.sw).index.NewSearch(q.v, own)
+		x.run = func(limit int) { x.Found = search(x.at, forward, limit) }
+		if whole && cursors == nil {
+			x.at = x.kept.Floor
+		}
+		page.Join(report.CoverageOf(q.journal, filter.Period))
 		searches, page.CursorTooOld = append(searches, x), page.CursorTooOld || x.tooOld
 	}
 	if cursors != nil && !slices.ContainsFunc(searches, func(x *endedSearch) bool { return x.known }) { // of another cluster or epoch
@@ -67,9 +71,12 @@ func (s *Server) endedCalls(q *request) (any, *problem) {
 	if p.problem != nil {
 		return nil, p.problem
 	}
+	if whole {
+		return s.wholeCSV(searches, page.Coverage), nil
+	}
 	page.fill(searches, forward, limit)
 	if asCSV {
-		return page.csv(q), nil
+		return page.csv(), nil
 	}
 	return page, nil
 }
@@ -88,8 +95,7 @@ type endedSearch struct {
 
 // newEndedSearch starts at a switch's place in some cursors, or without any at its newest call.
 func newEndedSearch(q *request, cursors appevent.Cursors) *endedSearch {
-	// These cursors count calls, not events, so they have an origin of their own.
-	x := &endedSearch{origin: q.cursor(0).Origin + 1, kept: q.journal.Ended, at: q.journal.Ended.Last}
+	x := &endedSearch{origin: appevent.EndedOrigin(q.v, q.journal), kept: q.journal.Ended, at: q.journal.Ended.Last}
 	if at := cursors.Of(x.origin); cursors != nil { // a switch that they lack is new, and starts at 0
 		x.at, x.known, x.tooOld = max(at.Number, x.kept.Floor), at.Origin == x.origin, at.Number < x.kept.Floor
 	}
@@ -140,47 +146,4 @@ func (page *endedPage) fill(searches []*endedSearch, forward bool, limit int) {
 	if page.Cursor = to.String(); older {
 		page.Older = from.String()
 	}
-}
-
-func wantsCSV(p *parameters, h http.Header) bool {
-	format, ok := p.one("format")
-	if !ok {
-		return strings.HasPrefix(h.Get("Accept"), "text/csv")
-	}
-	if format != "csv" && format != "json" {
-		p.reject("format must be json or csv")
-	}
-	return format == "csv"
-}
-
-// csv returns the page's calls. Its cursors become links (RFC 8288).
-func (page *endedPage) csv(q *request) document {
-	link := func(parameter, cursor, relation string) string {
-		query := q.URL.Query()
-		query.Del("after")
-		query.Del("before")
-		query.Set(parameter, cursor)
-		return fmt.Sprintf("<%s?%s>; rel=%q", q.URL.Path, query.Encode(), relation)
-	}
-	links := []string{link("after", page.Cursor, "next")}
-	if page.Older != "" {
-		links = append(links, link("before", page.Older, "prev"))
-	}
-	rows := [][]string{{
-		"id", "began", "answered", "ended", "direction", "outcome", "calling", "calling_name", "calling_withheld", "called", "queue",
-		"answered_by", "agent", "hung_up_by", "cause", "wait_ms", "talk_ms", "hold_ms", "into", "gap", "visits", "switch_call_ids", "switch",
-	}}
-	for _, c := range page.Calls {
-		var visits []string
-		for _, x := range c.Visits {
-			visits = append(visits, x.Queue+" "+x.Result)
-		}
-		ms := func(n int64) string { return strconv.FormatInt(n, 10) }
-		rows = append(rows, []string{
-			c.ID, c.Began, c.Answered, c.Ended, c.Direction, c.Outcome, c.Calling, c.CallingName, strconv.FormatBool(c.CallingWithheld), c.Called, c.Queue,
-			c.AnsweredBy, c.Agent, c.HungUpBy, c.Cause, ms(c.WaitMS), ms(c.TalkMS), ms(c.HoldMS), c.Into, strconv.FormatBool(c.Gap),
-			strings.Join(visits, "|"), strings.Join(c.SwitchCallIDs, "|"), c.Switch,
-		})
-	}
-	return document{contentType: "text/csv; charset=utf-8", links: strings.Join(links, ", "), body: textfile.CSV(rows)}
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	_ "time/tzdata" // for hosts and containers without the zone database
 
 	"github.com/holdline/holdline/linkd/internal/apps/report"
 )
@@ -93,10 +94,28 @@ func (p *parameters) milliseconds(name string, byDefault time.Duration) int64 {
 	if err != nil {
 		d, err = time.ParseDuration(text + "s")
 	}
+	if days, ok := strings.CutSuffix(text, "d"); ok {
+		var n uint64
+		n, err = strconv.ParseUint(days, 10, 8)
+		d = time.Duration(n) * 24 * time.Hour
+	}
 	if err != nil || d < time.Second || d > maxDuration {
-		p.reject("%s %.40q must be a duration such as 20s or 30m, from 1s to %.0fh", name, text, maxDuration.Hours())
+		p.reject("%s %.40q must be a duration such as 20s, 30m or 1d, from 1s to %.0fh", name, text, maxDuration.Hours())
 	}
 	return d.Milliseconds()
+}
+
+// zone returns time_zone, or nil.
+func (p *parameters) zone() *time.Location {
+	name, ok := p.one("time_zone")
+	if !ok {
+		return nil
+	}
+	zone, err := time.LoadLocation(strings.ReplaceAll(name, " ", "+"))
+	if err != nil || name == "" || name == "Local" { // the nodes' own zones may differ
+		p.reject("time_zone %.40q must be an IANA name, such as Europe/Berlin", name)
+	}
+	return zone
 }
 
 // period returns from and to.

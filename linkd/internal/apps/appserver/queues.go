@@ -25,13 +25,13 @@ func (s *Server) reporting(h handler) handler {
 
 // queues reports the figures of the queues within the client's dns.
 func (s *Server) queues(q *request) (any, *problem) {
-	values, bad := q.query("queue", "from", "to", "threshold", "interval")
+	values, bad := q.query("queue", "from", "to", "threshold", "interval", "time_zone")
 	if bad != nil {
 		return nil, bad
 	}
 	p := &parameters{Values: values}
 	question := report.Question{
-		Rights: q.client.Setup.GetDns(), Period: p.period(),
+		Rights: q.client.Setup.GetDns(), Period: p.period(), Zone: p.zone(),
 		ThresholdMS: p.milliseconds("threshold", defaultThreshold), IntervalMS: p.milliseconds("interval", 0),
 	}
 	if p.Has("interval") && !p.Has("from") {

@@ -199,12 +199,6 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 // handler answers an admitted request with a body or a problem.
 type handler func(*request) (any, *problem)
 
-// document is a handler's body that is not JSON.
-type document struct {
-	contentType, links string
-	body               []byte
-}
-
 // endpoints maps each path and method to its handler. neededRight gives the right that each needs.
 func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
 	get := func(h handler) map[string]http.HandlerFunc { return map[string]http.HandlerFunc{"GET": s.handle(h)} }
@@ -228,6 +222,9 @@ func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
 		"/v1/calls/{id}/data":       {"PATCH": s.handle(s.control(single(setData)))},
 		"/v1/ended-calls":           get(s.reporting(s.endedCalls)),
 		"/v1/queues":                get(s.reporting(s.queues)),
+		archivePath:                 get(s.archiveSwitches),
+		archivePath + "/records":    get(s.reporting(s.archiveRecords)),
+		archivePath + "/cursor":     {"PUT": s.handle(s.acknowledge)},
 		"/v1/agents":                get(s.agents),
 		"/v1/agents/{dn}":           {"PUT": s.handle(s.control(single(setAgent)))},
 	}
@@ -273,13 +270,11 @@ func (s *Server) handle(h handler) http.HandlerFunc {
 		if p == nil {
 			body, p = h(q)
 		}
-		switch d, isDocument := body.(document); {
+		switch calls, isCSV := body.(callsCSV); {
 		case p != nil:
 			s.reject(w, p)
-		case isDocument:
-			w.Header().Set("Link", d.links)
-			w.Header().Add("Access-Control-Expose-Headers", "Link")
-			s.respond(w, http.StatusOK, d.contentType, d.body)
+		case isCSV:
+			s.writeCSV(w, q, calls)
 		default:
 			s.respond(w, http.StatusOK, "application/json", encode(body))
 		}

@@ -91,7 +91,7 @@ func (x *Index) at(v *fsm.State) contents {
 	defer x.mu.Unlock()
 	j, _ := v.Journal(x.sw)
 	kept := j.GetEnded()
-	if origin := appevent.Origin(v, x.sw, j.GetEpoch()); origin != x.origin {
+	if origin := appevent.EndedOrigin(v, j); origin != x.origin {
 		x.origin, x.erased, x.last, x.contents = origin, j.GetErased(), 0, contents{}
 		x.queueIDs, x.seatIDs, x.talks = make(map[string]int32), make(map[seat]int32), make(map[uint32][]talk)
 	}

@@ -2,7 +2,8 @@ package report
 
 // Add adds another switch's answer to the same question, at the same time.
 func (r *Queues) Add(o *Queues) {
-	r.SwitchUp, r.Complete, r.CountedFrom = r.SwitchUp && o.SwitchUp, r.Complete && o.Complete, max(r.CountedFrom, o.CountedFrom)
+	r.SwitchUp = r.SwitchUp && o.SwitchUp
+	r.Join(o.Coverage)
 	r.Queues = append(r.Queues, o.Queues...)
 	if r.Total.Waiting == 0 || o.Total.LongestWaitMS > r.Total.LongestWaitMS {
 		r.Total.LongestWaitMS, r.Total.WaitingSince = o.Total.LongestWaitMS, o.Total.WaitingSince
@@ -11,6 +12,7 @@ func (r *Queues) Add(o *Queues) {
 	r.Total.Figures.merge(&o.Total.Figures)
 	for i := range r.Series {
 		r.Series[i].merge(&o.Series[i].Figures)
+		r.Series[i].Complete = r.Series[i].Complete && o.Series[i].Complete
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sort"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
@@ -27,16 +29,17 @@ type Question struct {
 	Period
 	ThresholdMS int64
 	IntervalMS  int64 // of the series; 0: there is none. It needs FromMS
+	// Zone makes an interval of whole days follow its calendar. nil: a day has 24 hours.
+	Zone *time.Location
 }
 
 // Queues is the response of /v1/queues. openapi.json describes its fields.
 type Queues struct {
-	Time        string   `json:"time"`
-	SwitchUp    bool     `json:"switch_up"`
-	From        string   `json:"from,omitempty"`
-	To          string   `json:"to,omitempty"`
-	CountedFrom string   `json:"counted_from"`
-	Complete    bool     `json:"complete"`
+	Time     string `json:"time"`
+	SwitchUp bool   `json:"switch_up"`
+	From     string `json:"from,omitempty"`
+	To       string `json:"to,omitempty"`
+	Coverage
 	ThresholdMS int64    `json:"threshold_ms"`
 	Queues      []*Queue `json:"queues"`
 	Total       Total    `json:"total"`
@@ -62,6 +65,9 @@ type Total struct {
 type Bucket struct {
 	From string `json:"from"`
 	Figures
+	Complete bool `json:"complete"`
+
+	period Period
 }
 
 // Queues answers a question at a wall time. An error names the part of the question that is wrong.
@@ -69,11 +75,10 @@ func (x *Index) Queues(v *fsm.State, nowMS int64, q Question) (*Queues, error) {
 	j, _ := v.Journal(x.sw)
 	r := &Queues{
 		Time: appevent.Time(nowMS), SwitchUp: appevent.Viewer{Switch: x.sw}.SwitchUp(v), ThresholdMS: q.ThresholdMS, Queues: []*Queue{},
-		From: appevent.Time(q.FromMS), To: appevent.Time(q.ToMS), Complete: q.FromMS == 0 || q.FromMS >= j.GetCoveredMs(),
+		From: appevent.Time(q.FromMS), To: appevent.Time(q.ToMS), Coverage: CoverageOf(j, q.Period),
 	}
 	// An earlier visit may be kept while others of its time are gone.
 	counted := Period{max(q.FromMS, j.GetCoveredMs()), q.ToMS}
-	r.CountedFrom = appevent.Time(counted.FromMS)
 	var err error
 	if r.Series, err = q.buckets(nowMS); err != nil {
 		return nil, err
@@ -85,7 +90,8 @@ func (x *Index) Queues(v *fsm.State, nowMS int64, q Question) (*Queues, error) {
 		queue.Figures.add(x, q.ThresholdMS)
 		r.Total.Figures.add(x, q.ThresholdMS)
 		if len(r.Series) > 0 { // the leader's clock may be ahead of this node's
-			r.Series[min((x.enteredMS-q.FromMS)/q.IntervalMS, int64(len(r.Series)-1))].add(x, q.ThresholdMS)
+			i := sort.Search(len(r.Series)-1, func(i int) bool { return x.enteredMS < r.Series[i].period.ToMS })
+			r.Series[i].add(x, q.ThresholdMS)
 		}
 	}
 
@@ -121,6 +127,7 @@ func (x *Index) Queues(v *fsm.State, nowMS int64, q Question) (*Queues, error) {
 	r.Total.finish()
 	for i := range r.Series {
 		r.Series[i].finish()
+		r.Series[i].Complete = !slices.ContainsFunc(r.Gaps, func(g Gap) bool { return g.overlaps(r.Series[i].period) })
 	}
 	return r, nil
 }
@@ -151,11 +158,26 @@ func (q Question) buckets(nowMS int64) (series []Bucket, err error) {
 		return nil, nil
 	}
 	endMS := cmp.Or(q.ToMS, nowMS+1)
-	if (endMS-q.FromMS+q.IntervalMS-1)/q.IntervalMS > MaxBuckets {
-		return nil, fmt.Errorf("interval gives more than %d buckets: choose a longer one, or a later from", MaxBuckets)
-	}
-	for ms := q.FromMS; ms < endMS; ms += q.IntervalMS {
-		series = append(series, Bucket{From: appevent.Time(ms)})
+	for n := 0; q.bucketStart(n) < endMS; n++ {
+		if n == MaxBuckets {
+			return nil, fmt.Errorf("interval gives more than %d buckets: choose a longer one, or a later from", MaxBuckets)
+		}
+		p := Period{q.bucketStart(n), q.bucketStart(n + 1)}
+		series = append(series, Bucket{From: appevent.Time(p.FromMS), period: p})
 	}
 	return series, nil
+}
+
+// bucketStart is the wall time at which the n-th bucket begins.
+func (q Question) bucketStart(n int) int64 {
+	const dayMS = 24 * 60 * 60 * 1000
+	if q.Zone == nil || q.IntervalMS%dayMS != 0 || n == 0 {
+		return q.FromMS + int64(n)*q.IntervalMS
+	}
+	from := time.UnixMilli(q.FromMS).In(q.Zone)
+	start := from.AddDate(0, 0, n*int(q.IntervalMS/dayMS))
+	if from.Hour() == 0 && start.Hour() == 23 { // the clocks skip this midnight, so the day begins when they change
+		_, start = start.ZoneBounds()
+	}
+	return start.UnixMilli()
 }

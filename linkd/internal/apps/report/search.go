@@ -33,10 +33,11 @@ type Found struct {
 }
 
 // Search finds the limit calls next to a number of the journal: those after it, or else those up to it.
-func (x *Index) Search(v *fsm.State, f Filter, at uint64, forward bool, limit int) Found {
-	j, _ := v.Journal(x.sw)
+type Search func(at uint64, forward bool, limit int) Found
+
+// NewSearch returns a search of the calls that a view has, however far the index advances meanwhile.
+func (x *Index) NewSearch(v *fsm.State, f Filter) Search {
 	all := x.at(v)
-	calls := all.calls
 	s := &search{Filter: f, index: x, v: v, contents: all, selected: newScope(v, f.Viewer, all.seats)}
 	s.permitted = newScope(v, appevent.Viewer{Switch: f.Viewer.Switch, Rights: f.Viewer.Rights}, all.seats)
 	for _, names := range [][]string{f.Numbers, f.Queues, f.SwitchIDs} {
@@ -44,6 +45,12 @@ func (x *Index) Search(v *fsm.State, f Filter, at uint64, forward bool, limit in
 			s.keys = append(s.keys, keysOf(names))
 		}
 	}
+	return s.page
+}
+
+func (s *search) page(at uint64, forward bool, limit int) Found {
+	j, _ := s.v.Journal(s.index.sw)
+	calls := s.calls
 	found := Found{Calls: []*appevent.Call{}, From: at, To: max(at, j.GetEnded().GetLast())}
 	i, step := above(calls, at), 1
 	if !forward {

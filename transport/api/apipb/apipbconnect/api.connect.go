@@ -25,6 +25,8 @@ const (
 	OperatorName = "holdline.api.v1.Operator"
 	// RecordsName is the fully-qualified name of the Records service.
 	RecordsName = "holdline.api.v1.Records"
+	// BackupsName is the fully-qualified name of the Backups service.
+	BackupsName = "holdline.api.v1.Backups"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -95,6 +97,10 @@ const (
 	OperatorDebugProcedure = "/holdline.api.v1.Operator/Debug"
 	// RecordsEraseCallsProcedure is the fully-qualified name of the Records's EraseCalls RPC.
 	RecordsEraseCallsProcedure = "/holdline.api.v1.Records/EraseCalls"
+	// BackupsBackupProcedure is the fully-qualified name of the Backups's Backup RPC.
+	BackupsBackupProcedure = "/holdline.api.v1.Backups/Backup"
+	// BackupsRestoreProcedure is the fully-qualified name of the Backups's Restore RPC.
+	BackupsRestoreProcedure = "/holdline.api.v1.Backups/Restore"
 )
 
 // OperatorClient is a client for the holdline.api.v1.Operator service.
@@ -963,4 +969,100 @@ type UnimplementedRecordsHandler struct{}
 
 func (UnimplementedRecordsHandler) EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Records.EraseCalls is not implemented"))
+}
+
+// BackupsClient is a client for the holdline.api.v1.Backups service.
+type BackupsClient interface {
+	Backup(context.Context, *connect.Request[apipb.BackupRequest]) (*connect.ServerStreamForClient[apipb.BackupPart], error)
+	Restore(context.Context, *connect.Request[apipb.RestoreRequest]) (*connect.Response[apipb.RestoreResponse], error)
+}
+
+// NewBackupsClient constructs a client for the holdline.api.v1.Backups service. By default, it uses
+// the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
+// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
+// connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewBackupsClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) BackupsClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	backupsMethods := apipb.File_api_proto.Services().ByName("Backups").Methods()
+	return &backupsClient{
+		backup: connect.NewClient[apipb.BackupRequest, apipb.BackupPart](
+			httpClient,
+			baseURL+BackupsBackupProcedure,
+			connect.WithSchema(backupsMethods.ByName("Backup")),
+			connect.WithClientOptions(opts...),
+		),
+		restore: connect.NewClient[apipb.RestoreRequest, apipb.RestoreResponse](
+			httpClient,
+			baseURL+BackupsRestoreProcedure,
+			connect.WithSchema(backupsMethods.ByName("Restore")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// backupsClient implements BackupsClient.
+type backupsClient struct {
+	backup  *connect.Client[apipb.BackupRequest, apipb.BackupPart]
+	restore *connect.Client[apipb.RestoreRequest, apipb.RestoreResponse]
+}
+
+// Backup calls holdline.api.v1.Backups.Backup.
+func (c *backupsClient) Backup(ctx context.Context, req *connect.Request[apipb.BackupRequest]) (*connect.ServerStreamForClient[apipb.BackupPart], error) {
+	return c.backup.CallServerStream(ctx, req)
+}
+
+// Restore calls holdline.api.v1.Backups.Restore.
+func (c *backupsClient) Restore(ctx context.Context, req *connect.Request[apipb.RestoreRequest]) (*connect.Response[apipb.RestoreResponse], error) {
+	return c.restore.CallUnary(ctx, req)
+}
+
+// BackupsHandler is an implementation of the holdline.api.v1.Backups service.
+type BackupsHandler interface {
+	Backup(context.Context, *connect.Request[apipb.BackupRequest], *connect.ServerStream[apipb.BackupPart]) error
+	Restore(context.Context, *connect.Request[apipb.RestoreRequest]) (*connect.Response[apipb.RestoreResponse], error)
+}
+
+// NewBackupsHandler builds an HTTP handler from the service implementation. It returns the path on
+// which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewBackupsHandler(svc BackupsHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	backupsMethods := apipb.File_api_proto.Services().ByName("Backups").Methods()
+	backupsBackupHandler := connect.NewServerStreamHandler(
+		BackupsBackupProcedure,
+		svc.Backup,
+		connect.WithSchema(backupsMethods.ByName("Backup")),
+		connect.WithHandlerOptions(opts...),
+	)
+	backupsRestoreHandler := connect.NewUnaryHandler(
+		BackupsRestoreProcedure,
+		svc.Restore,
+		connect.WithSchema(backupsMethods.ByName("Restore")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/holdline.api.v1.Backups/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case BackupsBackupProcedure:
+			backupsBackupHandler.ServeHTTP(w, r)
+		case BackupsRestoreProcedure:
+			backupsRestoreHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedBackupsHandler returns CodeUnimplemented from all methods.
+type UnimplementedBackupsHandler struct{}
+
+func (UnimplementedBackupsHandler) Backup(context.Context, *connect.Request[apipb.BackupRequest], *connect.ServerStream[apipb.BackupPart]) error {
+	return connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Backups.Backup is not implemented"))
+}
+
+func (UnimplementedBackupsHandler) Restore(context.Context, *connect.Request[apipb.RestoreRequest]) (*connect.Response[apipb.RestoreResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Backups.Restore is not implemented"))
 }

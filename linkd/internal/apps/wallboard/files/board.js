@@ -7,6 +7,7 @@ const minute = 60000, hour = 60 * minute;
 const figuresMS = 2000, missedMS = 6000, plotMS = 15000;
 const staleMS = 10000; // longer than the move from a frozen node takes
 const maxMissed = 100, maxBars = 48;
+const missedDays = 7; // before today, so that the list outlasts a long weekend
 
 const names = new Intl.Collator(undefined, {numeric: true});
 const iso = ms => new Date(ms).toISOString();
@@ -49,8 +50,10 @@ export class Board {
     if (this.offset === null || offset > this.offset || offset < this.offset - staleMS) this.offset = offset;
   }
 
-  midnight() {
-    return new Date(this.now()).setHours(0, 0, 0, 0);
+  /** midnight is the start of today or of an earlier day, which need not have 24 hours. */
+  midnight(daysAgo = 0) {
+    const today = new Date(this.now());
+    return new Date(today.getFullYear(), today.getMonth(), today.getDate() - daysAgo).getTime();
   }
 
   /** loaded is true once all parts have arrived. Until then an empty list would be a false statement. */
@@ -98,10 +101,10 @@ export class Board {
   }
 
   async loadMissed(get) {
-    const {calls} = await get("/v1/ended-calls", {
-      from: iso(this.midnight()), direction: "inbound", outcome: "abandoned", called_back: "false", queue: this.filter.queue, limit: maxMissed,
+    const {calls, counted_from: since, gaps = []} = await get("/v1/ended-calls", {
+      from: iso(this.midnight(missedDays)), direction: "inbound", outcome: "abandoned", called_back: "false", queue: this.filter.queue, limit: maxMissed,
     });
-    this.missed = {calls, more: calls.length == maxMissed};
+    this.missed = {calls, more: calls.length == maxMissed, since: gaps.some(g => g.reason == "no_records") && since};
   }
 
   /** loadPlot covers the day from its first call, in the finest steps that fit. */

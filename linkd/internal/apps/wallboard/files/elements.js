@@ -37,6 +37,10 @@ export const percent = share => (typeof share == "number" ? Math.round(100 * sha
 const minutes = new Intl.DateTimeFormat(undefined, {hour: "2-digit", minute: "2-digit"});
 export const timeOfDay = time => minutes.format(new Date(time));
 
+const days = new Intl.DateTimeFormat(undefined, {weekday: "short", hour: "2-digit", minute: "2-digit"});
+/** recentTime adds the weekday to a time before midnight. */
+export const recentTime = (time, midnight) => (Date.parse(time) < midnight ? days : minutes).format(new Date(time));
+
 /** turnPage scrolls a list that does not fit by one page, because a TV has no mouse. */
 export function turnPage(list) {
   if (list.contains(getSelection().anchorNode) && !getSelection().isCollapsed) return; // a user is copying from it

@@ -1,5 +1,5 @@
 // Draws a Board.
-import {$, duration, el, fill, fitRows, grouped, percent, setText, timeOfDay} from "./elements.js";
+import {$, duration, el, fill, fitRows, grouped, percent, recentTime, setText, timeOfDay} from "./elements.js";
 
 const agentStates = {ready: "Ready", busy: "On a call", wrap_up: "Wrap-up", not_ready: "Paused", unavailable: "Phone offline", logged_on: "Logged on"};
 const minBars = 12;
@@ -34,13 +34,22 @@ export function draw(board, options) {
 
   const missed = board.missedCallers();
   setText($("missed-count"), missed.length ? missed.length + (board.missed.more ? "+" : "") : "");
-  list("missed", "No abandoned caller awaits a call.", missed.map(({call, attempts}) =>
-    el("li", "", caller(call, attempts), el("span", "queue", name(call.queue) || call.called), el("time", "", timeOfDay(call.ended)))));
+  const since = board.missed.since ? ` since ${recentTime(board.missed.since, board.midnight())}` : "";
+  list("missed", `No abandoned caller${since} awaits a call.`, missed.map(({call, attempts}) =>
+    el("li", "", caller(call, attempts), el("span", "queue", name(call.queue) || call.called), el("time", "", recentTime(call.ended, board.midnight())))));
 
   drawAgents(board.agents(), now, name);
   drawPlot(board.plot);
-  setText($("period"), figures.complete ? "Figures since midnight" : `Figures since ${timeOfDay(figures.counted_from)}: there are no earlier records`);
+  setText($("period"), coverage(figures, board.midnight()));
   ["agents", "waiting", "missed"].map($).forEach(fitRows);
+}
+
+/** coverage says from when the figures count, and names the last outage. */
+function coverage({from, counted_from: counted, gaps = []}, midnight) {
+  const start = counted > from ? `Figures since ${timeOfDay(counted)}: there are no earlier records` : "Figures since midnight";
+  const outages = gaps.filter(g => g.reason == "outage"), last = outages.pop();
+  if (!last) return start;
+  return `${start}. Calls may be missing from ${recentTime(last.from, midnight)} to ${last.to ? timeOfDay(last.to) : "now"}${outages.length ? ", and earlier" : ""}`;
 }
 
 function list(id, none, items) {

@@ -1,0 +1,81 @@
+package backup
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/group/instant"
+)
+
+func token(name string, hash byte, secret string, role fsmpb.Role) *fsm.Token {
+	return &fsm.Token{Name: name, Hash: bytes.Repeat([]byte{hash}, 32), Secrets: []string{secret}, Role: role, Application: role == 0, EndsMs: 1 << 60}
+}
+
+func clusterOf(p *instant.PBX) Cluster {
+	return Cluster{State: p.View(), NowMS: 1000, Secrets: func() []string { return []string{"own"} }}
+}
+
+func restore(t *testing.T, p *instant.PBX, part *fsmpb.Restore) {
+	commands, err := Split(part, 32<<10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range commands {
+		p.Must(c)
+	}
+}
+
+func TestOnlyValidTokensAreSavedAndNoOperatorIsLockedOut(t *testing.T) {
+	const admin = fsmpb.Role_ADMIN
+	p := instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel)
+	revoked, expired := token("tv", 3, "own", 0), token("old", 4, "own", 0)
+	revoked.Revoked, expired.EndsMs = true, 1
+	restore(t, p, &fsmpb.Restore{Tokens: []*fsm.Token{token("crm", 1, "own", 0), token("eva", 2, "own", admin), revoked, expired, token("rotated", 5, "other", 0)}})
+	if saved := clusterOf(p).Tokens(); len(saved) != 2 {
+		t.Errorf("saved %v, want crm and eva", saved)
+	}
+	for saved, want := range map[*fsm.Token]Action{
+		token("crm", 1, "own", 0): Keep, token("crm", 9, "own", 0): Restore, token("crm", 9, "other", 0): Rebind, token("tv", 3, "own", 0): Restore,
+		token("eva", 9, "own", admin): Skip, token("max", 9, "other", admin): Skip, token("max", 9, "own", admin): Restore, expired: Skip,
+	} {
+		if got, _ := clusterOf(p).Judge(saved); got != want {
+			t.Errorf("%v: %s, want %s", saved, got, want)
+		}
+	}
+}
+
+func TestInterruptedRestoreOfSeveralPartsCanBeRepeated(t *testing.T) {
+	from, into := instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel), instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel)
+	all := &fsmpb.Restore{Switch: instant.Switch}
+	for i := range uint64(600) {
+		all.Calls = append(all.Calls, &fsmpb.CallRecord{Id: 1000 + i, Into: 1, ChangedMs: int64(i / 7), Data: &fsmpb.CallData{UserData: make([]byte, 4000)}})
+	}
+	restore(t, from, all)
+	for attempt := 1; attempt <= 5; attempt++ {
+		sent := 0
+		for part := range clusterOf(from).Parts() {
+			restore(t, into, part)
+			sent++
+			if sent == attempt {
+				break
+			}
+		}
+	}
+	v := into.View()
+	j, _ := v.Journal(instant.Switch)
+	for i, want := range all.Calls {
+		c, _ := v.EndedCall(instant.Switch, j.Ended.Floor+1+uint64(i))
+		if got := fmt.Sprint(v.PublicCallID(c.GetId()), v.PublicCallID(c.GetInto())); got != fmt.Sprint(want.Id, want.Into) {
+			t.Fatalf("record %d has the IDs %s", i, got)
+		}
+	}
+	if n := clusterOf(into).CountCalls(); n != 600 {
+		t.Errorf("%d records, want 600", n)
+	}
+	if _, err := Split(all, 2000); err == nil {
+		t.Error("a record that exceeds a Raft log entry was accepted")
+	}
+}

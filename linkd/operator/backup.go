@@ -1,0 +1,138 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/apps/backup"
+	"github.com/holdline/holdline/linkd/provision"
+	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/api/apipb"
+	"google.golang.org/protobuf/proto"
+)
+
+const catchUpTime = 5 * time.Second
+
+func (s *Service) cluster() backup.Cluster {
+	return backup.Cluster{State: s.o.Replica.View(), NowMS: time.Now().UnixMilli(), Secrets: s.o.Secrets}
+}
+
+// catchUp waits until this node has applied all that the leader has.
+func (s *Service) catchUp(ctx context.Context) error {
+	soon, cancel := context.WithTimeout(ctx, catchUpTime)
+	defer cancel()
+	leader, err := s.Intents(soon, connect.NewRequest(&apipb.IntentsRequest{Read: &apipb.Read{Leader: true}})) // any read has its index
+	if err != nil {
+		return s.notLeader()
+	}
+	_, err = s.o.Replica.WaitFor(soon, func(v *fsm.State) bool { return v.Index() >= leader.Msg.Applied.Index })
+	if err != nil {
+		return s.notLeader()
+	}
+	return nil
+}
+
+// Backup implements the call of this name.
+func (s *Service) Backup(ctx context.Context, req *connect.Request[apipb.BackupRequest], out *connect.ServerStream[apipb.BackupPart]) error {
+	if !req.Msg.Stale {
+		if err := s.catchUp(ctx); err != nil {
+			return err
+		}
+	}
+	from := s.cluster()
+	v := from.State
+	if v.ClusterID() == "" || v.Seeding() || v.Island() != nil {
+		return connect.NewError(connect.CodeUnavailable, fmt.Errorf("node %s is starting or serves an island: use another node", s.o.NodeID))
+	}
+	if p, _ := v.Plan(); p.GetSteps() > 0 {
+		return api.Refused("a configuration change is in progress: try again in a moment")
+	}
+	header := &apipb.BackupHeader{
+		Level: v.Level(), ClusterId: v.ClusterID(), TimeMs: v.WallMS(v.TimeMS()), Calls: uint32(from.CountCalls()), Tokens: uint32(len(from.Tokens())),
+		Configuration: string(provision.Of(v).Write()),
+	}
+	if err := out.Send(&apipb.BackupPart{Header: header}); err != nil {
+		return err
+	}
+	for part := range from.Parts() {
+		data, err := part.MarshalVT()
+		if err == nil {
+			err = out.Send(&apipb.BackupPart{Data: data, Calls: uint32(len(part.Calls))})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Restore implements the call of this name.
+func (s *Service) Restore(ctx context.Context, req *connect.Request[apipb.RestoreRequest]) (*connect.Response[apipb.RestoreResponse], error) {
+	q := req.Msg
+	v, err := s.atLevel(ctx, fsm.LevelRestore, "cannot restore a backup")
+	if err != nil {
+		return nil, err
+	}
+	if q.Level > v.Level() {
+		return nil, api.Refused("the backup is of version 0.%d, and the cluster runs as 0.%d: upgrade all nodes first", q.Level, v.Level())
+	}
+	part, r := new(fsmpb.Restore), new(apipb.RestoreResponse)
+	if err := proto.Unmarshal(q.Data, part); err != nil {
+		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("the backup is damaged: %w", err))
+	}
+	part.Tokens, err = s.chooseTokens(q, part.Tokens, r)
+	if err != nil {
+		return nil, err
+	}
+	commands, err := backup.Split(part, cmp.Or(s.o.EntryBytes, setting.Of[config.Limits](nil).EntryBytes))
+	if err != nil {
+		return nil, api.Refused("%v", err)
+	}
+	if q.DryRun {
+		return connect.NewResponse(r), nil
+	}
+	for _, c := range commands {
+		if _, err := s.o.Log.Propose(ctx, c); err != nil {
+			return nil, connect.NewError(connect.CodeFailedPrecondition, err)
+		}
+	}
+	if err := s.catchUp(ctx); err != nil {
+		return nil, err
+	}
+	v = s.o.Replica.View()
+	for _, c := range part.Calls {
+		if kept, _ := v.CallRecord(part.Switch, v.CallOfPublicID(c.Id)); kept.GetBeganMs() == c.BeganMs {
+			r.Calls++
+		}
+	}
+	return connect.NewResponse(r), nil
+}
+
+// chooseTokens returns the tokens to store, bound to this cluster's secret, and lists each decision in r.
+func (s *Service) chooseTokens(q *apipb.RestoreRequest, all []*fsm.Token, r *apipb.RestoreResponse) (chosen []*fsm.Token, err error) {
+	into := s.cluster()
+	for _, t := range all {
+		action, note := backup.Skip, ""
+		if !q.SkipTokens {
+			action, note = into.Judge(t)
+		}
+		r.Tokens = append(r.Tokens, &apipb.RestoredToken{Name: t.Name, Action: string(action), Note: note})
+		switch {
+		case action == backup.Skip, action == backup.Keep:
+			continue
+		case action == backup.Rebind && !q.Rebind && !q.DryRun:
+			return nil, api.Refused("token %s is of another cluster secret, and binding it to this one needs a confirmation", t.Name)
+		case action == backup.Rebind, len(t.Secrets) == 0:
+			t.Secrets = s.o.Secrets.ForNewToken(into.State)
+		}
+		chosen = append(chosen, t)
+	}
+	return chosen, nil
+}

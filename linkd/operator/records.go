@@ -1,0 +1,68 @@
+package operator
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+const (
+	// bytesPerRecord is the average size that a limit on call records or events allows.
+	bytesPerRecord = 512
+	// archiveDelay is how long a call may wait for an archive.
+	archiveDelay = 15 * time.Minute
+)
+
+// fill is the share of a limit that some records or events use, by their number or their bytes.
+func fill(items, bytes uint64, limit uint32) float64 {
+	return float64(max(items, bytes/bytesPerRecord)) / float64(max(limit, 1))
+}
+
+// records reports journals that are too small for a day, and archives that risk losing calls.
+func (j *judgement) records(v *fsm.State, nowMS int64) {
+	limit := cmp.Or(v.Settings().CallRecords, fsm.DefaultCallRecords)
+	for sw := range v.Switches() {
+		journal, _ := v.Journal(sw.Name)
+		kept := journal.GetEnded()
+		reach := time.Duration(nowMS-journal.GetCoveredMs()) * time.Millisecond
+		if kept.GetFloor() > 0 && fill(kept.Last-kept.Floor, kept.Bytes, limit) > 0.9 && reach < 24*time.Hour {
+			j.say("", recordsShort.Finding(OK, sw.Name, "raise call_records in the limits block: linkctl export FILE, edit it, then linkctl apply FILE",
+				"the call records of switch %s cover less than a day, because limits.call_records is %d: daily figures are incomplete", sw.Name, limit))
+		}
+	}
+	for w := range v.Archives() {
+		if risk := archiveRisk(v, w, limit, nowMS); risk != "" {
+			j.say("", archiveBehind.Finding(Degraded, w.Archive.Client+"@"+w.Switch, "check linkctl archive and its database; if the archive is retired, remove its client",
+				"the archive of client %s is behind on switch %s: %s", w.Archive.Client, w.Switch, risk))
+		}
+	}
+}
+
+// archiveRisk describes the danger to an archive's unread records, or returns "" if there is none.
+func archiveRisk(v *fsm.State, w *fsmpb.Webhook, limit uint32, nowMS int64) string {
+	j, _ := v.Journal(w.Switch)
+	a, kept := w.Archive, j.Ended
+	read := fsm.Archived(a, j)
+	unread := kept.Last - read
+	unreadBytes := kept.Bytes * unread / max(kept.Last-kept.Floor, 1)
+	var waitMS int64
+	for n := read + 1; n <= kept.Last; n++ {
+		if c, ok := v.EndedCall(w.Switch, n); ok {
+			waitMS = nowMS - c.ChangedMs
+			break
+		}
+	}
+	switch retentionMS := v.Settings().CallRetentionMs; {
+	case a.EndedEpoch == j.EndedEpoch && a.Calls < kept.Floor:
+		return "unread call records have expired"
+	case max(fill(unread, unreadBytes, max(limit, a.Backlog)), fill(w.Kept.GetEvents(), w.Kept.GetBytes(), w.Backlog)) > 0.5:
+		return "its backlog is over half full, and unread records expire when it is full"
+	case retentionMS > 0 && waitMS > retentionMS/2:
+		return "unread call records have passed half of call_retention, at which they expire"
+	case waitMS > archiveDelay.Milliseconds():
+		return "call records have been unread for over 15 minutes"
+	}
+	return ""
+}
