@@ -80,6 +80,7 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 	}
 	own.Relay, own.MayOverhear = &linkRelay{l: l}, l.m.mayOverhear(c.Switch)
 	own.Siblings, own.Shared, own.Via = l.siblingConns, &l.m.shared, via
+	own.Reached = func() { reached.Store(true) }
 	own.Overheard = func() []*driver.Order { return l.m.overheard(c.Switch) }
 	if l.m.o.Files != nil {
 		own.Files = l.m.o.Files(c.Switch)

@@ -66,6 +66,7 @@ func (r *Ring) add(s *Source, now time.Time, flags byte, parts ...[]byte) {
 	if len(o.octets)+n > max(segmentSize, n) {
 		r.pack()
 	}
+	s = s.stored()
 	if s.segment != o.number {
 		s.segment, s.number = o.number, uint16(len(o.sources))
 		o.sources = append(o.sources, s)
@@ -100,6 +101,7 @@ func (r *Ring) pack() {
 type Place struct {
 	segment uint64
 	octet   int
+	member  int // the number of links for which the message at octet has been read
 }
 
 // Record is one message, or several that were written together.
@@ -128,22 +130,30 @@ func (r *Ring) After(p Place, since time.Time, fn func(Record) bool) Place {
 			}
 			s.octets, room = octets, octets
 		}
-		at := 0
+		at, read := 0, 0
 		if s.number == p.segment {
-			at = p.octet
+			at, read = p.octet, p.member
 		}
 		for at < len(s.octets) {
 			head := s.octets[at:]
 			n := int(binary.LittleEndian.Uint32(head[12:]))
 			m := Record{
 				Time: time.Unix(0, int64(binary.LittleEndian.Uint64(head))), Source: s.sources[binary.LittleEndian.Uint16(head[8:])],
-				Said: head[10]&said != 0, Driven: head[10]&driven != 0, Events: head[10]&told != 0, Octets: head[headerSize : headerSize+n],
+				Said: head[10]&said != 0, Events: head[10]&told != 0, Octets: head[headerSize : headerSize+n],
 			}
-			at += headerSize + n
-			p = Place{s.number, at}
-			if !m.Time.Before(since) && !fn(m) {
-				return p
+			members := m.Source.members
+			if members == nil {
+				members = []member{{m.Source, head[10]}}
 			}
+			for _, link := range members[read:] {
+				read++
+				m.Source, m.Driven = link.source, link.flags&driven != 0
+				if !m.Time.Before(since) && !fn(m) {
+					return Place{s.number, at, read}
+				}
+			}
+			at, read = at+headerSize+n, 0
+			p = Place{segment: s.number, octet: at}
 		}
 	}
 	return p

@@ -17,8 +17,12 @@ type Source struct {
 	driven   atomic.Bool
 	monitors atomic.Pointer[func(device string) (string, bool)]
 
+	links   []*Source // that share the connection; see Shared
+	members []member  // of a stored source: those links at one time
+
 	// The ring's.
-	segment uint64 // in which it has the number
+	current *Source // with the present members
+	segment uint64  // in which it has the number
 	number  uint16
 }
 

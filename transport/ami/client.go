@@ -278,8 +278,11 @@ func (c *Client) write(text []byte) error {
 
 // Fence calls passed in the place of the stream from which on nothing comes that a list, asked
 // for before, may have known already. Of passed and errors the same holds as with Ask.
-func (c *Client) Fence(passed func(error)) error {
-	value := c.nextID()
+func (c *Client) Fence(passed func(error)) error { return c.TaggedFence("", passed) }
+
+// TaggedFence is Fence with a value that ends in tag, for the other connections to read.
+func (c *Client) TaggedFence(tag string, passed func(error)) error {
+	value := c.nextID() + tag
 	c.mu.Lock()
 	c.fences[value] = passed
 	c.mu.Unlock()

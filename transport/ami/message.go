@@ -31,7 +31,7 @@ func (m *Message) first(key string) string {
 // DestUniqueId and DestUniqueid. Empty if there is none, or if it says that it isn't known.
 func (m *Message) Get(key string) string {
 	for _, h := range m.Headers {
-		if len(h.Key) == len(key) && strings.EqualFold(h.Key, key) {
+		if len(h.Key) == len(key) && (h.Key == key || strings.EqualFold(h.Key, key)) {
 			if h.Value == unknown {
 				return ""
 			}

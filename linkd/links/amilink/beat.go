@@ -2,6 +2,9 @@ package amilink
 
 import (
 	"errors"
+	"fmt"
+	"hash/crc32"
+	"strings"
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -15,13 +18,35 @@ const (
 	beat   = time.Second
 	silent = 5 * time.Second  // the link is closed if a heartbeat is unanswered for this long
 	quiet  = 30 * time.Second // without an event for this long, the leader's heartbeat is a fence
+	// maxListing replaces silent while lists keep arriving ahead of the response.
+	maxListing = 30 * time.Second
 	// membersEvery is how often queue members are listed. "queue reload members" and realtime
 	// changes produce no event.
 	membersEvery = 5 * time.Minute
 )
 
+// tagSeparator precedes the switch in the value of a fence. Release 0.13 sets fences without a tag.
+const tagSeparator = "@"
+
+func fenceTagOf(sw string) string {
+	return fmt.Sprintf("%s%08x", tagSeparator, crc32.ChecksumIEEE([]byte(sw)))
+}
+
 func (c *Conn) fence(passed func(error)) error {
-	return c.client.Fence(func(err error) { c.receive(func() { passed(err) }) })
+	write := func(done func(ami.Answer, error)) error {
+		return c.server.client.TaggedFence(c.fenceTag, func(err error) { done(ami.Answer{}, err) })
+	}
+	return c.exchange(write, func(_ ami.Answer, err error) { passed(err) })
+}
+
+// movesCheckpoint reports whether an event is a fence that a connection of this switch may have set.
+// Each move is a Raft entry.
+func (c *Conn) movesCheckpoint(m *ami.Message) bool {
+	value, isFence := ami.Tick(m)
+	if strings.Contains(value, tagSeparator) && c.names.HasBoundaries() {
+		return strings.HasSuffix(value, c.fenceTag)
+	}
+	return isFence
 }
 
 // heartbeat sends a Ping, or a fence if the stream has been quiet. Standbys wait longer, so that the
@@ -29,6 +54,9 @@ func (c *Conn) fence(passed func(error)) error {
 func (c *Conn) heartbeat(passed func(error)) error {
 	stalled := false
 	c.InTurn(func() {
+		if !c.IsDrawn() {
+			return
+		}
 		c.Tick()
 		limit := quiet
 		if c.Sink == nil {
@@ -43,37 +71,48 @@ func (c *Conn) heartbeat(passed func(error)) error {
 	if stalled {
 		return c.fence(passed)
 	}
-	return c.client.Ask(ami.NewAction("Ping"), func(_ ami.Answer, err error) {
+	return c.send(ami.NewAction("Ping"), func(_ ami.Answer, err error) {
 		if errors.Is(err, ami.ErrRefused) {
 			err = nil // any response shows that Asterisk is alive
 		}
-		c.receive(func() { passed(err) })
+		passed(err)
 	})
 }
 
+// beat closes the connection, for all of its links, when a heartbeat fails.
 func (c *Conn) beat() {
-	passed := make(chan struct{}, 1)
 	for range c.Every(beat) {
-		began := time.Now()
-		if err := c.heartbeat(func(error) { passed <- struct{}{} }); err != nil {
-			c.End(err)
+		passed := make(chan struct{}, 1)
+		err := c.heartbeat(func(error) { signal(passed) })
+		if err == nil {
+			err = c.awaitHeartbeat(passed)
+		}
+		if errors.Is(err, ami.ErrClosed) {
+			return // the link ends after the messages in its inbox
+		}
+		if err != nil {
+			c.server.disconnect(err)
 			return
 		}
-		limit := time.After(silent)
-		for waits := true; waits; {
-			select {
-			case <-passed:
-				c.Took(time.Since(began))
-				waits = false
-			case <-limit:
-				if busy := c.Busy(); busy == 0 { // else it is we who are slow
-					c.End(driver.ErrSilent)
-					return
-				}
-				limit = time.After(beat)
-			case <-c.Done():
-				return
-			}
+	}
+}
+
+func (c *Conn) awaitHeartbeat(passed <-chan struct{}) error {
+	began := time.Now()
+	for limit := silent; ; limit = beat {
+		received := c.server.received.Load()
+		select {
+		case <-passed:
+			c.Took(time.Since(began))
+			return nil
+		case <-c.Done():
+			return ami.ErrClosed
+		case <-time.After(limit):
+		}
+		isBehind := c.inbox.size.Load() > 0 // the response may have arrived
+		isListing := c.server.lister.isReading() && c.server.received.Load() > received && time.Since(began) < maxListing
+		if !isBehind && !isListing && len(passed) == 0 {
+			return driver.ErrSilent
 		}
 	}
 }

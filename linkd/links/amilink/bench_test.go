@@ -13,7 +13,7 @@ import (
 
 // busyCentre returns a link without a network that has followed some calls up to their answer.
 func busyCentre(calls int) (*Conn, *traffic) {
-	c := newConn(&driver.Link{Logger: hclog.NewNullLogger(), State: newCentre()}, nil, new(Settings))
+	c := newConn(&driver.Link{Logger: hclog.NewNullLogger(), State: newCentre()}, new(Settings))
 	c.TakeLists(lists{}, nil, false)
 	c.TakeCheckpoint()
 	g := new(traffic)

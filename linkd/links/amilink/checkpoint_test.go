@@ -50,7 +50,7 @@ func (n *notebook) apply(batches [][]*fsmpb.Note) {
 
 // connection is one without a network that has just read the lists.
 func connection(state *notebook, l lists) *Conn {
-	c := newConn(&driver.Link{Logger: hclog.NewNullLogger(), State: state}, nil, &Settings{Context: "from-internal"})
+	c := newConn(&driver.Link{Logger: hclog.NewNullLogger(), State: state}, &Settings{Context: "from-internal"})
 	c.TakeLists(l, l.span, false)
 	return c
 }

@@ -1,6 +1,7 @@
 package amilink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,22 +20,23 @@ var _ driver.Conn = (*Conn)(nil)
 
 type link = graphlink.Conn[*ami.Message, lists, *picture]
 
-// Conn is a link to one Asterisk.
+// Conn is a link to one Asterisk, or to one of its tenants.
 type Conn struct {
 	*link
 	Line *driver.Line // the link's
 
-	o       *driver.Link
-	own     *Settings
-	log     hclog.Logger
-	client  *ami.Client
-	inbox   inbox
-	deaf    deaf
-	advice  advice
-	missing missingEvents
-	making  map[string]func(made bool) // calls that Asterisk is to make, by their first channel's ID
-	names   callgraph.Directory
-	denied  atomic.Pointer[string] // the permissions that the user lacks
+	o        *driver.Link
+	own      *Settings
+	log      hclog.Logger
+	server   *server
+	inbox    *inbox
+	fenceTag string
+	deaf     deaf
+	advice   advice
+	missing  missingEvents
+	making   map[string]func(made bool) // calls that Asterisk is to make, by their first channel's ID
+	names    callgraph.Directory
+	denied   atomic.Pointer[string] // the permissions that the user lacks
 
 	enforced chan struct{} // closed when the last actions of enforce are written
 
@@ -47,9 +49,9 @@ type Conn struct {
 // classes are the events that are asked for. Fences are among dialplan's.
 var classes = []string{"system", "call", "agent", "dialplan"}
 
-func newConn(l *driver.Link, client *ami.Client, own *Settings) *Conn {
+func newConn(l *driver.Link, own *Settings) *Conn {
 	c := &Conn{
-		o: l, own: own, log: l.Logger.With("link", l.Name), client: client,
+		o: l, own: own, log: l.Logger.With("link", l.Name), inbox: newInbox(), fenceTag: fenceTagOf(l.Switch),
 		making: make(map[string]func(bool)), names: directoryOf(l.State, own),
 		guarded: make(map[string]*guardedTap), probes: make(map[string]bool),
 	}
@@ -73,7 +75,8 @@ func (c *Conn) Lead(sink driver.Sink) {
 
 // start reads, and returns once the first picture is there.
 func (c *Conn) start(ctx context.Context) error {
-	c.Go(c.read)
+	c.Go(c.drain)
+	c.Go(c.beat)
 	switch err := c.Start(ctx); {
 	case err == nil:
 	case c.Err() != nil:
@@ -84,19 +87,10 @@ func (c *Conn) start(ctx context.Context) error {
 		return fmt.Errorf("read Asterisk's channel and queue lists (the user needs write = call): %w", err)
 	}
 	c.checkPermissions()
-	c.Go(c.beat)
 	if c.o.Siblings != nil {
 		c.Go(c.compareServers)
 	}
 	return nil
-}
-
-func (c *Conn) read() {
-	err := c.client.Run(c.receiveEvent, func(err error) {
-		c.odd("long")
-		c.log.Warn("skipped an unreadable message from Asterisk", "error", err)
-	})
-	c.End(fmt.Errorf("the connection to Asterisk is closed: %w", err))
 }
 
 func (c *Conn) odd(what string) {
@@ -128,46 +122,56 @@ func (c *Conn) event(m *ami.Message) {
 	if c.IsDrawn() {
 		c.missing.event(c.Picture, m, time.Now())
 	}
-	_, fence := ami.Tick(m)
-	if c.Handle(m, fence); c.Sink != nil {
+	c.Handle(m, c.movesCheckpoint(m))
+	if c.Sink != nil {
 		c.guardTapsAfter(m)
 		c.guardTransfers(m)
 		c.Tasks.Watch()
 	}
 }
 
-// ask writes an action; answered runs in the place of the answer.
+// send writes an action; answered runs in turn, in the place of the response.
+func (c *Conn) send(a ami.Action, answered func(ami.Answer, error)) error {
+	return c.exchange(func(done func(ami.Answer, error)) error { return c.server.client.Ask(a, done) }, answered)
+}
+
+// ask is send for an action that counts in the link's metrics.
 func (c *Conn) ask(a ami.Action, answered func(ami.Answer, error)) error {
 	c.Count()
 	began := time.Now()
-	return c.client.Ask(a, func(answer ami.Answer, err error) {
+	return c.send(a, func(answer ami.Answer, err error) {
 		c.Took(time.Since(began))
-		c.receive(func() { answered(answer, err) })
+		answered(answer, err)
 	})
 }
 
 // Close implements driver.Conn.
 func (c *Conn) Close() {
 	c.End(driver.ErrClosed)
-	_ = c.client.Close()
+	if c.lacks() != "" { // changes to manager.conf apply from the next login on
+		c.server.retire()
+	}
+	c.server.remove(c)
 	c.Wait()
 }
 
 // Info implements driver.Conn.
 func (c *Conn) Info() driver.Info {
 	n := c.link.Info()
-	n.Edition = "AMI " + c.client.Version
-	if denied := c.denied.Load(); denied != nil {
-		n.Lacks = *denied
+	n.Edition, n.Lacks = "AMI "+c.server.client.Version, c.lacks()
+	return n
+}
+
+// lacks describes the most serious fault of the link's set-up; empty if there is none.
+func (c *Conn) lacks() string {
+	if report := cmp.Or(c.otherServer.Load(), c.missing.report.Load()); report != nil {
+		return *report
 	}
 	if c.deaf.is.Load() {
-		n.Lacks = "Asterisk sends no queue or agent events: give its user read = agent, and restart the link on each node"
+		return "Asterisk sends no queue or agent events: give its user read = agent, and restart the link on each node"
 	}
-	if missing := c.missing.report.Load(); missing != nil {
-		n.Lacks = *missing
+	if denied := c.denied.Load(); denied != nil {
+		return *denied
 	}
-	if other := c.otherServer.Load(); other != nil {
-		n.Lacks = *other
-	}
-	return n
+	return ""
 }

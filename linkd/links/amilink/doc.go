@@ -6,6 +6,9 @@
 // (manager.go, load.go) and the active link's checkpoint. Device snapshots are read from it; the lists are
 // read again only for a resync.
 //
+// The tenants of one Asterisk share a connection (server.go). It orders the messages (stream.go) and reads
+// the lists (lister.go) for all of them, and each link handles them at its own pace (inbox.go).
+//
 // A call that Asterisk makes for a client has the intent's number as its first channel's ID
 // (makecall.go): a second one with the same ID isn't made while the first lives. Requests of several
 // steps are scripts (script.go). Route points (routepoint.go, routing.go), recording and listening

@@ -1,7 +1,6 @@
 package amilink
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -16,7 +15,9 @@ type manager struct{ *Conn }
 func eventID(m *ami.Message) string {
 	h := fnv.New32a()
 	for _, x := range m.Headers {
-		_, _ = h.Write([]byte(x.Key + x.Value + "\n"))
+		for _, text := range [...]string{x.Key, x.Value, "\n"} {
+			_, _ = h.Write([]byte(text))
+		}
 	}
 	return fmt.Sprintf("%s-%08x", m.Get("Timestamp"), h.Sum32())
 }
@@ -32,39 +33,40 @@ func (c manager) Draw(l lists, span []*ami.Message) *picture {
 }
 
 func (c manager) Read(whole bool, done func(lists, error)) {
-	l := lists{wrapUp: c.own.WrapUp}
-	var failed error
-	for _, q := range []struct {
-		action ami.Action
-		into   *[]*ami.Message
-		must   bool // else an Asterisk may lack the module
-	}{
-		{ami.NewAction("DeviceStateList"), &l.devices, false},
-		{ami.NewAction("QueueStatus"), &l.queues, false},
-		{ami.NewAction("Status", "Variables", listedVariables(c.own), "AllVariables", "false"), &l.channels, true},
-		{ami.NewAction("BridgeList"), &l.bridges, false},
-	} {
-		if !whole && q.into != &l.queues {
-			continue
-		}
-		err := c.ask(q.action, func(a ami.Answer, err error) {
-			*q.into = a.Rows
-			switch {
-			case err == nil:
-			case q.must || !whole || !errors.Is(err, ami.ErrRefused):
-				failed = cmp.Or(failed, err)
-			default:
-				c.log.Info("Asterisk rejected an AMI list action: that state is unknown until an event reports it", "list", q.action.Name, "error", err)
+	q := query{whole: whole}
+	if whole {
+		q.variables = listedVariables(c.own)
+	}
+	for range q.actions() {
+		c.Count()
+	}
+	r, err := c.server.lister.request(c.Context(), c.server.client, q)
+	if err == nil {
+		err = c.fence(func(err error) {
+			if err != nil {
+				done(lists{}, err)
+				return
 			}
+			done(c.listsOf(r))
 		})
-		if err != nil {
-			c.InTurn(func() { done(l, err) })
-			return
+	}
+	if err != nil {
+		c.InTurn(func() { done(lists{}, err) })
+	}
+}
+
+// listsOf returns the result of a reading, behind a fence.
+func (c manager) listsOf(r *reading) (lists, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for action, err := range r.errors {
+		if action == "Status" || !r.whole || !errors.Is(err, ami.ErrRefused) { // Asterisk may lack the others' modules
+			return lists{}, err
 		}
+		c.log.Info("Asterisk rejected an AMI list action: that state is unknown until an event reports it", "list", action, "error", err)
 	}
-	if err := c.fence(func(err error) {
-		done(l, cmp.Or(failed, err))
-	}); err != nil {
-		c.InTurn(func() { done(l, err) })
-	}
+	return lists{
+		devices: r.rows["DeviceStateList"], queues: r.rows["QueueStatus"], channels: r.rows["Status"], bridges: r.rows["BridgeList"],
+		wrapUp: c.own.WrapUp,
+	}, nil
 }

@@ -73,9 +73,9 @@ func (p *picture) implies(m *ami.Message, typ string) bool {
 	case "DialBegin":
 		return c != nil && !c.Dialled && !c.Listed && c.Phase == "Down" && m.Event() == "Newstate" && m.Get("ChannelStateDesc") == "Ringing"
 	case "DialEnd":
-		return sets("DIALEDPEERNAME")
+		return sets(dialledPeerVariable)
 	case "BridgeEnter":
-		return c != nil && c.Bridge == "" && sets("BRIDGEPEER")
+		return c != nil && c.Bridge == "" && sets(bridgePeerVariable)
 	case "BridgeLeave":
 		return c != nil && c.Bridge != "" && m.Event() == "Hangup"
 	}

@@ -9,7 +9,7 @@ import (
 // checkPermissions notes the write permissions that the user lacks. ListCommands leaves out the
 // actions that it may not use.
 func (c *Conn) checkPermissions() {
-	_ = c.client.Ask(ami.NewAction("ListCommands"), func(a ami.Answer, err error) { // a failure ends the connection
+	_ = c.send(ami.NewAction("ListCommands"), func(a ami.Answer, err error) { // a failure ends the connection
 		if err == nil {
 			c.denied.Store(new(missingPermissions(a.Response, c.own)))
 		}

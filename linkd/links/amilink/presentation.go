@@ -1,6 +1,7 @@
 package amilink
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/transport/ami"
@@ -13,81 +14,74 @@ const presentationVariable = "CALLERID(num-pres)"
 
 func prohibited(presentation string) bool { return strings.HasPrefix(presentation, "prohib") }
 
-// maxKnownChannels bounds inbox.known, which Hangup events shrink.
+// maxKnownChannels bounds callers.known, which Hangup events shrink.
 const maxKnownChannels = 1 << 16
 
-// inbox keeps Asterisk's messages in order while one of them waits for a presentation. It belongs to
-// the reading goroutine.
-type inbox struct {
-	known   map[string]bool // channels whose presentation was requested, or is not needed
-	waiting []*arrival
+// callers finds the events that need a presentation.
+type callers struct {
+	known map[string]bool // channels whose presentation was requested, or is not needed
 }
 
-// arrival handles one message; nil until it can.
-type arrival struct{ handle func() }
+// presentation is the reading of a channel's presentation.
+type presentation struct {
+	links []*Conn // that need it
+	shown bool    // the event shows the channel to another party
 
-// receive handles a message in turn, after those before it.
-func (c *Conn) receive(handle func()) {
-	if len(c.inbox.waiting) == 0 {
-		c.Hear(handle)
-		return
-	}
-	c.inbox.waiting = append(c.inbox.waiting, &arrival{handle})
+	response *ami.Message // it and err are nil until the reading has ended
+	err      error
 }
 
-// receiveEvent is receive for an event, which may need a presentation first.
-func (c *Conn) receiveEvent(m *ami.Message) {
-	id, shown := c.inbox.newCaller(m), true
-	if id == "" && c.mayBeRecorded(m) {
-		id, shown = m.Get("Uniqueid"), false
+func (p *presentation) isPending() bool { return p != nil && p.response == nil && p.err == nil }
+
+// readPresentation requests the presentation of an event's channel; it returns nil if no link needs it.
+func (s *server) readPresentation(m *ami.Message, links []*Conn) *presentation {
+	shown := s.stream.callers.newCaller(m) != ""
+	if !shown {
+		links = s.stream.callers.recordedBy(m, links)
 	}
-	if id == "" {
-		c.receive(func() { c.event(m) })
-		return
+	if len(links) == 0 {
+		return nil
 	}
-	a := new(arrival)
-	c.inbox.waiting = append(c.inbox.waiting, a)
-	answered := func(answer ami.Answer, err error) {
-		isNew := m.Event() == "Newchannel"
-		unknown := channelGone(err) && (shown || isNew) // an external caller that has hung up may have withheld it
-		a.handle = func() {
-			if isNew {
-				c.event(m) // which produces no fact of an external caller
-			}
-			if x := c.Picture.Touch(id); x != nil {
-				if err == nil && c.names.Follows() {
-					x.Withheld = false // the dialplan may have changed an earlier reading
-				}
-				x.Withheld = x.Withheld || err == nil && prohibited(answer.Response.Get("Value")) || unknown && !x.Phone
-			}
-			if !isNew {
-				c.event(m)
-			}
-		}
-		for len(c.inbox.waiting) > 0 && c.inbox.waiting[0].handle != nil {
-			c.Hear(c.inbox.waiting[0].handle)
-			c.inbox.waiting = c.inbox.waiting[1:]
-		}
+	p := &presentation{links: links, shown: shown}
+	get := ami.NewAction("Getvar", "Channel", m.Get("Uniqueid"), "Variable", presentationVariable)
+	p.err = s.client.Ask(get, func(a ami.Answer, err error) { p.response, p.err = a.Response, err })
+	return p
+}
+
+// presentedEvent handles an event with its channel's presentation. It must be called in turn.
+func (c *Conn) presentedEvent(m *ami.Message, p *presentation) {
+	isNew := m.Event() == "Newchannel"
+	if isNew {
+		c.event(m) // which produces no fact of an external caller
 	}
-	if err := c.client.Ask(ami.NewAction("Getvar", "Channel", id, "Variable", presentationVariable), answered); err != nil {
-		answered(ami.Answer{}, err)
+	switch x := c.Picture.Touch(m.Get("Uniqueid")); {
+	case x == nil:
+	case p.err == nil && c.names.Follows(): // the dialplan may have changed an earlier reading
+		x.Withheld = prohibited(p.response.Get("Value"))
+	case p.err == nil:
+		x.Withheld = x.Withheld || prohibited(p.response.Get("Value"))
+	case channelGone(p.err) && (p.shown || isNew): // an external caller that has hung up may have withheld it
+		x.Withheld = x.Withheld || !x.Phone
+	}
+	if !isNew {
+		c.event(m)
 	}
 }
 
-// mayBeRecorded reports whether an event is the arrival or the answer of a caller that is no DN. Such a
-// caller gets a record even if no other party ever sees it.
-func (c *Conn) mayBeRecorded(m *ami.Message) bool {
+// recordedBy returns the links for which an event is the arrival or the answer of a caller that is no DN.
+// Such a caller gets a record even if no other party ever sees it.
+func (b *callers) recordedBy(m *ami.Message, links []*Conn) []*Conn {
 	starts := m.Event() == "Newchannel" && m.Get("Linkedid") == m.Get("Uniqueid")
 	answered := m.Event() == "Newstate" && m.Get("ChannelStateDesc") == "Up"
-	if !starts && !answered || c.inbox.known[m.Get("Uniqueid")] {
-		return false
+	if !starts && !answered || b.known[m.Get("Uniqueid")] {
+		return nil
 	}
 	endpoint := endpointOf(m.Get("Channel"))
-	return endpoint != "" && c.names.Follows() && c.names.DN(endpoint) == ""
+	return slices.DeleteFunc(slices.Clone(links), func(c *Conn) bool { return endpoint == "" || !c.names.Follows() || c.names.DN(endpoint) != "" })
 }
 
 // newCaller returns the channel that an event shows to another party for the first time; empty: none.
-func (b *inbox) newCaller(m *ami.Message) string {
+func (b *callers) newCaller(m *ami.Message) string {
 	switch event := m.Event(); {
 	case event == "Hangup":
 		delete(b.known, m.Get("Uniqueid"))
@@ -105,7 +99,7 @@ func (b *inbox) newCaller(m *ami.Message) string {
 	return id
 }
 
-func (b *inbox) note(id string) {
+func (b *callers) note(id string) {
 	if b.known == nil || len(b.known) >= maxKnownChannels {
 		b.known = make(map[string]bool)
 	}

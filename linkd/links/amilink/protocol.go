@@ -2,7 +2,6 @@ package amilink
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -54,7 +53,7 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 		return nil, fmt.Errorf("password for switch %s: %w", l.Switch, err)
 	}
 	own := setting.Of[Settings](l.Options)
-	o := ami.Options{User: own.User, Secret: password, Classes: classes, WriteTimeout: l.WriteTimeout, Trace: keep(l.Trace)}
+	o := ami.Options{User: own.User, Secret: password, Classes: classes, WriteTimeout: l.WriteTimeout}
 	if o.TLS, err = l.TLS(own.TLS, own.CA); err != nil {
 		return nil, err
 	}
@@ -63,19 +62,12 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 			return nil, err
 		}
 	}
-	nc, err := l.Dial(ctx, l.Address)
+	c := newConn(l, &own)
+	err = c.join(ctx, o)
 	if err != nil {
+		c.Close()
 		return nil, err
 	}
-	client, err := ami.Open(ctx, nc, o)
-	if err != nil {
-		_ = nc.Close()
-		if errors.Is(err, ami.ErrDenied) {
-			return nil, fmt.Errorf("%w of user %s (Authentication failed)", driver.ErrDenied, own.User)
-		}
-		return nil, fmt.Errorf("link %s: %w", l.Name, err)
-	}
-	c := newConn(l, client, &own)
 	setup, cancel := graphlink.SetupContext(ctx)
 	defer cancel()
 	if err := c.start(setup); err != nil {

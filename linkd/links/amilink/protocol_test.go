@@ -28,7 +28,7 @@ func TestOnlyAWrongPasswordIsDenied(t *testing.T) {
 			fmt.Fprintf(there, "Response: Error\r\nActionID: %s\r\nMessage: %s\r\n\r\n", id, says)
 		}()
 		_, err := open(t.Context(), &driver.Link{
-			Name: "a", Address: "pbx:5038", Logger: hclog.NewNullLogger(), Password: func() (string, error) { return "x", nil },
+			Name: "a", Address: "pbx:5038", State: recordedState{}, Logger: hclog.NewNullLogger(), Password: func() (string, error) { return "x", nil },
 			Options: []*fsmpb.Option{{Name: "ami_user", Value: "cti"}},
 			Dial:    func(context.Context, string) (net.Conn, error) { return here, nil },
 		})

@@ -2,27 +2,12 @@ package amilink
 
 import (
 	"strings"
-	"time"
 
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/ami"
 )
 
-// keep has the trace keep what crosses the wire.
-func keep(t *trace.Source) func(sent bool, text []byte) {
-	if t == nil {
-		return nil
-	}
-	return func(sent bool, text []byte) {
-		if sent {
-			t.Said(text)
-		} else {
-			t.Heard(time.Now(), text)
-		}
-	}
-}
-
-// said reads it for people.
+// said reads traced messages for people.
 var said = &trace.Protocol{Read: func(message []byte) trace.Message {
 	m, err := ami.Parse(string(message))
 	if err != nil || len(m.Headers) == 0 {

@@ -24,6 +24,8 @@ const (
 	voicemailVariable = "VMSTATUS"
 	// queueStatusVariable is set when the Queue application returns without an answer or a key.
 	queueStatusVariable = "QUEUESTATUS"
+	// dialledPeerVariable and bridgePeerVariable are set with a DialEnd and a BridgeEnter.
+	dialledPeerVariable, bridgePeerVariable = "DIALEDPEERNAME", "BRIDGEPEER"
 	// to is the destination of a call that Asterisk makes for a client.
 	to = "HOLDLINE_TO"
 )
@@ -42,6 +44,16 @@ func variable(m *ami.Message, name string) string {
 		}
 	}
 	return ""
+}
+
+// isInterpreted reports whether the driver reads the VarSet events of a variable that is no attached data.
+// It may skip those of any other variable.
+func isInterpreted(name string) bool {
+	switch name {
+	case voicemailVariable, queueStatusVariable, transferVariable, dialledPeerVariable, bridgePeerVariable:
+		return true
+	}
+	return strings.HasPrefix(name, "HOLDLINE_")
 }
 
 func (p *picture) varSet(m *ami.Message) {

@@ -136,6 +136,8 @@ type Link struct {
 	Siblings func() []Conn
 	// Shared is the same for all links of this node, for a driver whose links share connections. May be nil.
 	Shared *sync.Map
+	// Reached reports that a shared connection has reached the switch without this link's Dial. May be nil.
+	Reached func()
 	// Via is the node through which Dial tunnels; empty: none.
 	Via string
 	// Relay is for a driver that relays messages. Nil: it relays none.

@@ -1,6 +1,7 @@
 package callgraph
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -26,15 +27,53 @@ type clusterState interface {
 
 // neighbourhood has the tenants of one server, for one version of the configuration.
 type neighbourhood struct {
-	version uint64
-	own     tenant
-	others  []tenant
+	version        uint64
+	own, others    tenants
+	sharesDialplan bool // all others have this switch's context
 }
 
-type tenant struct {
-	sw, context    string
-	numbers        []string
-	sharesDialplan bool // it is this switch, and all others have its context
+// tenants are the switches of one side.
+type tenants struct {
+	switches []string
+	contexts map[string]bool
+	numbers  map[string]bool // the entries of public_numbers
+	patterns []string        // those that are ranges or prefixes
+
+	lastOwner atomic.Int32 // the index of the switch that is searched first: a call's devices come together
+}
+
+func (t *tenants) add(s *fsm.Switch, context string) {
+	if t.switches == nil {
+		t.contexts, t.numbers = make(map[string]bool), make(map[string]bool)
+	}
+	t.switches, t.contexts[context] = append(t.switches, s.Name), true
+	public := setting.Of[struct {
+		Numbers setting.List `option:"public_numbers"`
+	}](s.Settings)
+	for _, entry := range public.Numbers.Items() {
+		t.numbers[entry] = true
+		if strings.ContainsAny(entry, "*-") {
+			t.patterns = append(t.patterns, entry)
+		}
+	}
+}
+
+func (t *tenants) hasNumber(number string) bool {
+	return t.numbers[number] || slices.ContainsFunc(t.patterns, func(pattern string) bool { return setting.HasNumber(pattern, number) })
+}
+
+// hasDevice reports whether a name is that of a provisioned device, or with orMonitored that of any.
+func (t *tenants) hasDevice(v *fsm.State, name string, orMonitored bool) bool {
+	first := int(t.lastOwner.Load())
+	for n := range t.switches {
+		i := (first + n) % len(t.switches)
+		d, ok := v.Device(t.switches[i], name)
+		if ok && (d.Provisioned || orMonitored) && d.Kind != fsmpb.DeviceKind_TRUNK {
+			t.lastOwner.Store(int32(i))
+			return true
+		}
+	}
+	return false
 }
 
 // NewNeighbours returns the neighbours of a state's switch. contextOf reads a switch's dialplan context.
@@ -48,29 +87,44 @@ func NewNeighbours(state driver.State, contextOf func(settings []*fsmpb.Option) 
 
 // OfContext returns the side that has a dialplan context to itself.
 func (n *Neighbours) OfContext(context string) Side {
-	return n.find(NoSide, func(_ *fsm.State, t tenant) bool { return t.context == context })
+	switch _, all := n.current(); {
+	case all == nil, all.own.contexts[context] == all.others.contexts[context]:
+		return NoSide
+	case all.own.contexts[context]:
+		return OwnSide
+	}
+	return ForeignSide
 }
 
 // OfNumber returns the side that has a public number.
 func (n *Neighbours) OfNumber(number string) Side {
-	return n.find(OwnSide, func(_ *fsm.State, t tenant) bool {
-		return slices.ContainsFunc(t.numbers, func(numbers string) bool { return setting.HasNumber(numbers, number) })
-	})
+	switch _, all := n.current(); {
+	case all == nil:
+	case all.own.hasNumber(number):
+		return OwnSide
+	case all.others.hasNumber(number):
+		return ForeignSide
+	}
+	return NoSide
 }
 
 // OfName returns the side that has provisioned a phone, queue or route point under a name. Any client
 // can start a monitor, so that counts only between switches that share their dialplan.
 func (n *Neighbours) OfName(name string) Side {
-	return n.find(OwnSide, func(v *fsm.State, t tenant) bool {
-		d, ok := v.Device(t.sw, name)
-		return ok && (d.Provisioned || t.sharesDialplan) && d.Kind != fsmpb.DeviceKind_TRUNK
-	})
+	switch v, all := n.current(); {
+	case all == nil, name == "":
+	case all.own.hasDevice(v, name, all.sharesDialplan):
+		return OwnSide
+	case all.others.hasDevice(v, name, false):
+		return ForeignSide
+	}
+	return NoSide
 }
 
-// find returns the side that has something, or ifBoth.
-func (n *Neighbours) find(ifBoth Side, has func(*fsm.State, tenant) bool) Side {
+// current returns the state and its neighbourhood, which is nil if the switch has no neighbour.
+func (n *Neighbours) current() (*fsm.State, *neighbourhood) {
 	if n == nil {
-		return NoSide
+		return nil, nil
 	}
 	v, sw := n.state.Cluster()
 	all := n.cached.Load()
@@ -78,17 +132,10 @@ func (n *Neighbours) find(ifBoth Side, has func(*fsm.State, tenant) bool) Side {
 		all = n.read(v, sw)
 		n.cached.Store(all)
 	}
-	own := len(all.others) > 0 && has(v, all.own)
-	foreign := slices.ContainsFunc(all.others, func(t tenant) bool { return has(v, t) })
-	switch {
-	case own && foreign:
-		return ifBoth
-	case own:
-		return OwnSide
-	case foreign:
-		return ForeignSide
+	if len(all.others.switches) == 0 {
+		return v, nil
 	}
-	return NoSide
+	return v, all
 }
 
 func (n *Neighbours) read(v *fsm.State, sw string) *neighbourhood {
@@ -106,18 +153,11 @@ func (n *Neighbours) read(v *fsm.State, sw string) *neighbourhood {
 	all := &neighbourhood{version: v.Counters().Provisioned}
 	for s := range v.Switches() {
 		if s.Name == sw {
-			all.own = n.tenantOf(s)
+			all.own.add(s, n.contextOf(s.Settings))
 		} else if shares[s.Name] {
-			all.others = append(all.others, n.tenantOf(s))
+			all.others.add(s, n.contextOf(s.Settings))
 		}
 	}
-	all.own.sharesDialplan = !slices.ContainsFunc(all.others, func(t tenant) bool { return t.context != all.own.context })
+	all.sharesDialplan = maps.Equal(all.own.contexts, all.others.contexts)
 	return all
-}
-
-func (n *Neighbours) tenantOf(s *fsm.Switch) tenant {
-	public := setting.Of[struct {
-		Numbers setting.List `option:"public_numbers"`
-	}](s.Settings)
-	return tenant{sw: s.Name, context: n.contextOf(s.Settings), numbers: public.Numbers.Items()}
 }

@@ -147,6 +147,16 @@ func (c *Conn[E, L, P]) Handle(event E, moves bool) {
 	c.commit(facts, moves)
 }
 
+// MaySkip reports whether the driver may omit events that change nothing but the time, up to one that it
+// passes. They are needed while events are kept for a replay, and if one of them would run a timer.
+func (c *Conn[E, L, P]) MaySkip(until time.Time) bool {
+	if !c.drawn || c.reading != nil || c.checkpoint.origin.Load() != nil {
+		return false
+	}
+	due, _ := c.graph().NextDue()
+	return due.IsZero() || due.After(until)
+}
+
 // FactsOf applies an event to the picture, and returns its facts.
 func (c *Conn[E, L, P]) FactsOf(event E) []*fsmpb.Fact {
 	c.facts = nil

@@ -1,0 +1,37 @@
+package trace
+
+import "slices"
+
+// member is a link of a shared connection, with the flags that it had when a message was kept.
+type member struct {
+	source *Source
+	flags  byte
+}
+
+// Shared returns the source of a connection that several links share. Its messages are stored once, and
+// read as messages of each link.
+func Shared(links []*Source) *Source {
+	links = slices.DeleteFunc(slices.Clone(links), func(s *Source) bool { return s == nil })
+	switch len(links) {
+	case 0:
+		return nil
+	case 1:
+		return links[0]
+	}
+	return &Source{ring: links[0].ring, links: links}
+}
+
+// stored returns the source under which a message is stored now. The caller holds the ring's lock.
+func (s *Source) stored() *Source {
+	if s.links == nil {
+		return s
+	}
+	isOutdated := func(m member) bool { return m.flags != m.source.flags() }
+	if s.current == nil || slices.ContainsFunc(s.current.members, isOutdated) {
+		s.current = new(Source)
+		for _, link := range s.links {
+			s.current.members = append(s.current.members, member{link, link.flags()})
+		}
+	}
+	return s.current
+}
