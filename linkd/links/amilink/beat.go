@@ -100,7 +100,6 @@ func (c *Conn) beat() {
 func (c *Conn) awaitHeartbeat(passed <-chan struct{}) error {
 	began := time.Now()
 	for limit := silent; ; limit = beat {
-		received := c.server.received.Load()
 		select {
 		case <-passed:
 			c.Took(time.Since(began))
@@ -110,7 +109,7 @@ func (c *Conn) awaitHeartbeat(passed <-chan struct{}) error {
 		case <-time.After(limit):
 		}
 		isBehind := c.inbox.size.Load() > 0 // the response may have arrived
-		isListing := c.server.lister.isReading() && c.server.received.Load() > received && time.Since(began) < maxListing
+		isListing := c.server.lister.hasProgressed(silent) && time.Since(began) < maxListing
 		if !isBehind && !isListing && len(passed) == 0 {
 			return driver.ErrSilent
 		}

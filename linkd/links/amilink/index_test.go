@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/holdline/holdline/fsm"
@@ -85,5 +86,33 @@ func TestQueuesCallsAreNotReadForEachCaller(t *testing.T) {
 	})
 	if calls := len(p.Snapshot("7000").Calls); calls != 50 || reads["7000"] > 2 {
 		t.Errorf("the queue has %d calls, and was read from the state %d times", calls, reads["7000"])
+	}
+}
+
+func TestOnlyOtherTenantsChangesMayWaitForACheckpoint(t *testing.T) {
+	for level, mayWait := range map[uint32]bool{13: false, 14: true} {
+		waited := false
+		for flow := range neighbourFlows {
+			events, names := neighbourFlow(t, flow, level)
+			p, state := draw(lists{}, names, nobody), newCentre()
+			var writer callgraph.Writer
+			for i, m := range events {
+				p.Take(m)
+				urgent := p.HasUrgentChanges()
+				for _, note := range slices.Concat(writer.Next(p.Graph, state, 1, "", false, false)...) {
+					c := p.Channels[strings.TrimPrefix(note.Key, channelNote)]
+					if urgent || !c.InCall() {
+						continue
+					}
+					waited = true
+					if !c.IsShared() || c.Call.Crosses() || m.Get("Variable") == "ticket" {
+						t.Errorf("%s, event %d: the note of %s waits", flow, i, c.Name)
+					}
+				}
+			}
+		}
+		if waited != mayWait {
+			t.Errorf("level %d: some notes waited: %t", level, waited)
+		}
 	}
 }

@@ -48,16 +48,15 @@ func serverKeyOf(l *driver.Link, own *Settings, o ami.Options) serverKey {
 
 // server is a shared connection. It is closed with its last link.
 type server struct {
-	retire   func()        // makes later links open a new connection
-	reached  atomic.Bool   // the dial has succeeded
-	opened   chan struct{} // closed once client or failure is set
-	client   *ami.Client
-	failure  error
-	cause    atomic.Pointer[error] // of the connection's end
-	reader   sync.WaitGroup
-	received atomic.Int64 // counts the bytes
-	stream   stream
-	lister   lister
+	retire  func()        // makes later links open a new connection
+	reached atomic.Bool   // the dial has succeeded
+	opened  chan struct{} // closed once client or failure is set
+	client  *ami.Client
+	failure error
+	cause   atomic.Pointer[error] // of the connection's end
+	reader  sync.WaitGroup
+	stream  stream
+	lister  lister
 
 	mu      sync.Mutex // orders the changes of tenants
 	closed  bool
@@ -152,7 +151,7 @@ type flushingConn struct {
 func (c flushingConn) Read(b []byte) (int, error) {
 	c.server.flush()
 	n, err := c.Conn.Read(b)
-	c.server.received.Add(int64(n))
+	c.server.lister.noteProgress()
 	return n, err
 }
 

@@ -48,6 +48,9 @@ func (p *picture) restrictTransfers(c *callgraph.Call) (list []ami.Action) {
 // party's restriction to the Local channels that its call passes through later. It must be called
 // in turn, on the active link.
 func (c *Conn) guardTransfers(m *ami.Message) {
+	if m.Event() != "VarSet" && m.Event() != "BridgeEnter" {
+		return
+	}
 	x := c.Picture.Channels[m.Get("Uniqueid")]
 	switch {
 	case x == nil:

@@ -225,11 +225,11 @@ func (c *Channel) state() fsmpb.ConnectionState {
 // reaches lists the channels that are one call with c as the PBX has it now: through bridges,
 // local pairs, and those who are being called.
 func (g *Graph) reaches(c *Channel) map[*Channel]bool {
-	found := map[*Channel]bool{c: true}
+	found, near := map[*Channel]bool{c: true}, make([]*Channel, 0, 16)
 	for next := []*Channel{c}; len(next) > 0; {
 		x := next[0]
 		next = next[1:]
-		near := slices.Clone(g.Bridges[x.Bridge])
+		near = append(near[:0], g.Bridges[x.Bridge]...)
 		near = append(near, x.Pair, x.Dialler)
 		for _, y := range x.Call.Members() {
 			if y.Dialler == x {

@@ -47,7 +47,9 @@ func (w *Writer) Next(g *Graph, state driver.Notebook, claim uint64, position st
 	}
 	var batch []*fsmpb.Note
 	size := 0
-	for _, key := range slices.Sorted(maps.Keys(notes)) {
+	keys := slices.AppendSeq(make([]string, 0, len(notes)), maps.Keys(notes))
+	slices.Sort(keys)
+	for _, key := range keys {
 		note := notes[key]
 		if w.written[key] = note; note == "" || len(note) > fsm.MaxNoteBytes {
 			note = ""
@@ -92,7 +94,7 @@ func (g *Graph) takeNotes(written map[string]string) (notes map[string]string) {
 			}
 		}
 	}
-	g.changed = &changes{channels: make(map[*Channel]bool), calls: make(map[*Call]bool), timers: make(map[timer]bool)}
+	g.changed = &changes{channels: make(map[*Channel]bool), calls: make(map[*Call]bool)}
 	maps.DeleteFunc(notes, func(key, note string) bool { return written[key] == note })
 	return notes
 }

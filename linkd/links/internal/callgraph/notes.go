@@ -31,8 +31,10 @@ type field struct {
 // fields omits what only the lists set, and what must stay out of the Raft log: collected digits,
 // and the name of an external caller. That name is kept if the call's record has it, and no further
 // event will show it.
-func (c *Channel) fields() []field {
-	list := []field{
+func (c *Channel) fields() []field { return c.appendFields(make([]field, 0, 72)) } // inlined, to stay on the stack
+
+func (c *Channel) appendFields(list []field) []field {
+	list = append(list, []field{
 		{"name", &c.Name}, {"endpoint", &c.Endpoint}, {"device", &c.Device}, {"phone", &c.Phone}, {"preset", &c.Preset},
 		{"withheld", &c.Withheld}, {"home", &c.Context}, {"restricted", &c.Restricted}, {"exten", &c.exten}, {"desc", &c.Phase},
 		{"dialled", &c.Dialled}, {"ringing", &c.ringing}, {"caller", &c.Caller}, {"answered", &c.Answered}, {"held", &c.Held},
@@ -46,7 +48,7 @@ func (c *Channel) fields() []field {
 		{"masked", &c.masked}, {"refusal", &c.refusal}, {"gaveUp", &c.gaveUp}, {"exited", &c.exited}, {"announcing", &c.announcing},
 		{"alerts", &c.Alerts}, {"holdEvent", &c.HoldEvent}, {"moveEvent", &c.MoveEvent}, {"peers", &c.Peers}, {"dormant", &c.dormant},
 		{"dialplan", (*int32)(&c.dialplan)},
-	}
+	}...)
 	if c.Phone || c.masked && !c.Withheld && c.InCall() && c.Call.followed {
 		list = append(list, field{"callerName", &c.callerName})
 	}
@@ -290,37 +292,6 @@ func (d *decoder) channel(c *Channel, values url.Values) {
 	}
 }
 
-// changes are the objects that may have changed since their notes were taken. A nil *changes stands
-// for all of them, and records nothing.
-type changes struct {
-	channels map[*Channel]bool
-	calls    map[*Call]bool
-	timers   map[timer]bool // false: it has ended
-}
-
-// channel records a channel and its call.
-func (s *changes) channel(c *Channel) {
-	if s != nil && c != nil {
-		s.channels[c] = true
-		s.call(c.Call)
-	}
-}
-
-// call records a call and its channels.
-func (s *changes) call(c *Call) {
-	if s != nil && c != nil {
-		s.calls[c] = true
-	}
-}
-
-func (s *changes) timer(t timer, runs bool) {
-	if s != nil {
-		s.timers[t] = runs
-	}
-}
-
-func (s *changes) any() bool { return s == nil || len(s.channels)+len(s.calls)+len(s.timers) > 0 }
-
 // NotedChannels returns the channels of some notes, each with the name of its call.
 func NotedChannels(notes map[string]string) map[string]string {
 	calls := make(map[string]string)
@@ -349,7 +320,8 @@ func (g *Graph) Notes() map[string]string {
 }
 
 func (g *Graph) changedNotes() map[string]string {
-	notes, s := make(map[string]string), g.changed
+	s := g.changed
+	notes := make(map[string]string, len(s.calls)+len(s.channels)+len(s.timers))
 	for c := range s.channels {
 		s.call(c.Call)
 	}
@@ -365,10 +337,12 @@ func (g *Graph) changedNotes() map[string]string {
 	for c := range s.channels {
 		g.noteChannel(notes, c.ID)
 	}
-	for t, runs := range s.timers {
-		if notes[t.key()] = ""; runs {
-			notes[t.key()] = encode(t.fields())
+	for i, t := range s.timers {
+		note := ""
+		if t.runs {
+			note = encode(s.timers[i].fields())
 		}
+		notes[t.key()] = note
 	}
 	return notes
 }

@@ -17,6 +17,7 @@ func (g *Graph) SetData(c *Channel, name, value string) {
 		return
 	}
 	name = g.Variables[i]
+	g.changed.hasten() // another tenant's value must be known as such after a restart
 	private := c.private.list()
 	if i := slices.Index(private, name); i >= 0 {
 		c.private = wordsOf(slices.Delete(private, i, i+1))

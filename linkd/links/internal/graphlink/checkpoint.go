@@ -22,17 +22,20 @@ import (
 const (
 	// checkpointDelay is how long changes wait for a fact that can carry them.
 	checkpointDelay = 25 * time.Millisecond
+	// foreignDelay replaces it for changes within other tenants' calls, which every tenant replicates. A
+	// standby does not depend on either: the fence behind its lists has all changes written.
+	foreignDelay = time.Second
 	// MaxOrigin bounds the events that a connection keeps until it has taken a checkpoint.
 	MaxOrigin = 1 << 14
 )
 
 // checkpoint is a connection's side of it.
 type checkpoint[E, L any] struct {
-	origin  atomic.Pointer[origin[E, L]] // nil: the checkpoint was taken, or too many events came first
-	taken   bool
-	last    *E // the last event that has the same place in every connection's stream
-	writer  callgraph.Writer
-	pending bool // checkpointDelay is running
+	origin                  atomic.Pointer[origin[E, L]] // nil: the checkpoint was taken, or too many events came first
+	taken                   bool
+	last                    *E // the last event that has the same place in every connection's stream
+	writer                  callgraph.Writer
+	pending, pendingForeign bool // checkpointDelay or foreignDelay is running
 
 	revision string // the note of revisionKey that the picture includes
 	revised  bool   // the lists have corrected the active link's picture since its last checkpoint
@@ -192,10 +195,18 @@ func (c *Conn[E, L, P]) checkpointSoon() {
 	if c.checkpoint.pending || c.Sink == nil || !c.graph().HasChanged() || c.Notebook == nil || !c.Notebook.KeepsNotes() {
 		return
 	}
-	c.checkpoint.pending = true
-	c.After(checkpointDelay, func() {
+	delay, pending := foreignDelay, &c.checkpoint.pendingForeign
+	if c.graph().HasUrgentChanges() {
+		delay, pending = checkpointDelay, &c.checkpoint.pending
+	}
+	if *pending {
+		return
+	}
+	*pending = true
+	c.After(delay, func() {
 		c.InTurn(func() {
-			if c.checkpoint.pending = false; c.Sink != nil {
+			*pending = false
+			if c.Sink != nil {
 				for _, notes := range c.NextCheckpoint(false) {
 					c.Tell(&fsmpb.Fact{Notes: notes})
 				}
