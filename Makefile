@@ -63,7 +63,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -228,6 +228,10 @@ bin/bench:
 
 bench: bin/linkd bin/bench ## events/s and their times, beside raft, etcd and NATS: minutes
 	bin/bench throughput $(BENCH)
+	$(MAKE) bench-softswitch
+
+bench-softswitch: ## the Asterisk driver's time per call, resync and device snapshot: seconds
+	go test ./linkd/links/amilink -run '^$$' -bench . -benchmem
 
 bench-failover: bin/linkd bin/bench ## how long nothing comes when the leader is gone: 20 minutes
 	bin/bench failover $(BENCH)
