@@ -21,7 +21,7 @@ func (m *Message) Event() string { return m.first("Event") }
 func (m *Message) Response() string { return m.first("Response") }
 
 func (m *Message) first(key string) string {
-	if len(m.Headers) > 0 && strings.EqualFold(m.Headers[0].Key, key) {
+	if len(m.Headers) > 0 && (m.Headers[0].Key == key || strings.EqualFold(m.Headers[0].Key, key)) {
 		return m.Headers[0].Value
 	}
 	return ""
@@ -31,7 +31,7 @@ func (m *Message) first(key string) string {
 // DestUniqueId and DestUniqueid. Empty if there is none, or if it says that it isn't known.
 func (m *Message) Get(key string) string {
 	for _, h := range m.Headers {
-		if len(h.Key) == len(key) && (h.Key == key || strings.EqualFold(h.Key, key)) {
+		if mayEqual(h.Key, key) && (h.Key == key || strings.EqualFold(h.Key, key)) {
 			if h.Value == unknown {
 				return ""
 			}
@@ -39,6 +39,12 @@ func (m *Message) Get(key string) string {
 		}
 	}
 	return ""
+}
+
+// mayEqual is a quick test for two ASCII names, by their length and their middle letter in either case.
+func mayEqual(a, b string) bool {
+	const lowerCase = 0x20
+	return len(a) == len(b) && (a == "" || a[len(a)/2]|lowerCase == b[len(a)/2]|lowerCase)
 }
 
 // unknown stands where Asterisk has no value for a header of a channel.

@@ -28,12 +28,15 @@ type advice struct {
 // newChannel notes a phone that is called under another name than its DN's. A dialled channel starts with
 // its endpoint's caller ID and context. Another tenant's phone has the number too, but not the context.
 func (a *advice) newChannel(names callgraph.Directory, m *ami.Message) {
+	dialled := m.Get("ChannelStateDesc") == "Down" && m.Get("Linkedid") != m.Get("Uniqueid")
+	if !dialled || m.Get("Context") != names.Context || len(a.strays) >= maxStrays {
+		return
+	}
 	endpoint, dn := endpointOf(m.Get("Channel")), names.DN(m.Get("CallerIDNum"))
 	if number, ok := strings.CutPrefix(endpoint, softphonePrefix); ok && dn == "" {
 		dn = names.DN(number)
 	}
-	dialled := m.Get("ChannelStateDesc") == "Down" && m.Get("Linkedid") != m.Get("Uniqueid")
-	if endpoint == "" || dn == "" || !dialled || m.Get("Context") != names.Context || len(a.strays) >= maxStrays {
+	if endpoint == "" || dn == "" {
 		return
 	}
 	if names.DN(endpoint) == "" && names.Kind(dn) == fsmpb.DeviceKind_STATION {

@@ -80,7 +80,8 @@ func (c *Conn) drain() {
 		deliveries := b.deliveries
 		b.deliveries = nil
 		b.mu.Unlock()
-		for _, d := range deliveries {
+		for i, d := range deliveries {
+			deliveries[i] = delivery{} // frees its messages
 			for _, a := range d.arrivals {
 				if a.isFor(c) && c.Err() == nil {
 					c.Hear(func() { c.take(a) })

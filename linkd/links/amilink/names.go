@@ -22,9 +22,16 @@ func asterisk() callgraph.Dialect {
 func directoryOf(state driver.State, own *Settings) callgraph.Directory {
 	d := callgraph.NewDirectory(state, asterisk())
 	d.Context, d.Variables, d.AgentIDs = own.Context, own.Variables.Items(), own.AgentIDs
-	d.Neighbours = callgraph.NewNeighbours(state, func(o []*fsmpb.Option) string { return setting.Of[Settings](o).Context })
+	d.Neighbours = callgraph.NewNeighbours(state, contextOf)
 	d.Owner = d.Neighbours.OfName
 	return d
+}
+
+// contextOf reads only Settings.Context, because each tenant reads that of every other.
+func contextOf(settings []*fsmpb.Option) string {
+	return setting.Of[struct {
+		Context string `option:"ami_context" default:"from-internal"`
+	}](settings).Context
 }
 
 func parseName(name string) callgraph.NameParts {

@@ -344,6 +344,7 @@ func (g *Graph) refresh(c *Call, w detail) {
 // enter moves a channel into a call, which may be nil. It reports nothing about the channel's device.
 func (g *Graph) enter(x *Channel, c *Call) {
 	g.changed.channel(x)
+	g.changed.call(c)
 	if from := x.Call; from != nil {
 		from.Channels = slices.DeleteFunc(from.Channels, func(y *Channel) bool { return y == x })
 		g.endIfEmpty(from)
