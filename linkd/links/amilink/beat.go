@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -108,10 +109,20 @@ func (c *Conn) awaitHeartbeat(passed <-chan struct{}) error {
 			return ami.ErrClosed
 		case <-time.After(limit):
 		}
-		isBehind := c.inbox.size.Load() > 0 // the response may have arrived
-		isListing := c.server.lister.hasProgressed(silent) && time.Since(began) < maxListing
+		isBehind := c.inbox.size.Load() > 0 || c.server.throttled.isRecent() // the response may have arrived
+		isListing := c.server.listed.isRecent() && time.Since(began) < maxListing
 		if !isBehind && !isListing && len(passed) == 0 {
 			return driver.ErrSilent
 		}
 	}
+}
+
+// moment is the last time at which something has delayed the connection's responses.
+type moment struct{ at atomic.Pointer[time.Time] }
+
+func (m *moment) note() { m.at.Store(new(time.Now())) }
+
+func (m *moment) isRecent() bool {
+	at := m.at.Load()
+	return at != nil && time.Since(*at) < silent
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/ami"
@@ -14,13 +15,16 @@ import (
 // maxInbox bounds the messages that wait for a link while the Raft log takes none of its facts.
 const maxInbox = 1 << 16
 
+// maxStall is how long a link with a full inbox may take for one message.
+const maxStall = time.Second
+
 // delivery is a batch of arrivals, which links share.
 type delivery struct {
 	arrivals []*arrival
 	size     int // in messages
 }
 
-// inbox separates a link from the reader of its connection, so that it cannot delay other tenants.
+// inbox separates a link from the reader of its connection, so that other tenants continue while it stalls.
 type inbox struct {
 	size            atomic.Int64  // of the deliveries that are not completely handled
 	filled, drained chan struct{} // signal a change of size
@@ -42,19 +46,19 @@ func signal(to chan<- struct{}) {
 	}
 }
 
-// post queues a delivery for one of some tenants. If its inbox is full, the only tenant is waited for,
-// and one of several is ended.
-func (c *Conn) post(d delivery, of *audience) {
+// post queues a delivery for a link, and waits while its inbox is full. It ends a link that is also
+// stalled, if other tenants wait for it.
+func (s *server) post(c *Conn, d delivery) {
 	b := c.inbox
 	for b.size.Load() >= maxInbox && c.Err() == nil {
-		if len(of.links) > 1 {
+		if len(s.tenants.Load().links) > 1 && c.Busy() >= maxStall {
 			c.End(driver.ErrStalled)
 		}
+		s.throttled.note()
 		select {
 		case <-b.drained:
 		case <-c.Done():
-		case <-of.outdated:
-			c.End(driver.ErrStalled)
+		case <-time.After(maxStall / 4):
 		}
 	}
 	if c.Err() != nil {

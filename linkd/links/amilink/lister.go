@@ -3,8 +3,6 @@ package amilink
 import (
 	"context"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -12,8 +10,7 @@ import (
 // lister reads a server's lists. Asterisk sends no events meanwhile, so tenants that connect or resync
 // together share a reading.
 type lister struct {
-	turn     chan struct{}             // held until a reading's last response
-	progress atomic.Pointer[time.Time] // when data last arrived during a reading
+	turn chan struct{} // held until a reading's last response
 
 	mu   sync.Mutex
 	next map[query]*reading // that have not begun
@@ -100,15 +97,4 @@ func (l *lister) begin(r *reading, client *ami.Client) {
 	}
 }
 
-// noteProgress notes that the connection has received data.
-func (l *lister) noteProgress() {
-	if len(l.turn) > 0 {
-		l.progress.Store(new(time.Now()))
-	}
-}
-
-// hasProgressed reports whether a reading has recently received data.
-func (l *lister) hasProgressed(within time.Duration) bool {
-	last := l.progress.Load()
-	return last != nil && time.Since(*last) < within
-}
+func (l *lister) isReading() bool { return len(l.turn) > 0 }

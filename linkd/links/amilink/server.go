@@ -58,6 +58,9 @@ type server struct {
 	stream  stream
 	lister  lister
 
+	throttled moment // the reader has waited for a full inbox
+	listed    moment // data has arrived during a reading of the lists
+
 	mu      sync.Mutex // orders the changes of tenants
 	closed  bool
 	tenants atomic.Pointer[audience]
@@ -68,7 +71,6 @@ type audience struct {
 	links     []*Conn
 	variables map[string]bool // that are attached data for any of them
 	trace     *trace.Source
-	outdated  chan struct{} // closed when a link has joined or left
 }
 
 // errAbandoned is the failure of a connection whose first link was stopped while it connected.
@@ -151,7 +153,9 @@ type flushingConn struct {
 func (c flushingConn) Read(b []byte) (int, error) {
 	c.server.flush()
 	n, err := c.Conn.Read(b)
-	c.server.lister.noteProgress()
+	if c.server.lister.isReading() {
+		c.server.listed.note()
+	}
 	return n, err
 }
 
@@ -212,7 +216,7 @@ func (s *server) disconnect(cause error) {
 }
 
 func (s *server) setLinks(links []*Conn) {
-	t := &audience{links: links, variables: make(map[string]bool), outdated: make(chan struct{})}
+	t := &audience{links: links, variables: make(map[string]bool)}
 	var sources []*trace.Source
 	for _, c := range links {
 		sources = append(sources, c.o.Trace)
@@ -221,8 +225,5 @@ func (s *server) setLinks(links []*Conn) {
 		}
 	}
 	t.trace = trace.Shared(sources)
-	previous := s.tenants.Swap(t)
-	if previous != nil {
-		close(previous.outdated)
-	}
+	s.tenants.Store(t)
 }

@@ -223,9 +223,8 @@ func TestStalledTenantDelaysNoOther(t *testing.T) {
 		h.play(slices.Concat(g.call(0, 2))...)
 		var results []error
 		_ = acme.conn.fence(func(err error) { results = append(results, err) })
-		for burst := range slices.Chunk(flood(), maxInbox/2) {
-			h.play(burst...)
-		}
+		time.Sleep(maxStall)
+		h.play(flood()...)
 		h.play(slices.Concat(g.call(0, 2))...)
 		resume()
 		if err := acme.conn.Err(); err != driver.ErrStalled || len(results) != 1 || results[0] == nil {
@@ -237,19 +236,25 @@ func TestStalledTenantDelaysNoOther(t *testing.T) {
 	})
 }
 
-func TestOnlyTenantSurvivesAFullInbox(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		h := newHost(t)
-		acme := h.tenant("acme")
-		resume := acme.pause()
-		setUp, clearing := new(traffic).call(0, 1)
-		h.play(setUp...)
-		h.play(append(flood(), clearing...)...)
-		resume()
-		if acme.conn.Err() != nil || len(acme.events()) == 0 || len(acme.conn.Picture.Calls) > 0 {
-			t.Errorf("error %v, calls %v", acme.conn.Err(), acme.conn.Picture.Calls)
-		}
-	})
+func TestFullInboxAloneEndsNoLink(t *testing.T) {
+	for neighbours, stall := range []time.Duration{2 * silent, maxStall / 2} {
+		synctest.Test(t, func(t *testing.T) {
+			h := newHost(t)
+			acme := h.tenant("acme")
+			for range neighbours {
+				h.tenant("beta")
+			}
+			resume := acme.pause()
+			setUp, clearing := new(traffic).call(0, 1)
+			h.play(setUp...)
+			h.play(append(flood(), clearing...)...)
+			time.Sleep(stall)
+			resume()
+			if acme.conn.Err() != nil || len(acme.events()) == 0 || len(acme.conn.Picture.Calls) > 0 {
+				t.Errorf("%d neighbours: error %v, calls %v", neighbours, acme.conn.Err(), acme.conn.Picture.Calls)
+			}
+		})
+	}
 }
 
 func TestSilentConnectionEndsAllTenants(t *testing.T) {

@@ -62,7 +62,7 @@ func (s *server) flush() {
 	}
 	for _, c := range t.links {
 		if slices.ContainsFunc(batch, func(a *arrival) bool { return a.isFor(c) }) {
-			c.post(delivery{batch, size}, t)
+			s.post(c, delivery{batch, size})
 		}
 	}
 }
