@@ -2,6 +2,9 @@ package api
 
 import (
 	"context"
+	"errors"
+	"net/http"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -14,7 +17,7 @@ func (c *Client) Backup(ctx context.Context, q *apipb.BackupRequest, fn func(*ap
 	open := func(node apipbconnect.OperatorClient, ctx context.Context, q *connect.Request[apipb.BackupRequest]) (*connect.ServerStreamForClient[apipb.BackupPart], error) {
 		return node.(apipbconnect.BackupsClient).Backup(ctx, q)
 	}
-	return stream(ctx, c, request{op: "back up the cluster"}, open, q, fn)
+	return adviseUpgrade(stream(ctx, c, request{op: "back up the cluster"}, open, q, fn))
 }
 
 // Restore restores one part of a backup. Repeating it is harmless, so it goes on at another node if one fails.
@@ -22,5 +25,14 @@ func (c *Client) Restore(ctx context.Context, q *apipb.RestoreRequest) (*apipb.R
 	send := func(node apipbconnect.OperatorClient, ctx context.Context, q *connect.Request[apipb.RestoreRequest]) (*connect.Response[apipb.RestoreResponse], error) {
 		return node.(apipbconnect.BackupsClient).Restore(ctx, q)
 	}
-	return unary(ctx, c, request{op: "restore the backup"}, send, q)
+	r, err := unary(ctx, c, request{op: "restore the backup"}, send, q)
+	return r, adviseUpgrade(err)
+}
+
+// adviseUpgrade explains the response of a node without this service, whose web UI receives the request.
+func adviseUpgrade(err error) error {
+	if e, ok := errors.AsType[*Error](err); ok && strings.Contains(e.Error(), http.StatusText(http.StatusMethodNotAllowed)) {
+		e.Kind, e.advice = ErrFailed, "Backups need version 0.14 on the nodes. Until the upgrade, use linkctl export and linkctl apply"
+	}
+	return err
 }
