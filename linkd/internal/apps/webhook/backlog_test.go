@@ -2,9 +2,7 @@ package webhook
 
 import (
 	"fmt"
-	"net/http"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -15,14 +13,13 @@ import (
 // floodCalls is enough for their data to push the first calls' events out of the journal.
 const floodCalls = 450
 
-// flood makes calls while the receiver is down.
+// flood stops the sender and makes calls. The first has a customer's number in its data.
 func (r *rig) flood() {
-	r.fail(http.StatusServiceUnavailable, "")
-	for i := range floodCalls {
+	r.stop()
+	r.call("first", []byte("+49301234567")...)
+	for i := range floodCalls - 1 {
 		r.call(fmt.Sprint(i), make([]byte, 16_000)...)
-		synctest.Wait()
 	}
-	r.after(time.Second)
 }
 
 func (r *rig) kept() *fsmpb.Backlog {
@@ -40,9 +37,8 @@ func TestBacklogCountsOnlyItsOwnEvents(t *testing.T) {
 		if n := backlog(r.View(), "crm"); n != floodCalls || r.kept().GetEvents() == 0 {
 			t.Errorf("the backlog has %d events, want %d; beyond the journal: %v", n, floodCalls, r.kept())
 		}
-		r.fail(0, "")
-		r.failOver()
-		if got := r.after(time.Hour); got["1"] != "4" || got["reset"] != "" || len(got) != floodCalls {
+		r.lead()
+		if got := r.after(time.Minute); got["1"] != "4" || got["reset"] != "" || len(got) != floodCalls {
 			t.Errorf("first call %q, reset %q, %d calls", got["1"], got["reset"], len(got))
 		}
 		if k := r.kept(); k.Events+k.Bytes != 0 {
@@ -54,12 +50,12 @@ func TestBacklogCountsOnlyItsOwnEvents(t *testing.T) {
 func TestErasureReachesTheBacklog(t *testing.T) {
 	inBubble(t, onlyEnds, func(r *rig) {
 		r.flood()
-		for _, c := range erasure.Find(r.View(), "pbx", "5550100").Commands {
+		for _, c := range erasure.Find(r.View(), "pbx", "+49301234567").Commands {
 			r.Must(&fsmpb.Command{Kind: &fsmpb.Command_Erase{Erase: c}})
 		}
-		r.fail(0, "")
-		if got := r.after(time.Hour); len(got) != 0 || r.kept().Bytes != 0 {
-			t.Errorf("delivered %v; backlog %v", got, r.kept())
+		r.lead()
+		if got := r.after(time.Minute); got["1"] != "" || len(got) != floodCalls-1 || r.kept().Bytes != 0 {
+			t.Errorf("erased call %q, %d calls, backlog %v", got["1"], len(got), r.kept())
 		}
 	})
 }
