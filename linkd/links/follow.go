@@ -18,6 +18,8 @@ const (
 	followCheck = time.Second
 	// planWait is how long a restarted follower waits for a plan before it starts monitors without one.
 	planWait = time.Second
+	// anchoringTime is how long a busy system may take to anchor a standby. A second one would slow it further.
+	anchoringTime = time.Minute
 )
 
 // notePlans takes this node's standby links from a survey.
@@ -115,16 +117,21 @@ func (l *link) standsBy() bool {
 }
 
 // promising reports whether a link that is not established may soon be: it has not failed, and is
-// still connecting or starting its monitors.
+// still connecting, starting its monitors or anchoring them.
 func (l *link) promising() bool {
-	info := l.status()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	switch {
-	case l.failedNow():
-		return false
-	case info.State != StandingBy || time.Since(info.Since) < standbyproof.Trusted:
+	case l.conn == nil:
+		return l.dial.failure == noFailure
+	case l.selected() || time.Since(l.info.Since) < standbyproof.Trusted:
 		return true
+	case l.normal.IsZero():
+		return false
+	case l.standby == nil:
+		return l.m.current.Load() == nil
 	}
-	return l.works() && !l.aligned()
+	return l.standby.complete.IsZero() || time.Since(l.standby.complete) < anchoringTime
 }
 
 // wasEstablished is the last result of established, which is too slow for a failover.

@@ -1,6 +1,7 @@
 package links
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -41,6 +42,8 @@ type absence struct {
 	last    time.Time
 }
 
+func (a absence) failing() bool { return a.surveys >= int(openingTime/surveyEvery) }
+
 // standbys returns the followers' standby links for each switch that has several links and has been
 // claimed in this term. Followers keep their previous plan for the others.
 func (p *planner) standbys(m *Manager, term uint64, c *placement.Cluster) map[string]placement.Standbys {
@@ -50,6 +53,9 @@ func (p *planner) standbys(m *Manager, term uint64, c *placement.Cluster) map[st
 	}
 	in := planInput{layout: m.layoutToPlan(term, c), present: make(survival.Plan)}
 	for _, sw := range in.layout.Switches {
+		if _, responds := c.Leader.Report[sw.Name]; !responds {
+			p.excuse(sw)
+		}
 		for _, follower := range c.Others {
 			if follower.Report != nil {
 				p.observe(&in, sw, follower)
@@ -150,6 +156,14 @@ func (p *planner) observe(in *planInput, sw survival.Switch, follower placement.
 	in.failing = append(in.failing, p.failingLinks(sw, follower.ID, planned, working)...)
 }
 
+// excuse forgets the recent absences of a switch's links, because the switch itself is slow or down. Moving
+// standbys would only add to its load.
+func (p *planner) excuse(sw survival.Switch) {
+	maps.DeleteFunc(p.missing, func(c survival.Connection, a absence) bool {
+		return !a.failing() && slices.ContainsFunc(sw.Links, func(l survival.Link) bool { return l.Name == c.Link })
+	})
+}
+
 // failingLinks takes a follower's working links, and returns those that it has lately failed to open.
 func (p *planner) failingLinks(sw survival.Switch, node, planned string, working []string) (failing []survival.Connection) {
 	now := time.Now()
@@ -167,7 +181,7 @@ func (p *planner) failingLinks(sw survival.Switch, node, planned string, working
 			missing = absence{missing.surveys + 1, now}
 			p.missing[key] = missing
 		}
-		if missing.surveys >= int(openingTime/surveyEvery) {
+		if missing.failing() {
 			failing = append(failing, key)
 		}
 	}

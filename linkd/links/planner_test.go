@@ -113,6 +113,25 @@ func TestStandbyMovesDespiteAMonitorLimit(t *testing.T) {
 	})
 }
 
+func TestSlowSwitchMovesNoStandby(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, func(o *switchsim.Options) { o.Agents = 2 }, "a", "b", "c")
+		defer r.close()
+		r.leadWithSurveys(func(*rigNode, *Options) {})
+		r.fault(switchsim.Fault{Kind: "hang", Seconds: 15})
+		for _, id := range []string{"c", "a"} {
+			r.nodes[id].links.link("l1").probe()
+			r.nodes[id].links.link("l2").probe()
+		}
+		for range 14 {
+			time.Sleep(time.Second)
+			if b, c := r.nodes["b"].link("l2"), r.nodes["c"].link("l1"); b.State != Idle || c.State != Idle {
+				t.Fatalf("l2 is %s on b, and l1 is %s on c; want both idle", b.State, c.State)
+			}
+		}
+	})
+}
+
 // A switch that allows four monitors per device must never be asked for a fifth.
 func TestRestartedFollowerMonitorsOnlyItsPlannedLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
