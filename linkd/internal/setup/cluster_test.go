@@ -146,8 +146,10 @@ func TestGrownClusterHasItsSitesAndADrainedWitness(t *testing.T) {
 		var out strings.Builder
 		ctl.RunOn(c.Context(), b.Dialer(""), ctl.Std{In: strings.NewReader(""), Out: &out, Err: &out},
 			[]string{"linkctl", "--endpoints", c.path("n2/data/linkd.sock"), "members"})
-		if want := `n1 +east .*\nn2 +west .*\nn3 +north .*drained`; !regexp.MustCompile(want).MatchString(out.String()) {
-			t.Errorf("the members do not match %s:\n%s", want, &out)
+		for _, want := range []string{`n1 +east `, `n2 +west `, `n3 +north .*drained`} { // n2 and n3 join in either order
+			if !regexp.MustCompile(want).MatchString(out.String()) {
+				t.Errorf("the members do not match %s:\n%s", want, &out)
+			}
 		}
 	})
 }
