@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,9 @@ const (
 	restorePartTime = time.Minute // is added to the default timeout
 	planPoll        = time.Second
 )
+
+// deletion matches a node's warning that a configuration deletes call records or an archive's backlog.
+var deletion = regexp.MustCompile(`: warning: ((?:removing .*|call_retention|call_records) deletes .*)`)
 
 func restoreCommand() *cli.Command {
 	return &cli.Command{
@@ -103,6 +107,11 @@ func (r *restoration) check(ctx context.Context) error {
 	}
 	if len(r.plan.Errors) > 0 {
 		return r.rejected(r.name, r.plan.Errors)
+	}
+	for _, warning := range r.plan.Warnings {
+		if m := deletion.FindStringSubmatch(warning); m != nil {
+			return fmt.Errorf("nothing was changed: a restore replaces the configuration, and %s: if you intend that, make the change with linkctl apply first", m[1])
+		}
 	}
 	r.warn(r.plan.Warnings)
 	return nil

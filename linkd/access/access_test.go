@@ -292,3 +292,15 @@ func TestReadersSeeNothingThatRidesOnCalls(t *testing.T) {
 		}
 	}
 }
+
+func TestStaleBackupIsAuditedIfPossible(t *testing.T) {
+	for down, entries := range map[bool]int{false: 1, true: 0} {
+		c := newCluster(t)
+		c.down = down
+		ctx := context.WithValue(t.Context(), askerKey{}, asker{who: "ada"})
+		_, _, err := guardOf(t, c, false).begin(ctx, "/Backup", &apipb.BackupRequest{Stale: true})
+		if err != nil || len(c.actions()) != entries {
+			t.Errorf("quorum loss %t: %v, audit log %q", down, err, c.actions())
+		}
+	}
+}

@@ -23,7 +23,7 @@ import (
 const noteLimit = 5 * time.Second
 
 // Actions returns what has the log keep all that operators do: first that it is done, then
-// how it ended. What can't be kept isn't done.
+// how it ended. What can't be kept isn't done, except a stale backup.
 func (g *Guard) Actions() connect.Interceptor { return actions{g} }
 
 type actions struct{ g *Guard }
@@ -106,6 +106,9 @@ func (g *Guard) begin(ctx context.Context, procedure string, msg any) (id uint64
 	}
 	id, err = g.note(&fsmpb.Action{Who: who.who, From: who.from, What: describe(method, m)})
 	switch {
+	case err != nil && set(m, "stale"): // a stale backup must work without a quorum
+		g.o.Logger.Warn("stale request continues without an audit log entry", "method", method, "who", who.who, "error", err)
+		return 0, func(string) {}, nil
 	case err != nil && g.o.Leaderless():
 		return 0, nil, api.NotLeader("", "")
 	case err != nil:
@@ -150,7 +153,7 @@ func (g *Guard) note(a *fsmpb.Action) (id uint64, err error) {
 
 // looks tells whether a request of a method that changes something changes nothing.
 func looks(m proto.Message) bool {
-	return set(m, "dry_run") || set(m, "follow_only") || set(m, "stale")
+	return set(m, "dry_run") || set(m, "follow_only")
 }
 
 // set tells whether a request has a flag, and it is set.

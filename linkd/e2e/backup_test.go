@@ -107,6 +107,18 @@ func TestBackupUnderLoadRestoresIntoANewCluster(t *testing.T) {
 	})
 }
 
+func TestRestoreRefusesToRemoveAnArchive(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "backup")
+	inTurn(t, func(t *testing.T, bed *testbed.Bed) {
+		r := start(t, bed, drill.SceneOptions{Apps: true})
+		r.operate(t, 0, "", "client", "add", "--token", "--may", "monitor", "tv")
+		r.operate(t, 0, "", "--stale", "backup", file)
+		r.operate(t, 0, "", "client", "add", "--token", "--may", "archive", "db")
+		r.operate(t, 1, "linkctl apply", "restore", "--yes", file)
+		r.operate(t, 0, `client "db"`, "export")
+	})
+}
+
 // Each file in testdata/backups was written by a release, and never changes. Its .json file has the calls
 // that the API returned, and the token with which it did.
 func TestBackupsOfEveryReleaseRestore(t *testing.T) {

@@ -13,6 +13,8 @@ const (
 	bytesPerRecord = 512
 	// archiveDelay is how long a call may wait for an archive.
 	archiveDelay = 15 * time.Minute
+	// endSearch bounds the events that are decoded to find the end of a call.
+	endSearch = 2000
 )
 
 // fill is the share of a limit that some records or events use, by their number or their bytes.
@@ -48,11 +50,8 @@ func archiveRisk(v *fsm.State, w *fsmpb.Webhook, limit uint32, nowMS int64) stri
 	unread := kept.Last - read
 	unreadBytes := kept.Bytes * unread / max(kept.Last-kept.Floor, 1)
 	var waitMS int64
-	for n := read + 1; n <= kept.Last; n++ {
-		if c, ok := v.EndedCall(w.Switch, n); ok {
-			waitMS = nowMS - c.ChangedMs
-			break
-		}
+	if c := firstCallAfter(v, j, read); c != nil {
+		waitMS = nowMS - storedMS(v, c, a.Events)
 	}
 	switch retentionMS := v.Settings().CallRetentionMs; {
 	case a.EndedEpoch == j.EndedEpoch && a.Calls < kept.Floor:
@@ -65,4 +64,37 @@ func archiveRisk(v *fsm.State, w *fsmpb.Webhook, limit uint32, nowMS int64) stri
 		return "call records have been unread for over 15 minutes"
 	}
 	return ""
+}
+
+// firstCallAfter returns the first kept call with a higher number, or nil.
+func firstCallAfter(v *fsm.State, j *fsmpb.Journal, number uint64) *fsmpb.CallRecord {
+	for n := number + 1; n <= j.Ended.Last; n++ {
+		if c, ok := v.EndedCall(j.Switch, n); ok {
+			return c
+		}
+	}
+	return nil
+}
+
+// oldestAgeMS is the time since the end of a journal's first kept call, or 0 without one.
+func oldestAgeMS(v *fsm.State, j *fsmpb.Journal) int64 {
+	c := firstCallAfter(v, j, j.Ended.Floor)
+	if c == nil {
+		return 0
+	}
+	return v.WallMS(v.TimeMS()) - c.ChangedMs
+}
+
+// storedMS is the wall time at which an ended call was stored, which is long after its end if it never
+// returned from an unmonitored queue. The end counts instead unless its event closely follows the read ones.
+func storedMS(v *fsm.State, c *fsmpb.CallRecord, readEvents uint64) int64 {
+	for x := range v.JournalAfter(c.Switch, readEvents) {
+		if x.Number > readEvents+endSearch {
+			break
+		}
+		if e := fsm.EventOf(x); e.Call.GetId() == c.Id && e.Call.GetEnded() {
+			return e.TimeMs
+		}
+	}
+	return c.ChangedMs
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/provision"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -103,4 +104,46 @@ func TestStatusWarnsBeforeRecordsExpire(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestBackdatedCallWaitsFromWhenItWasStored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := recordingPBX(t, new(fsmpb.Settings))
+		missCalls(p, 2)
+		c, _ := p.View().EndedCall(instant.Switch, 2)
+		want := c.ChangedMs
+		c.ChangedMs -= archiveDelay.Milliseconds()
+		if got := storedMS(p.View(), c, 0); got != want {
+			t.Errorf("stored at %d, want %d", got, want)
+		}
+	})
+}
+
+func TestRetentionWarningDistinguishesPresentFromFutureLoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := recordingPBX(t, new(fsmpb.Settings))
+		to := provision.Of(p.View())
+		to.Timers.CallRetention = time.Hour
+		for _, want := range []string{"call_retention will delete ", "call_retention deletes "} {
+			missCalls(p, 1)
+			if got := deletedRecords(p.View(), provision.Of(p.View()), to); len(got) != 1 || !strings.HasPrefix(got[0], want) {
+				t.Errorf("warnings %q, want %q", got, want)
+			}
+			time.Sleep(time.Hour)
+		}
+	})
+}
+
+func TestArchiveRightIsRejectedBelowItsLevel(t *testing.T) {
+	q := &apipb.ApplyRequest{Name: "db.hcl", Text: `client "db" {
+  tokens = ["db"]
+  may    = ["archive"]
+}`}
+	for level, want := range map[uint32]bool{fsm.LevelArchives - 1: true, fsm.LevelArchives: false} {
+		r := new(apipb.ApplyResponse)
+		_, err := New(Options{}).review(t.Context(), instant.NewPBX(t, level, level).View(), q, r)
+		if err != nil || strings.Contains(fmt.Sprint(r.Errors), "archive needs version 0.14") != want {
+			t.Errorf("level %d: %v, errors %q", level, err, r.Errors)
+		}
+	}
 }

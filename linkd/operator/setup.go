@@ -10,6 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/provision"
 	"github.com/holdline/holdline/transport/api"
@@ -92,7 +93,7 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: text}.Error()}
 		return nil, nil
 	}
-	for _, text := range deletedRecords(v, now, to) {
+	for _, text := range append(deletedRecords(v, now, to), deletedArchives(now, to)...) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
 	changes, err := now.ChangesContext(ctx, to)
@@ -109,33 +110,59 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 	return to, nil
 }
 
-// newestSetting returns the limit or timer in use that needs the highest feature level, if one needs any.
+// newestSetting returns the limit, timer or right in use that needs the highest feature level, if one needs any.
 func newestSetting(s *config.Shared) (name string, level uint32) {
 	switch {
 	case s.Limits.CallRecords != fsm.DefaultCallRecords:
 		return "call_records", fsm.LevelRecordLimit
+	case len(archiveClients(s)) > 0:
+		return "the right archive", fsm.LevelArchives
 	case s.Timers.CallRetention != 0:
 		return "call_retention", fsm.LevelRetention
 	}
 	return "", 0
 }
 
-// deletedRecords warns of the changes that delete call records.
+// deletedRecords warns of the changes that delete call records. linkctl restore refuses a backup by the
+// first word of these warnings and the word "deletes".
 func deletedRecords(v *fsm.State, now, to *config.Shared) (warnings []string) {
 	was, is := now.Timers.CallRetention, to.Timers.CallRetention
+	shorter := is != 0 && (was == 0 || is < was)
 	for _, sw := range now.Switches {
 		j, _ := v.Journal(sw.Name)
 		switch {
 		case j.GetEnded().GetBytes() == 0:
 		case !slices.ContainsFunc(to.Switches, func(s config.Switch) bool { return s.Name == sw.Name }):
 			warnings = append(warnings, fmt.Sprintf("removing or renaming switch %q deletes its call records and undelivered webhook events", sw.Name))
-		case is != 0 && (was == 0 || is < was):
+		case shorter && oldestAgeMS(v, j) >= is.Milliseconds():
 			warnings = append(warnings, fmt.Sprintf("call_retention deletes the call records of switch %q that are older than %v", sw.Name, is))
-		case to.Limits.CallRecords < min(now.Limits.CallRecords, int(j.Ended.Last-j.Ended.Floor)):
+		case to.Limits.CallRecords < now.Limits.CallRecords && fill(j.Ended.Last-j.Ended.Floor, j.Ended.Bytes, uint32(to.Limits.CallRecords)) > 1:
 			warnings = append(warnings, fmt.Sprintf("call_records deletes all but the newest %d call records of switch %q", to.Limits.CallRecords, sw.Name))
+		case shorter:
+			warnings = append(warnings, fmt.Sprintf("call_retention will delete the call records of switch %q once they are older than %v", sw.Name, is))
 		}
 	}
 	return warnings
+}
+
+// deletedArchives warns, in the form of deletedRecords, of the clients that lose the right archive.
+func deletedArchives(now, to *config.Shared) (warnings []string) {
+	kept := archiveClients(to)
+	for _, name := range archiveClients(now) {
+		if !slices.Contains(kept, name) {
+			warnings = append(warnings, fmt.Sprintf("removing client %q or its right archive deletes the backlog of its archive", name))
+		}
+	}
+	return warnings
+}
+
+func archiveClients(s *config.Shared) (names []string) {
+	for _, c := range s.Clients {
+		if slices.Contains(c.Setup().May, string(clients.MayArchive)) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
 }
 
 // loses says what the removal of a client or a switch would cut off.
@@ -144,7 +171,7 @@ func loses(v *fsm.State, c config.Change) string {
 		return ""
 	}
 	if sw, ok := strings.CutPrefix(c.What, "switch "); ok {
-		calls, clients := 0, 0
+		calls, sessions := 0, 0
 		for k := range v.Calls() {
 			if fmt.Sprintf("%q", k.Switch) == sw {
 				calls++
@@ -152,11 +179,11 @@ func loses(v *fsm.State, c config.Change) string {
 		}
 		for s := range v.Sessions() {
 			if fmt.Sprintf("%q", s.Switch) == sw && s.Attachment != 0 {
-				clients++
+				sessions++
 			}
 		}
-		if calls+clients > 0 {
-			return fmt.Sprintf("it has %d active calls and %d clients, which lose service", calls, clients)
+		if calls+sessions > 0 {
+			return fmt.Sprintf("it has %d active calls and %d clients, which lose service", calls, sessions)
 		}
 	}
 	for s := range v.Sessions() {

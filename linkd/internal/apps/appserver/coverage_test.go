@@ -109,3 +109,32 @@ func TestArchiveReadsEachRecordOnceAndLearnsOfAnOverrun(t *testing.T) {
 		next(0, "[]")
 	})
 }
+
+func TestArchiveUntilStopsAtALiveVisit(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		archive := r.client(&fsm.Client{Name: "db", May: []string{"archive"}})
+		entered := r.now()
+		r.addQueues("7000")
+		r.event(fsmpb.EventType_QUEUED, "waits", "7000")
+		pass(time.Minute)
+		r.call("x", "1001")
+		r.want(r.do("GET /v1/archive/records", archive), `"until":"`+entered)
+	})
+}
+
+func TestArchiveGetsNoOutageForTimeReadFromAnEarlierCluster(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		archive := r.client(&fsm.Client{Name: "db", May: []string{"archive"}})
+		r.call("x", "1001")
+		r.Lose()
+		pass(time.Minute)
+		read := r.now()
+		page := report.ArchivePage{Cursor: fmt.Sprintf("1-0-%[1]d.1-0-%[1]d.%[1]d-0", time.Now().UnixMilli())}
+		for range 2 {
+			pass(time.Minute)
+			request := "GET /v1/archive/records?after=" + page.Cursor
+			r.want(r.do(request, archive), `"reason":"outage","from":"`+read)
+			_ = json.NewDecoder(r.send(request, archive).Body).Decode(&page)
+		}
+	})
+}

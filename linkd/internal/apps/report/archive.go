@@ -39,7 +39,7 @@ type place struct {
 	timeMS         int64
 }
 
-const archiveCursorFormat = "%x-%d-%d.%x-%d-%d"
+const archiveCursorFormat = "%x-%d-%d.%x-%d-%d.%d-%d"
 
 // ArchiveReader reads a switch's ended calls and agent changes for an archive.
 type ArchiveReader struct {
@@ -49,6 +49,11 @@ type ArchiveReader struct {
 	journal       *fsmpb.Journal
 	queue         *fsmpb.Webhook
 	calls, events place
+	// settledMS is the wall time before which the archive awaits no record and no end of an outage.
+	settledMS int64
+	// inheritedMS is settledMS of the journal before a restore or recovery. The present journal's outages
+	// apply to the archive only from then on.
+	inheritedMS int64
 	// The cursor's places are not in the kept lists, so the reader starts from their beginnings.
 	callsRestart, eventsRestart bool
 }
@@ -58,14 +63,19 @@ func NewArchiveReader(v *fsm.State, viewer appevent.Viewer, client, cursor strin
 	j, _ := v.Journal(viewer.Switch)
 	r := &ArchiveReader{v: v, viewer: viewer, client: client, journal: j, queue: v.ArchiveQueue(client, j.Switch)}
 	if cursor != "" {
-		_, err := fmt.Sscanf(cursor, archiveCursorFormat, &r.calls.origin, &r.calls.number, &r.calls.timeMS, &r.events.origin, &r.events.number, &r.events.timeMS)
+		_, err := fmt.Sscanf(cursor, archiveCursorFormat, &r.calls.origin, &r.calls.number, &r.calls.timeMS, &r.events.origin, &r.events.number, &r.events.timeMS,
+			&r.settledMS, &r.inheritedMS)
 		if err != nil || r.cursor() != cursor {
 			return nil, fmt.Errorf("cursor %.100q is not one that /v1/archive/records has returned", cursor)
 		}
 	}
 	r.callsRestart = r.calls.moveInto(appevent.EndedOrigin(v, j), j.Ended.Floor)
 	released := min(r.queue.Position, j.Events.Floor)
-	r.eventsRestart = r.events.moveInto(appevent.Origin(v, j.Switch, j.Epoch), max(v.QueueFloor(r.queue), released))
+	origin := appevent.Origin(v, j.Switch, j.Epoch)
+	if origin != r.events.origin {
+		r.inheritedMS = r.settledMS
+	}
+	r.eventsRestart = r.events.moveInto(origin, max(v.QueueFloor(r.queue), released))
 	if r.calls.number > j.Ended.Last || r.events.number > j.Events.Last {
 		return nil, ErrBehind
 	}
@@ -82,7 +92,8 @@ func (p *place) moveInto(origin, floor uint64) bool {
 }
 
 func (r *ArchiveReader) cursor() string {
-	return fmt.Sprintf(archiveCursorFormat, r.calls.origin, r.calls.number, r.calls.timeMS, r.events.origin, r.events.number, r.events.timeMS)
+	return fmt.Sprintf(archiveCursorFormat, r.calls.origin, r.calls.number, r.calls.timeMS, r.events.origin, r.events.number, r.events.timeMS,
+		r.settledMS, r.inheritedMS)
 }
 
 // Progress returns the command that acknowledges the reader's place.
@@ -97,8 +108,25 @@ func (r *ArchiveReader) Page() *ArchivePage {
 	page := &ArchivePage{Switch: r.journal.Switch, Gaps: r.callGaps()}
 	r.readCalls(page)
 	r.readAgentChanges(page)
-	page.Cursor, page.Until = r.cursor(), appevent.Time(min(r.calls.timeMS, r.events.timeMS))
+	untilMS := r.untilMS()
+	r.settledMS = untilMS
+	for _, g := range page.Gaps {
+		if g.Reason == Outage && g.ToMS == 0 {
+			r.settledMS = min(untilMS, g.FromMS)
+		}
+	}
+	page.Cursor, page.Until = r.cursor(), appevent.Time(untilMS)
 	return page
+}
+
+// untilMS is the time up to which the archive has read. It stops at the oldest visit of a live call,
+// because a visit is archived only with its ended call.
+func (r *ArchiveReader) untilMS() int64 {
+	ms := min(r.calls.timeMS, r.events.timeMS)
+	for _, x := range liveVisits(r.v, r.journal.Switch) {
+		ms = min(ms, x.EnteredMs)
+	}
+	return ms
 }
 
 func (r *ArchiveReader) nowMS() int64 { return r.v.WallMS(r.v.TimeMS()) }
@@ -114,7 +142,7 @@ func (r *ArchiveReader) callGaps() []Gap {
 	}
 	for _, o := range j.Outages {
 		if o.ToMs == 0 || o.ToMs >= readMS {
-			gaps = append(gaps, Gap{j.Switch, Outage, Period{o.FromMs, o.ToMs}})
+			gaps = append(gaps, Gap{j.Switch, Outage, Period{max(o.FromMs, r.inheritedMS), o.ToMs}})
 		}
 	}
 	return gaps
