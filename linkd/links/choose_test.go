@@ -118,7 +118,7 @@ var selections = map[string]struct {
 	"a follower has no way to the highest": {ports: []string{"a/2: normal", "b/1: normal"}, nodes: "n1 n2", acts: []string{"0s cut n2 a", "20s kill n1", "21s lead n2"}, end: "40s",
 		want: []string{"a n1 0.0", "b n2"}}, // up to 2 s later: an attempt that has just begun isn't begun anew
 	"the former leader stands by on the link in use": {ports: []string{"a/2: normal | normal", "b/1: normal"}, nodes: "n1 n2",
-		acts: []string{"20s shut a", "30s resign n1", "30s lead n2", "32s open a"}, end: "50s",
+		acts: []string{"20s shut a", "30s resign n1", "30s lead n2", "32s open a"}, end: "100s", options: []string{"failback=manual"},
 		want: []string{"a n1 0.0", "b n1 20.0", "b n2"}, stands: []string{"n1 a=standby b=standby"}}, // without surveys, b is never proven
 	"nobody leads": {ports: []string{"a/2: normal", "b/1: normal"}, nodes: "n2", acts: []string{"0s resign n2"}, stands: []string{"n2 a=standby b=idle"}, want: nil},
 }

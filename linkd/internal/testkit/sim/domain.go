@@ -291,6 +291,9 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 	if !d.protocol.csta && want.episode.has(LinkMute) { // only CSTA links are compared, so a keepalive must time out
 		allowed += timedOut
 	}
+	if d.o.Protocol == BroadWorks && want.episode.has(SiteSilent) { // only the silent XSP can delete its channels
+		allowed += timedOut
+	}
 	if w.boundsGap(want) && gap > allowed+w.lag {
 		w.fail("no event of %s for %s with a healthy quorum; the bound is %s", d.name, gap, allowed)
 	}
