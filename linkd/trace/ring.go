@@ -141,9 +141,9 @@ func (r *Ring) After(p Place, since time.Time, fn func(Record) bool) Place {
 				Time: time.Unix(0, int64(binary.LittleEndian.Uint64(head))), Source: s.sources[binary.LittleEndian.Uint16(head[8:])],
 				Said: head[10]&said != 0, Events: head[10]&told != 0, Octets: head[headerSize : headerSize+n],
 			}
-			members := m.Source.members
-			if members == nil {
-				members = []member{{m.Source, head[10]}}
+			members := []member{{m.Source, head[10]}}
+			if m.Source.shared != nil {
+				members = m.Source.shared.members
 			}
 			for _, link := range members[read:] {
 				read++

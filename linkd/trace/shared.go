@@ -2,6 +2,12 @@ package trace
 
 import "slices"
 
+// sharing lists the links of a shared connection.
+type sharing struct {
+	links   []*Source // of the source that Shared returns
+	members []member  // of a stored source: those links at one time
+}
+
 // member is a link of a shared connection, with the flags that it had when a message was kept.
 type member struct {
 	source *Source
@@ -18,19 +24,19 @@ func Shared(links []*Source) *Source {
 	case 1:
 		return links[0]
 	}
-	return &Source{ring: links[0].ring, links: links}
+	return &Source{ring: links[0].ring, shared: &sharing{links: links}}
 }
 
 // stored returns the source under which a message is stored now. The caller holds the ring's lock.
 func (s *Source) stored() *Source {
-	if s.links == nil {
+	if s.shared == nil {
 		return s
 	}
 	isOutdated := func(m member) bool { return m.flags != m.source.flags() }
-	if s.current == nil || slices.ContainsFunc(s.current.members, isOutdated) {
-		s.current = new(Source)
-		for _, link := range s.links {
-			s.current.members = append(s.current.members, member{link, link.flags()})
+	if s.current == nil || slices.ContainsFunc(s.current.shared.members, isOutdated) {
+		s.current = &Source{shared: new(sharing)}
+		for _, link := range s.shared.links {
+			s.current.shared.members = append(s.current.shared.members, member{link, link.flags()})
 		}
 	}
 	return s.current

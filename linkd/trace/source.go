@@ -17,8 +17,7 @@ type Source struct {
 	driven   atomic.Bool
 	monitors atomic.Pointer[func(device string) (string, bool)]
 
-	links   []*Source // that share the connection; see Shared
-	members []member  // of a stored source: those links at one time
+	shared *sharing // nil: one link or client has the connection
 
 	// The ring's.
 	current *Source // with the present members
