@@ -21,6 +21,7 @@ type item struct {
 	key     secretKey
 	local   bool // may not be handed on: it was handed to us
 	patient bool // can wait for others
+	fact    bool // it comes from a link
 	client  bool // a command of a client's session
 	ctx     context.Context
 	answer  chan answer // one slot; nil for a stream's
@@ -47,7 +48,7 @@ func (p *Proposer) newItem(c *fsmpb.Command, secret []byte) (*item, error) {
 	if len(data) > p.o.EntryBytes {
 		return nil, fmt.Errorf("a command of %d bytes exceeds the Raft log entry limit of %d", len(data), p.o.EntryBytes)
 	}
-	it := &item{data: data, level: fsm.Needs(c), at: time.Now(), patient: patient(c), client: c.GetClient() != nil}
+	it := &item{data: data, level: fsm.Needs(c), at: time.Now(), patient: patient(c), fact: c.GetFact() != nil, client: c.GetClient() != nil}
 	if k := c.GetClient(); k != nil && secret != nil {
 		it.secret, it.key = secret, secretKey{k.Session, k.Attachment, k.Ordinal}
 	}

@@ -11,7 +11,7 @@ import (
 // begins some milliseconds after it did. A request goes at once.
 //
 // Waiting gathers nothing from senders that await each commit. They show by their silence while an entry is
-// in flight, and the next entry then begins as soon as it has as many commands.
+// in flight, and the next entry then begins as soon as it has as many facts.
 const (
 	pace     = 4 * time.Millisecond  // from one entry to the next, once it has enough commands
 	slowPace = 20 * time.Millisecond // the same for a smaller entry, at most
@@ -40,8 +40,11 @@ func patient(c *fsmpb.Command) bool {
 func (p *Proposer) queued(it *item) {
 	p.urgent = p.urgent || !it.patient
 	p.gathered++
-	if p.gathered == 1 {
-		p.firstAt = it.at
+	if it.fact {
+		if p.facts == 0 {
+			p.firstAt = it.at
+		}
+		p.facts++
 	}
 	if p.gathered == 1 || p.gathered == enough || !p.pacing(it.at) {
 		p.poke()
@@ -50,7 +53,7 @@ func (p *Proposer) queued(it *item) {
 
 // pacing reports whether the waiting commands must wait for the budget. The caller holds mu.
 func (p *Proposer) pacing(now time.Time) bool {
-	complete := p.expected > 1 && p.gathered >= p.expected
+	complete := p.expected > 1 && p.facts >= p.expected
 	return !p.urgent && !complete && now.Before(p.budgetAt)
 }
 
@@ -88,14 +91,23 @@ func (p *Proposer) begun(n int) {
 	p.urgent = p.waiting() > 0 // more than an entry holds
 }
 
-// landed notes how long an entry of n commands was in flight. The caller holds mu.
-func (p *Proposer) landed(n int, took time.Duration) {
+// landed notes how long an entry was in flight. The caller holds mu.
+func (p *Proposer) landed(batch []*item, took time.Duration) {
 	p.flying--
 	p.flight += (min(took, slowPace) - p.flight) / 8
-	silent := p.gathered == 0 || time.Since(p.firstAt) < took/4 // a sender can see the commit first
+	silent := p.facts == 0 || time.Since(p.firstAt) < took/4 // a sender can see the commit first
 	if silent && p.flying == 0 {
-		p.expected = n
+		p.expected = countFacts(batch)
 	}
+}
+
+func countFacts(batch []*item) (n int) {
+	for _, it := range batch {
+		if it.fact {
+			n++
+		}
+	}
+	return n
 }
 
 // waiting is how many commands aren't on their way. The caller holds mu.

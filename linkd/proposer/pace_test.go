@@ -70,13 +70,21 @@ func TestPace(t *testing.T) {
 				t.Errorf("100 events in turn took %v, want about 1 ms each", took)
 			}
 		},
-		"nor are several such senders": func(t *testing.T, _ *fakeRaft, _ *Proposer, s Stream) {
+		"nor are several such senders": func(t *testing.T, _ *fakeRaft, p *Proposer, s Stream) {
+			tidying := p.Stream("tidying", 100)
+			progress := func(uint64) *fsmpb.Command {
+				return &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: new(fsmpb.SessionProgress)}}
+			}
 			for _, senders := range []uint64{2, 32, 8} {
 				began := time.Now()
 				for end := s.Last() + 200*senders; s.Last() < end; time.Sleep(10 * time.Microsecond) {
-					if s.Last()-s.Applied() < senders {
-						flow(t, s, 1, 0)
+					if s.Last()-s.Applied() == senders {
+						continue
 					}
+					if s.Last()%(3*senders) == 0 {
+						_ = tidying.Send(t.Context(), progress, nil)
+					}
+					flow(t, s, 1, 0)
 				}
 				if took := time.Since(began); took > 300*time.Millisecond {
 					t.Errorf("200 events of each of %d senders took %v, want about 1 ms each", senders, took)

@@ -75,8 +75,9 @@ type Proposer struct {
 	budgetAt time.Time     // from when the budget allows another entry
 	began    time.Time     // of the last entry
 	gathered int           // commands queued since Run last collected them
+	facts    int           // among them
 	firstAt  time.Time     // when the first of those was queued
-	expected int           // commands that senders who awaited the last entry will queue; 0: unknown
+	expected int           // facts that senders who awaited the last entry will queue; 0: unknown
 	flight   time.Duration // moving average of an entry's time in flight
 	timer    *time.Timer   // fires when the next entry is due
 	urgent   bool          // what waits can't wait for others
@@ -280,7 +281,7 @@ func (p *Proposer) take() (batch []*item, leading bool) {
 	if len(batch) > 0 {
 		p.begun(len(batch))
 	}
-	p.gathered = 0
+	p.gathered, p.facts = 0, 0
 	return batch, leading
 }
 
@@ -323,7 +324,7 @@ func (p *Proposer) land(ctx context.Context, batch []*item, results []fsm.Result
 		err = fmt.Errorf("%d results for %d commands", len(results), len(batch))
 	}
 	p.mu.Lock()
-	p.landed(len(batch), took)
+	p.landed(batch, took)
 	p.stats.Batches++
 	p.stats.Commands += uint64(len(batch))
 	if err != nil {
