@@ -56,7 +56,7 @@ type dialling struct {
 // due returns the time of the next attempt. login is the earliest time for another login.
 func (d *dialling) due(login time.Time) time.Time {
 	due := d.notBefore
-	if early := d.began.Add(selection.MinPause); d.urgency >= soon && early.Before(due) {
+	if early := d.began.Add(selection.MinPause); d.urgency != afterPause && early.Before(due) {
 		due = early
 	}
 	if d.urgency != despiteLogins && login.After(due) {
