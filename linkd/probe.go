@@ -14,18 +14,18 @@ import (
 
 // ProbeOptions say what Probe does.
 type ProbeOptions struct {
-	Switch string        // empty: every CSTA switch and FreeSWITCH of the file
+	Switch string        // empty: every CSTA switch, Asterisk and FreeSWITCH of the file
 	Listen time.Duration // how long events are collected
 	DNs    int           // monitors per association at most; 0: every configured DN
 }
 
-// Probe connects to a file's CSTA switches and FreeSWITCH tenants without a cluster, and writes a report on each.
+// Probe connects to a file's CSTA switches and softswitches without a cluster, and writes a report on each.
 func Probe(ctx context.Context, c *config.Config, o ProbeOptions, out io.Writer) error {
 	var failed []error
 	found := false
 	for i := range c.Switches {
 		sw := &c.Switches[i]
-		if sw.CSTA() == nil && sw.FreeSWITCH() == nil || o.Switch != "" && sw.Name != o.Switch {
+		if !canProbe(sw) || o.Switch != "" && sw.Name != o.Switch {
 			continue
 		}
 		report, usable := probeSwitch(ctx, c, sw, o)
@@ -42,11 +42,15 @@ func Probe(ctx context.Context, c *config.Config, o ProbeOptions, out io.Writer)
 	}
 	switch {
 	case !found && o.Switch != "":
-		return fmt.Errorf("the file has no CSTA switch or FreeSWITCH %q", o.Switch)
+		return fmt.Errorf("the file has no CSTA switch, Asterisk or FreeSWITCH %q", o.Switch)
 	case !found:
-		return errors.New("the file has no CSTA switch or FreeSWITCH")
+		return errors.New("the file has no CSTA switch, Asterisk or FreeSWITCH")
 	}
 	return errors.Join(failed...)
+}
+
+func canProbe(sw *config.Switch) bool {
+	return sw.CSTA() != nil || sw.Asterisk() != nil || sw.FreeSWITCH() != nil
 }
 
 func probeSwitch(ctx context.Context, c *config.Config, sw *config.Switch, o ProbeOptions) (report string, usable bool) {
@@ -56,13 +60,16 @@ func probeSwitch(ctx context.Context, c *config.Config, sw *config.Switch, o Pro
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		},
 	}
-	if sw.FreeSWITCH() == nil {
+	if sw.CSTA() != nil {
 		r := probe.Run(ctx, options)
 		return r.String(), r.Usable()
 	}
 	password, err := c.Password(sw.Name)
 	if err != nil {
 		return fmt.Sprintf("switch %q\n  %v\n", sw.Name, err), false
+	}
+	if sw.Asterisk() != nil {
+		return probe.Asterisk(ctx, options, password)
 	}
 	return probe.FreeSWITCH(ctx, options, password)
 }

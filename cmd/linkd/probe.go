@@ -12,12 +12,13 @@ import (
 func probeCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "probe",
-		Usage:     "test a CSTA switch or a FreeSWITCH, and recommend settings",
+		Usage:     "test a CSTA switch, an Asterisk or a FreeSWITCH, and recommend settings",
 		ArgsUsage: "[SWITCH]",
 		Description: "Needs no cluster and controls no calls. Opens one association per node on the best link and one on\n" +
 			"each other link, monitors the configured DNs on all of them, and takes snapshots. That uses the\n" +
-			"switch's licences: do not probe a switch that a cluster is using. On a FreeSWITCH it only logs in\n" +
-			"and reads lists, which is safe at any time. Exits with 1 if no link works.\n\n" +
+			"switch's licences: do not probe a switch that a cluster is using. On Asterisk and FreeSWITCH it\n" +
+			"only logs in and reads lists, which is safe at any time, and detects FreePBX and FusionPBX.\n" +
+			"Exits with 1 if no link works.\n\n" +
 			"Example:\n  linkd probe --config /etc/holdline/linkd.hcl pbx1",
 		Flags: []cli.Flag{
 			configFlag(),

@@ -116,7 +116,7 @@ func (c *Client) login(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read FreeSWITCH's status: %w", err)
 	}
-	if !strings.Contains(r[0].Text, "is ready") {
+	if !strings.Contains(r[0].Text, "is ready") && !c.isPaused(ctx) {
 		return errors.New("FreeSWITCH is not ready: it is starting or shutting down")
 	}
 	if m := findVersion(r[0].Text); m != nil {
@@ -126,6 +126,13 @@ func (c *Client) login(ctx context.Context) error {
 		return nil
 	}
 	return c.subscribe(ctx)
+}
+
+// isPaused reports whether the server only refuses new calls, as after fsctl pause or during a graceful
+// shutdown. The end of a start looks the same, but the socket opens only once all modules are loaded.
+func (c *Client) isPaused(ctx context.Context) bool {
+	r, err := c.Do(ctx, API("fsctl pause_check"))
+	return err == nil && strings.TrimSpace(r[0].Text) == "true"
 }
 
 // subscribe selects events by name, and narrows them with filters, which the server joins by "or".

@@ -134,6 +134,17 @@ func TestLoginFailuresNameTheirCause(t *testing.T) {
 	}
 }
 
+func TestPausedServerAcceptsALogin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, conn := serve(t, greeting, map[string]string{"api status": "FreeSWITCH (Version 1) is not ready", "api fsctl pause_check": "true"})
+		c, err := Open(t.Context(), conn, Options{Password: "right"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Close()
+	})
+}
+
 func TestOnlySelectedEventsAreRequestedAndDelivered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, c, events := subscriber(t)

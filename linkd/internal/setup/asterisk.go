@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/setup/probe"
 	"github.com/holdline/holdline/transport/ami"
 	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/tlsfiles"
@@ -29,11 +30,13 @@ func (d *draft) discover(ctx context.Context) error {
 		}
 		return fmt.Errorf("list the phones of Asterisk at %s: %w", d.links[0], err)
 	}
-	if d.loggedIn = true; d.DNs != "" {
+	d.loggedIn = true
+	tenant, err := d.selectTenant(lists, d.Context)
+	if d.DNs != "" {
 		d.printf("Login succeeded. Using the DNs from --dns.\n")
+		d.recognise(tenant) // empty if the tenant is ambiguous
 		return nil
 	}
-	tenant, err := d.selectTenant(lists, d.Context)
 	if err != nil && d.sys.Terminal != nil {
 		d.printf("  %v\n", err)
 		err = d.ask(ctx, question{prompt: "Dialplan contexts of the tenant, separated by commas", essential: true, accept: func(answer string) (err error) {
@@ -43,8 +46,20 @@ func (d *draft) discover(ctx context.Context) error {
 	}
 	if err == nil {
 		d.adopt(tenant.Devices())
+		d.recognise(tenant)
 	}
 	return err
+}
+
+// recognise takes the settings that fit the tenant's dialplan.
+func (d *draft) recognise(tenant inventory.Lists) {
+	d.dialplan = probe.RecogniseDialplan(tenant)
+	if d.dialplan.FreePBX {
+		d.printf("Detected FreePBX. Add the nodes to its intrusion detection whitelist.\n")
+	}
+	if d.dialplan.MemberInterface != "" {
+		d.printf("Clients will log agents on as %s.\n", d.dialplan.MemberInterface)
+	}
 }
 
 func (d *draft) readLists(ctx context.Context) (lists inventory.Lists, err error) {
@@ -122,6 +137,8 @@ func (d *draft) secretLine() string { return "secret = " + strings.ReplaceAll(d.
 func (d *draft) managerSection(ctx context.Context, secretLine string) string {
 	return fmt.Sprintf(`[general](+)
 timestampevents = yes
+; If channelvars is already set, add this value to its list instead.
+channelvars=CALLERID(num-pres)
 
 [%s]
 %s
@@ -137,9 +154,12 @@ eventfilter(action(exclude),name(Newexten)) =
 
 // printManagerSection shows the secret only if the user does not know it yet.
 func (d *draft) printManagerSection(ctx context.Context) {
-	if d.loggedIn {
+	switch {
+	case d.dialplan.FreePBX:
+		d.printf("\nCompare user %s in FreePBX's manager_custom.conf with these settings", d.User)
+	case d.loggedIn:
 		d.printf("\nCompare user %s in Asterisk's manager.conf with these settings", d.User)
-	} else {
+	default:
 		d.printf("\nAppend this to Asterisk's manager.conf (FreePBX: manager_custom.conf)")
 	}
 	secretLine := "; " + d.layout.managerConf() + " has this section with its secret line"

@@ -51,6 +51,7 @@ type draft struct {
 	links     []string        // addresses, the best first
 	linkSites []string        // the site of each link, or empty
 	settings  []probe.Setting // that the probe recommends
+	dialplan  probe.Dialplan  // of an Asterisk
 
 	password  string
 	generated bool // password

@@ -42,6 +42,9 @@ func (d *draft) discoverTenant(ctx context.Context) error {
 	if t.UserContext != "" && t.UserContext != t.Context {
 		d.printf("Warning: clients will dial in context %s, but the phones dial in %s.\n", t.Context, t.UserContext)
 	}
+	if t.FusionPBX {
+		d.printf("Detected FusionPBX. Its lists may lack phones that are neither registered nor an agent's: add those with linkctl dn import.\n")
+	}
 	if t.NoCallCenter {
 		d.printf("FreeSWITCH has not loaded mod_callcenter, so there are no queues or agents.\n")
 	}

@@ -60,7 +60,7 @@ func (d *draft) render() ([]byte, error) {
 		"AppClient": appClient, "HasAppClient": d.hasAppClient(),
 		"Protocol": d.protocol, "Settings": d.switchSettings(), "TLS": d.TLS, "CAFile": d.CAFile,
 		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": domain,
-		"Links": links, "Ranges": d.ranges, "DNs": d.dns,
+		"Links": links, "Ranges": d.ranges, "DNs": d.dns, "Dialplan": d.dialplan,
 	})
 	return text.Bytes(), err
 }

@@ -10,8 +10,10 @@ import (
 
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/internal/setup/probe"
 	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/amiface"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 )
 
@@ -24,7 +26,7 @@ func (h *host) simulate(csta *cstaface.Options, test func()) {
 			o.CSTA = *csta
 			o.CSTA.Links = []net.Listener{port}
 		} else {
-			o.AMI.Ports, o.AMI.User = []net.Listener{port}, "holdline"
+			o.AMI.Ports, o.AMI.User, o.AMI.Setup = []net.Listener{port}, "holdline", amiface.LocalMembers
 		}
 		sim, err := switchsim.New(o)
 		if err != nil {
@@ -50,6 +52,30 @@ func TestDiscoveryIsRetriedWithAnotherPassword(t *testing.T) {
 	}
 	contains(t, c.String(), `dn "1000"`, `dn "7000" { kind = "acd" }`)
 	contains(t, h.out.String(), "Authentication failed", "1 queue.")
+}
+
+func TestFreePBXGetsItsFormOfMembers(t *testing.T) {
+	const setting = `member_interface = "Local/{dn}@from-queue/n"`
+	t.Setenv(config.PasswordVariable(switchName), "secret")
+	for _, dns := range []string{"", "1000-1001"} {
+		h := newHost(t)
+		h.simulate(nil, func() {
+			h.must(Options{Seed: Seed{Asterisk: "192.0.2.50", DNs: dns, Probe: new(true)}})
+			c := h.load("holdline/linkd.hcl")
+			contains(t, c.String(), setting)
+			contains(t, h.out.String(), "Detected FreePBX", "manager_custom.conf", "channelvars=CALLERID(num-pres)")
+			o := probe.Options{Switch: &c.Switches[0], Dial: h.dial}
+			if report, usable := probe.Asterisk(context.Background(), o, "secret"); !usable || strings.Contains(report, " set ") {
+				t.Errorf("with the written file: %s", report)
+			}
+			if report, usable := probe.Asterisk(context.Background(), o, "wrong"); usable {
+				t.Errorf("with a wrong password: %s", report)
+			}
+			c.Switches[0].Asterisk().MemberInterface = ""
+			report, _ := probe.Asterisk(context.Background(), o, "secret")
+			contains(t, report, "FreePBX", setting)
+		})
+	}
 }
 
 func TestFailedDiscoveryWritesNothing(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -26,13 +27,14 @@ type Options struct {
 // Tenant is what the lists show of a SIP domain.
 type Tenant struct {
 	Domain, Context string
-	UserContext     string // that of the domain's users, if the directory lists them
+	UserContext     string // that of the domain's users; empty: unknown
 	// Stations are the users with numeric names that the directory lists, that are registered, or that are
 	// an agent's contact. All lists are sorted.
 	Stations, Registered, Queues []string
 	Domains                      []string // all that have a station
 
 	Version, Core string // of the server
+	FusionPBX     bool   // the server has its scripts
 	NoCallCenter  bool   // mod_callcenter is not loaded
 	// ChecksNumbers means that the context can be read, and has no route for an arbitrary number.
 	ChecksNumbers bool
@@ -61,9 +63,17 @@ func Read(ctx context.Context, conn net.Conn, o Options) (*Tenant, error) {
 	if l.CallCenter, err = client.CallCenter(ctx); err != nil {
 		return nil, err
 	}
+	l.fusionPBX, err = isFusionPBX(ctx, client)
+	if err != nil {
+		return nil, err
+	}
 	t, err := l.tenant(o)
 	if err != nil {
 		return nil, err
+	}
+	if t.UserContext == "" && len(t.Stations) > 0 {
+		t.UserContext = userContext(ctx, client, t.Stations[0], t.Domain)
+		t.Context = cmp.Or(o.Context, t.UserContext, t.Domain)
 	}
 	dialplan, err := client.Do(ctx, esl.LocateContext(t.Context))
 	if err != nil {
@@ -73,7 +83,28 @@ func Read(ctx context.Context, conn net.Conn, o Options) (*Tenant, error) {
 	return t, nil
 }
 
+// isFusionPBX looks for app.lua, through which FusionPBX serves its directory, dialplan and mailboxes.
+func isFusionPBX(ctx context.Context, client *esl.Client) (bool, error) {
+	r, err := client.Do(ctx, esl.API("xml_locate configuration configuration name lua.conf"), esl.API("expand file_exists ${script_dir}/app.lua"))
+	if err != nil {
+		return false, err
+	}
+	return strings.Contains(r[0].Text, "app.lua xml_handler") || strings.TrimSpace(r[1].Text) == "true", nil
+}
+
+// userContext looks up one user, which a directory that lists none still permits. It returns "" if that fails.
+func userContext(ctx context.Context, client *esl.Client, user, domain string) string {
+	r, err := client.Do(ctx, esl.API("user_data %s@%s var user_context", esl.Name(user), esl.Name(domain)))
+	if err != nil || r[0].Err != nil {
+		return ""
+	}
+	return findContext(strings.TrimSpace(r[0].Text))
+}
+
+var findContext = regexp.MustCompile(`^[A-Za-z0-9][\w.-]*$`).FindString
+
 type lists struct {
+	fusionPBX     bool
 	users         []esl.Row
 	registrations []esl.Registration
 	esl.CallCenter
@@ -106,6 +137,9 @@ func (l lists) tenant(o Options) (*Tenant, error) {
 		agents.addExtension(domain, user)
 	}
 	t := &Tenant{Domain: o.Domain, NoCallCenter: l.Missing, Domains: sorted(slices.Collect(maps.Keys(users)), slices.Collect(maps.Keys(registered)))}
+	if l.fusionPBX { // its agents' contacts name a domain, never a context
+		t.FusionPBX, t.Domains = true, sorted(t.Domains, slices.Collect(maps.Keys(agents)))
+	}
 	if t.Domain == "" && len(t.Domains) != 1 {
 		return nil, fmt.Errorf("%w: specify --domain; domains with phones: %s", ErrDomain, cmp.Or(strings.Join(t.Domains, ", "), "none"))
 	} else if t.Domain == "" {

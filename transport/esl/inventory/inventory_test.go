@@ -39,3 +39,11 @@ func TestTenantIsSelectedByDomain(t *testing.T) {
 		t.Errorf("two domains: %v", err)
 	}
 }
+
+func TestFusionPBXDomainIsFoundByItsAgents(t *testing.T) {
+	l := lists{fusionPBX: true, CallCenter: esl.CallCenter{Agents: []esl.Row{{"contact": "{call_timeout=20}user/103@acme.test"}}}}
+	tenant, err := l.tenant(Options{})
+	if err != nil || !tenant.FusionPBX || tenant.Context != "acme.test" {
+		t.Errorf("got %+v, %v; want FusionPBX with the context acme.test", tenant, err)
+	}
+}

@@ -9,23 +9,17 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/transport/esl/inventory"
 )
-
-// listTimeout bounds the login and the lists of one link.
-const listTimeout = 20 * time.Second
 
 // FreeSWITCH logs in on each link of a FreeSWITCH, and compares its lists with the configuration. It
 // returns the report, and whether any link works. Of o it uses Switch and Dial.
 func FreeSWITCH(ctx context.Context, o Options, password string) (report string, usable bool) {
 	var out strings.Builder
 	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
-	row := func(name, format string, args ...any) {
-		fmt.Fprintf(table, "  %s\t%s\n", name, strings.Map(printable, fmt.Sprintf(format, args...)))
-	}
+	row := rowsOf(table)
 	fmt.Fprintf(&out, "switch %q\n", o.Switch.Name)
 	var first *inventory.Tenant
 	for _, l := range o.Switch.Links {
@@ -76,16 +70,10 @@ func describeTenant(row func(name, format string, args ...any), t *inventory.Ten
 	} else {
 		row("domain", "%s; phones: %d, registered: %d, queues: %d", t.Domain, len(t.Stations), len(t.Registered), len(t.Queues))
 	}
-	var unknown []string
-	for _, dn := range sw.InOrder() {
-		isListed := func(name string) bool { return slices.Contains(t.Stations, name) || slices.Contains(t.Queues, name) }
-		if (dn.Kind == "station" || dn.Kind == "acd") && !isListed(dn.Number) && !slices.ContainsFunc(dn.Aliases, isListed) {
-			unknown = append(unknown, dn.Number)
-		}
+	if t.FusionPBX {
+		row("product", "FusionPBX: its lists may lack phones that are neither registered nor an agent's")
 	}
-	if len(unknown) > 0 {
-		row("DNs", "%d are neither listed nor registered, such as %s", len(unknown), unknown[0])
-	}
+	describeUnlisted(row, sw, func(name string) bool { return slices.Contains(t.Stations, name) || slices.Contains(t.Queues, name) })
 	if t.NoCallCenter {
 		row("queues", `mod_callcenter is not loaded: add it to modules.conf.xml, and run fs_cli -x "load mod_callcenter"`)
 	}

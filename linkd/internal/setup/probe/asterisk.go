@@ -1,0 +1,102 @@
+package probe
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/ami"
+	"github.com/holdline/holdline/transport/ami/inventory"
+	"github.com/holdline/holdline/transport/tlsfiles"
+)
+
+// Asterisk logs in on each link of an Asterisk, and compares its lists with the configuration. It
+// returns the report, and whether any link works. Of o it uses Switch and Dial.
+func Asterisk(ctx context.Context, o Options, password string) (report string, usable bool) {
+	var out strings.Builder
+	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+	row := rowsOf(table)
+	fmt.Fprintf(&out, "switch %q\n", o.Switch.Name)
+	var first inventory.Lists
+	for _, l := range o.Switch.Links {
+		if l.Disabled {
+			continue
+		}
+		lists, err := readLists(ctx, o, l, password)
+		if err != nil {
+			row("link "+l.Name, "%s: %v", l.Address, err)
+			continue
+		}
+		row("link "+l.Name, "%s: Asterisk, events arrive", l.Address)
+		if !usable {
+			first, usable = lists, true
+		}
+	}
+	if usable {
+		describeAsterisk(row, first, o.Switch)
+	}
+	_ = table.Flush() // a strings.Builder does not fail
+	if !usable {
+		out.WriteString("\nNo link can be used. Check the address, and the user's section in manager.conf (docs/guides/asterisk.md).\n")
+	}
+	return out.String(), usable
+}
+
+func readLists(ctx context.Context, o Options, l config.Link, password string) (inventory.Lists, error) {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	own := o.Switch.Asterisk()
+	secure, err := o.Switch.SharedTLS(l)
+	if err != nil {
+		return nil, err
+	}
+	if secure == nil && own.TLS {
+		secure, err = tlsfiles.Client(own.CA, "", "")
+		if err != nil {
+			return nil, err
+		}
+		secure.ServerName, _, _ = net.SplitHostPort(l.Address) // the setting's form has one
+	}
+	conn, err := o.Dial(ctx, l.Address)
+	if err != nil {
+		return nil, err
+	}
+	return inventory.Read(ctx, conn, ami.Options{User: own.User, Secret: password, TLS: secure})
+}
+
+func describeAsterisk(row func(name, format string, args ...any), lists inventory.Lists, sw *config.Switch) {
+	own := sw.Asterisk()
+	tenant, err := lists.OfTenant([]string{own.Context})
+	if err == nil { // otherwise the hints are in another context, as on FreePBX
+		lists = tenant
+	}
+	counts, listed := make(map[string]int), make(map[string]bool)
+	for _, device := range lists.Devices() {
+		counts[device.Kind]++
+		listed[device.Number] = true
+	}
+	for _, m := range lists {
+		_, endpoint, _ := strings.Cut(m.Get("Device"), "/")
+		listed[endpoint] = true
+	}
+	row("lists", "phones: %d, queues: %d", counts["station"], counts["acd"])
+	describeUnlisted(row, sw, func(name string) bool { return listed[name] })
+
+	dialplan := RecogniseDialplan(lists)
+	if dialplan.FreePBX {
+		row("product", "FreePBX: keep Holdline's AMI settings in manager_custom.conf")
+	}
+	if dialplan.FreePBX && own.Context != freePBXContext {
+		row("dialplan", "clients dial in context %s: unless that is intended, set context = %q", own.Context, freePBXContext)
+	}
+	recommend := func(setting, is, want string) {
+		if want != "" && is != want {
+			row("agents", "to log on as the dialplan does, set %s = %q", setting, want)
+		}
+	}
+	recommend("member_interface", own.MemberInterface, dialplan.MemberInterface)
+	recommend("member_state_interface", own.MemberStateInterface, dialplan.MemberStateInterface)
+}
