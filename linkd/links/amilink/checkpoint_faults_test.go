@@ -40,7 +40,7 @@ func TestStandbyWithoutOriginKeepsItsNewerCalls(t *testing.T) {
 		t.Errorf("the new call is to %q", called)
 	}
 	for id, c := range p.Channels {
-		if c.Listed {
+		if c.IsListed() {
 			t.Errorf("channel %s is still the one from the lists", id)
 		}
 	}
@@ -61,7 +61,7 @@ func TestMissingNoteAffectsOnlyItsCall(t *testing.T) {
 			c := connection(l.state, now)
 			c.TakeCheckpoint()
 			for id := range l.Picture.Channels {
-				if x := c.Picture.Channels[id]; x == nil || x.Call == nil || id != "other" && x.Listed {
+				if x := c.Picture.Channels[id]; x == nil || x.Call == nil || id != "other" && x.IsListed() {
 					t.Errorf("without %s, channel %s is %+v", key, id, x)
 				}
 			}

@@ -113,7 +113,9 @@ func describe(p *callgraph.Graph) (lines []string) {
 			return text(v.Elem(), false)
 		case reflect.Struct:
 			for f, value := range v.Fields() {
-				if !value.IsZero() && f.Name != "callerName" { // an external caller's comes with each event
+				if f.Anonymous { // a role
+					s += text(value, false)
+				} else if !value.IsZero() && f.Name != "callerName" { // an external caller's comes with each event
 					s += f.Name + ":" + text(value, false) + " "
 				}
 			}

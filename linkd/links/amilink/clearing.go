@@ -14,7 +14,7 @@ import (
 // bystanders returns the channels of a call's parties that do not consult.
 func (p *picture) bystanders(c *callgraph.Call) []*callgraph.Channel {
 	return slices.DeleteFunc(slices.Clone(c.Members()), func(x *callgraph.Channel) bool {
-		return x.IsWire() || x.Listens || p.HeldCall(x) != nil || !c.MayClear(x)
+		return x.IsWire() || x.IsListener() || p.HeldCall(x) != nil || !c.MayClear(x)
 	})
 }
 
@@ -32,7 +32,7 @@ func (r *request) clearsConsulters() []*callgraph.Channel {
 		if x.IsForeign() {
 			return true
 		}
-		return r.Request.Service == fsmpb.Service_CLEAR_CONNECTION && x.Device != device && !(last && x.Swapped && x.Call == of)
+		return r.Request.Service == fsmpb.Service_CLEAR_CONNECTION && x.Device != device && !(last && x.IsSwapped() && x.Call == of)
 	})
 }
 

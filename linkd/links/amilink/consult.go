@@ -31,9 +31,9 @@ func (r *request) consult() error {
 	var restrict []ami.Action
 	if r.InTurn(func() {
 		switch first = c.Call; {
-		case r.Picture.HeldCall(c) != nil || c.Held || r.Picture.IsAlone(c):
+		case r.Picture.HeldCall(c) != nil || c.IsHeld() || r.Picture.IsAlone(c):
 			err = errWrongState
-		case c.Restricted && !r.Picture.trusted(c): // Atxfer would lift the restriction
+		case c.IsRestricted() && !r.Picture.trusted(c): // Atxfer would lift the restriction
 			err = errNoFeature
 		}
 		restrict = r.Picture.restrictTransfers(first)
@@ -77,7 +77,7 @@ func (r *request) consult() error {
 // their bridge. Established is reported at the answer, a moment before a transfer is possible.
 func (r *request) awaitBridge(c *callgraph.Channel) error {
 	if r.Await(nil, func() bool {
-		return c.Call == nil || !r.Picture.IsAlone(c) || c.Call.Find(func(x *callgraph.Channel) bool { return x.Answered && x.Dialler != nil }) == nil
+		return c.Call == nil || !r.Picture.IsAlone(c) || c.Call.Find(func(x *callgraph.Channel) bool { return x.HasAnswered() && x.Dialler != nil }) == nil
 	}) != nil {
 		return errWrongState // nothing has been written
 	}
@@ -101,7 +101,7 @@ func (r *request) reconnect() error {
 		return err
 	}
 	var swapped bool
-	r.InTurn(func() { swapped = c.Swapped })
+	r.InTurn(func() { swapped = c.IsSwapped() })
 	return r.leaveSide([]*callgraph.Channel{c}, active, swapped)
 }
 

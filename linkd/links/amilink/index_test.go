@@ -24,7 +24,7 @@ func indexEntries(g *callgraph.Graph) (lines []string) {
 	}
 	for c := range private(g, "consulted").Seq() {
 		id := c.Elem().Field(0).String()
-		if x := g.Channels[id]; x == nil || x.Consulting || !private(x, "recalls").IsZero() {
+		if x := g.Channels[id]; x == nil || x.IsConsulting() || !private(x, "recalls").IsZero() {
 			lines = append(lines, "consulted "+id)
 		}
 	}

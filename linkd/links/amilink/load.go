@@ -116,7 +116,7 @@ func (d drawing) addQueues(rows []*ami.Message) {
 
 // servedMembers returns the devices and dial strings of the members for which a row may have a queue's call.
 func (d drawing) servedMembers(m *ami.Message) (keys []string) {
-	if c := d.channelOf(m); c.Answered {
+	if c := d.channelOf(m); c.HasAnswered() {
 		through, _ := split(c.Name)
 		keys = append(keys, c.Device, through)
 	}
@@ -134,11 +134,11 @@ func (d drawing) inCall(key callgraph.MemberKey, serving rowIndex) {
 	for _, m := range serving.find(append(dialTargets(key.Interface), device)...) {
 		c := d.channelOf(m)
 		login, _, _ := strings.Cut(m.Get("Data"), ",")
-		if c.Device == device && c.Answered || m.Get("Application") == "AgentLogin" && d.Resolve(login) == device {
+		if c.Device == device && c.HasAnswered() || m.Get("Application") == "AgentLogin" && d.Resolve(login) == device {
 			found = c
 			break
 		}
-		if through, _ := split(c.Name); c.Answered && dials(key.Interface, through) != "" {
+		if through, _ := split(c.Name); c.HasAnswered() && dials(key.Interface, through) != "" {
 			found = c
 		}
 	}
@@ -160,7 +160,7 @@ func (d drawing) identifyByDials() {
 		c := d.channelOf(m)
 		to, _ := split(c.Name)
 		for _, arguments := range data[c.Call] {
-			if dialString := dials(arguments, to); c.Dialled && dialString != "" {
+			if dialString := dials(arguments, to); c.WasDialled() && dialString != "" {
 				d.identifyDialled(c, dialString, m.Get("CallerIDNum"))
 			}
 		}
@@ -246,7 +246,7 @@ func (d drawing) consults(held *ami.Message, related rowIndex) {
 	var found *callgraph.Channel
 	for _, m := range related.find(held.Get("Linkedid")) {
 		x := d.channelOf(m)
-		if x.Call == waiting.Call || x.IsWire() || x.Bridge == "" || x.Consulting || m.Get("Linkedid") != held.Get("Linkedid") {
+		if x.Call == waiting.Call || x.IsWire() || x.Bridge == "" || x.IsConsulting() || m.Get("Linkedid") != held.Get("Linkedid") {
 			continue
 		}
 		if slices.ContainsFunc(related.find(x.Name), func(o *ami.Message) bool { return variable(o, transfererVariable) == x.Name }) {
@@ -265,8 +265,8 @@ func (d drawing) consults(held *ami.Message, related rowIndex) {
 // addVariables takes the variables of a row, once the calls are put together.
 func (d drawing) addVariables(m *ami.Message) {
 	c := d.channelOf(m)
-	c.Restricted = variable(m, transferVariable) == noTransfer
-	c.Withheld = !c.Dialled && prohibited(variable(m, presentationVariable))
+	c.SetRestricted(variable(m, transferVariable) == noTransfer)
+	c.SetWithheld(!c.WasDialled() && prohibited(variable(m, presentationVariable)))
 	if s, ok := parseStep(variable(m, stateVariable)); ok && s.State != callgraph.StepLeft && m.Get("Context") == routeContext {
 		d.listing.Visits(c, s)
 	}

@@ -90,7 +90,7 @@ func (j joined) talks(p *picture) (list string, ok bool) {
 	var all []string
 	for _, c := range p.Calls {
 		for _, x := range c.Channels {
-			if (x.Caller || x.Answered) && (p.IsAlone(x) || x.Hanging) {
+			if (x.IsCaller() || x.HasAnswered()) && (p.IsAlone(x) || x.IsHangingUp()) {
 				return "", false
 			}
 		}

@@ -71,7 +71,7 @@ func (p *picture) implies(m *ami.Message, typ string) bool {
 	case "Newstate":
 		return c != nil && c.Phase != "Up" && m.Get("ChannelStateDesc") == "Up"
 	case "DialBegin":
-		return c != nil && !c.Dialled && !c.Listed && c.Phase == "Down" && m.Event() == "Newstate" && m.Get("ChannelStateDesc") == "Ringing"
+		return c != nil && !c.WasDialled() && !c.IsListed() && c.Phase == "Down" && m.Event() == "Newstate" && m.Get("ChannelStateDesc") == "Ringing"
 	case "DialEnd":
 		return sets(dialledPeerVariable)
 	case "BridgeEnter":

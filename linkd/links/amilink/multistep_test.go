@@ -164,8 +164,8 @@ func TestConsultationAndScreeningFromListsAlone(t *testing.T) {
 				drawn.HoldsAs(s.parts)
 				drawn.Adopt(s.parts)
 				for id, c := range s.p.Channels {
-					if d := drawn.Channels[id]; c.Consulting != d.Consulting || c.Swapped != d.Swapped || c.Call.Name != d.Call.Name {
-						t.Errorf("%s: %s is in call %s, consults %t, has alternated %t", when, c.Name, d.Call.Name, d.Consulting, d.Swapped)
+					if d := drawn.Channels[id]; c.IsConsulting() != d.IsConsulting() || c.IsSwapped() != d.IsSwapped() || c.Call.Name != d.Call.Name {
+						t.Errorf("%s: %s is in call %s, consults %t, has alternated %t", when, c.Name, d.Call.Name, d.IsConsulting(), d.IsSwapped())
 					}
 				}
 				s.resync(drawn, when)

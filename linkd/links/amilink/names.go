@@ -93,7 +93,7 @@ func (p *picture) identifyDialled(c *callgraph.Channel, dialString, number strin
 	switch {
 	case dialString == c.Endpoint && callgraph.IsNumber(c.Endpoint):
 		p.DialledPhone(c)
-	case dialled == "" || uri && (c.Phone || c.Preset): // the URI is a phone's registered contact
+	case dialled == "" || uri && (c.IsPhone() || c.HasPresetNumber()): // the URI is a phone's registered contact
 	case callgraph.IsNumber(number) && (strings.HasSuffix(number, dialled) || strings.HasSuffix(dialled, number)):
 		p.DialledNumber(c, number) // as the user dialled it, with or without a prefix
 	default:

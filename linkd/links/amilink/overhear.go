@@ -120,7 +120,7 @@ func (r *request) listen() error {
 		return graphlink.Refused("operation", "invalidParticipationType")
 	}
 	var conference bool
-	if r.InTurn(func() { conference = c.Room || len(r.Picture.Bridges[c.Bridge]) > 2 }); conference && mode == "active" {
+	if r.InTurn(func() { conference = c.InRoom() || len(r.Picture.Bridges[c.Bridge]) > 2 }); conference && mode == "active" {
 		r.log.Warn("barge-in refused: in a conference only one party would hear the supervisor; use participationType silent", "intent", r.Intent)
 		return errNoFeature // ChanSpy reaches its target and, in a bridge of two, the other party
 	}

@@ -57,11 +57,11 @@ func (c *Conn) presentedEvent(m *ami.Message, p *presentation) {
 	switch x := c.Picture.Touch(m.Get("Uniqueid")); {
 	case x == nil:
 	case p.err == nil && c.names.Follows(): // the dialplan may have changed an earlier reading
-		x.Withheld = prohibited(p.response.Get("Value"))
+		x.SetWithheld(prohibited(p.response.Get("Value")))
 	case p.err == nil:
-		x.Withheld = x.Withheld || prohibited(p.response.Get("Value"))
+		x.SetWithheld(x.IsWithheld() || prohibited(p.response.Get("Value")))
 	case channelGone(p.err) && (p.shown || isNew): // an external caller that has hung up may have withheld it
-		x.Withheld = x.Withheld || !x.Phone
+		x.SetWithheld(x.IsWithheld() || !x.IsPhone())
 	}
 	if !isNew {
 		c.event(m)

@@ -35,7 +35,7 @@ func TestMergerAfterAGapFollowsItsPartiesStates(t *testing.T) {
 				reported[[2]string{e.GetSubject().GetCall(), e.GetSubject().GetDevice()}] = true
 				for _, x := range e.GetConnections() {
 					old, now := x.OldConnection, x.NewConnection
-					isStation := p.Calls[now.Call].Find(func(c *callgraph.Channel) bool { return c.Device == now.Device && c.Phone }) != nil
+					isStation := p.Calls[now.Call].Find(func(c *callgraph.Channel) bool { return c.Device == now.Device && c.IsPhone() }) != nil
 					if isStation && p.Wanted(now.Device) && !reported[[2]string{old.Call, old.Device}] {
 						t.Errorf("%s, begun after event %d: %s lists %s, whose connection was never reported", name, begin, e.Type, old.Device)
 					}

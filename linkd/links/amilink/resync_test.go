@@ -177,7 +177,7 @@ func (s *scene) resync(p *picture, when string) {
 // bridging reports whether a party has answered and is still on its way into the bridge, which no list shows.
 func (p *picture) bridging() bool {
 	for _, c := range p.Channels {
-		if c.Answered && c.Dialler != nil && c.Bridge == "" {
+		if c.HasAnswered() && c.Dialler != nil && c.Bridge == "" {
 			return true
 		}
 	}

@@ -54,13 +54,13 @@ func (c *Conn) audible(target *callgraph.Channel) (devices []string) {
 	channels := p.Connected(target)
 	for _, part := range c.o.State.Parts(target.Device) {
 		for _, x := range p.Calls[part.Tracking[0]].Members() {
-			if x.Device == target.Device && x != target && x.Talks() && !x.Held && !target.Held {
+			if x.Device == target.Device && x != target && x.Talks() && !x.IsHeld() && !target.IsHeld() {
 				channels = append(channels, p.Connected(x)...)
 			}
 		}
 	}
 	for _, x := range p.Taps {
-		if x.Listens && slices.Contains(channels, x.Tap.Target) {
+		if x.IsListener() && slices.Contains(channels, x.Tap.Target) {
 			devices = append(devices, x.Device)
 		}
 	}

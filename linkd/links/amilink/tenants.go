@@ -151,7 +151,7 @@ func (p *picture) locate(c *callgraph.Channel, m *ami.Message) {
 		return
 	}
 	side, number := p.dialplanOf(m)
-	if side == callgraph.NoSide && c.Caller && !c.IsShared() { // another tenant may send the number to a carrier
+	if side == callgraph.NoSide && c.IsCaller() && !c.IsShared() { // another tenant may send the number to a carrier
 		side = p.Neighbours.OfNumber(m.Get("Exten"))
 	}
 	if c.IsWire() || c.Talks() {

@@ -27,7 +27,7 @@ func (p *picture) trusted(c *callgraph.Channel) bool {
 	if dn := p.DN(c.Endpoint); dn != "" {
 		return p.Kind(dn) == fsmpb.DeviceKind_STATION
 	}
-	return !c.IsWire() && c.Context == p.Context && (c.Phone || !c.Dialled)
+	return !c.IsWire() && c.Context == p.Context && (c.IsPhone() || !c.WasDialled())
 }
 
 // restrictTransfers returns the actions that bar transfers by a call's external parties, and by the
@@ -37,7 +37,7 @@ func (p *picture) restrictTransfers(c *callgraph.Call) (list []ami.Action) {
 		return nil
 	}
 	for _, x := range c.Channels {
-		if !x.Hanging && !x.Restricted && !p.trusted(x) && (x.Talks() || x.Bridge != "" || x.IsSecondHalf() && !x.Pair.Abandoned) {
+		if !x.IsHangingUp() && !x.IsRestricted() && !p.trusted(x) && (x.Talks() || x.Bridge != "" || x.IsSecondHalf() && !x.Pair.IsAbandoned()) {
 			list = append(list, setvar(x.ID, transferVariable, noTransfer))
 		}
 	}
@@ -58,11 +58,11 @@ func (c *Conn) guardTransfers(m *ami.Message) {
 		c.setTransferContext(x, cmp.Or(strings.Clone(m.Get("Value")), x.Context))
 	case m.Event() == "BridgeEnter":
 		joined := c.Picture.Connected(x)
-		if !slices.ContainsFunc(joined, func(y *callgraph.Channel) bool { return y.Restricted && !y.IsWire() && !c.Picture.trusted(y) }) {
+		if !slices.ContainsFunc(joined, func(y *callgraph.Channel) bool { return y.IsRestricted() && !y.IsWire() && !c.Picture.trusted(y) }) {
 			return
 		}
 		for _, y := range joined {
-			if y.IsSecondHalf() && !y.Restricted {
+			if y.IsSecondHalf() && !y.IsRestricted() {
 				c.setTransferContext(y, noTransfer)
 			}
 		}

@@ -83,7 +83,7 @@ func (p *picture) varSet(m *ami.Message) {
 		}
 		p.ExplainExit(c, exit)
 	case transferVariable:
-		c.Restricted = value == noTransfer
+		c.SetRestricted(value == noTransfer)
 	case clientVariable, modeVariable, mutedVariable:
 		p.tapVariable(c, name, strings.Clone(value))
 	case recordingVariable:
@@ -129,7 +129,7 @@ func (r *request) setVariables(c *callgraph.Call) (list []ami.Action) {
 			continue
 		}
 		for _, v := range set {
-			if !x.Hanging && r.Picture.HeldCall(x) == nil && (x.Talks() || x.Visit != nil) {
+			if !x.IsHangingUp() && r.Picture.HeldCall(x) == nil && (x.Talks() || x.Visit != nil) {
 				list = append(list, setvar(x.ID, v.Key, v.Value))
 			}
 		}

@@ -16,7 +16,7 @@ func pairID(a, b string) string { return min(a, b) + "+" + max(a, b) }
 // peer returns the only other channel in a bridge that is no room, or nil.
 func (p *picture) peer(c *callgraph.Channel) *callgraph.Channel {
 	for _, x := range p.Bridges[c.Bridge] {
-		if x != c && !c.Room && len(p.Bridges[c.Bridge]) == 2 {
+		if x != c && !c.InRoom() && len(p.Bridges[c.Bridge]) == 2 {
 			return x
 		}
 	}
@@ -36,7 +36,7 @@ func (p *picture) unbridge(c *callgraph.Channel) {
 
 // bridged takes an event that connects two channels, of which either may be nil.
 func (p *picture) bridged(a, b *callgraph.Channel, e esl.Event) {
-	rings := func(c *callgraph.Channel) bool { return c.Dialled && c.Phase != callgraph.PhaseUp }
+	rings := func(c *callgraph.Channel) bool { return c.WasDialled() && c.Phase != callgraph.PhaseUp }
 	if a != nil && b != nil && a != b && !rings(a) && !rings(b) && e.Sequence() >= max(a.MoveEvent, b.MoveEvent) {
 		a.MoveEvent, b.MoveEvent = e.Sequence(), e.Sequence()
 		p.bridge(a, b)
@@ -65,9 +65,9 @@ func (p *picture) mobility(c *callgraph.Channel) int {
 	switch {
 	case p.HeldCall(c) != nil:
 		return 3
-	case !c.Caller && !c.Answered:
+	case !c.IsCaller() && !c.HasAnswered():
 		return 2
-	case c.Phone && c.InCall() && len(c.Call.Parts) == 1:
+	case c.IsPhone() && c.InCall() && len(c.Call.Parts) == 1:
 		return 1
 	}
 	return 0
@@ -87,8 +87,8 @@ func (p *picture) transferer(a, b *callgraph.Channel) (one, two *callgraph.Chann
 	for _, x := range a.Call.Channels {
 		y := b.Call.Find(func(y *callgraph.Channel) bool { return y != b && y.Device == x.Device && y.Talks() })
 		switch {
-		case x == a || !x.Phone || !x.Talks() || y == nil:
-		case y.Held && !x.Held:
+		case x == a || !x.IsPhone() || !x.Talks() || y == nil:
+		case y.IsHeld() && !x.IsHeld():
 			return y, x
 		default:
 			return x, y
@@ -101,10 +101,10 @@ func (p *picture) transferer(a, b *callgraph.Channel) (one, two *callgraph.Chann
 // transferred it, and that phone's hang-up is still to come.
 func (p *picture) leavePeer(c *callgraph.Channel, to string) {
 	peer := p.peer(c)
-	if c.Bridge != "" && c.Held {
+	if c.Bridge != "" && c.IsHeld() {
 		p.Hold(c, false, "")
 	}
-	if p.unbridge(c); peer != nil && peer.Phone {
+	if p.unbridge(c); peer != nil && peer.IsPhone() {
 		p.BlindTransfer(peer, cmp.Or(to, external))
 	}
 }
@@ -146,10 +146,10 @@ func (p *picture) transfer(one, two, transferee *callgraph.Channel) {
 // held one; nil if there is none.
 func (p *picture) heldBy(c, transferee *callgraph.Channel) (found *callgraph.Channel) {
 	for _, x := range p.ChannelsOf(c.Endpoint) {
-		if x == c || !x.Phone || !x.InCall() || x.Call == c.Call {
+		if x == c || !x.IsPhone() || !x.InCall() || x.Call == c.Call {
 			continue
 		}
-		if transferee != nil && x.Call == transferee.Call || transferee == nil && x.Held {
+		if transferee != nil && x.Call == transferee.Call || transferee == nil && x.IsHeld() {
 			if found != nil {
 				return nil
 			}
@@ -193,7 +193,7 @@ func (p *picture) beginConsultation(c *callgraph.Channel) {
 // beforeDial takes a dial whose EXECUTE may still be on its way. A phone is taken to consult: if it was
 // transferred instead, its peer's hang-up corrects that.
 func (p *picture) beforeDial(from, to *callgraph.Channel) {
-	if from.Phone {
+	if from.IsPhone() {
 		p.beginConsultation(from)
 	}
 	p.leavePeer(from, to.Device)
@@ -244,7 +244,7 @@ func (p *picture) room(c *callgraph.Channel, e esl.Event) {
 			p.LeaveBridge(c, room)
 		}
 	case c.Bridge != room.ID && advance(&c.MoveEvent, e):
-		if c.Held && e["Channel-Call-State"] != "HELD" { // its Retrieved must precede the conference
+		if c.IsHeld() && e["Channel-Call-State"] != "HELD" { // its Retrieved must precede the conference
 			p.Hold(c, false, "")
 		}
 		p.unbridge(c)

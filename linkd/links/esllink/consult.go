@@ -42,7 +42,7 @@ func (r *request) awaitBridge() (dump esl.Event, err error) {
 		var id, peer string
 		if err := r.inPicture(func(p *picture) error {
 			c, err := r.phone(p)
-			if err == nil && !c.Room && c.App == "" { // else no bridge will follow
+			if err == nil && !c.InRoom() && c.App == "" { // else no bridge will follow
 				id, peer = c.ID, cmp.Or(p.peer(c), c).ID
 			}
 			return err
@@ -75,7 +75,7 @@ func (r *request) consult() error {
 		if err != nil {
 			return err
 		}
-		if id, first, device = c.ID, c.Call.Name, c.Device; c.Held || p.HeldCall(c) != nil || p.peer(c) == nil {
+		if id, first, device = c.ID, c.Call.Name, c.Device; c.IsHeld() || p.HeldCall(c) != nil || p.peer(c) == nil {
 			return graphlink.ErrWrongState
 		}
 		return nil

@@ -153,7 +153,8 @@ func (d drawing) add(e esl.Event) {
 		r.Phase = callgraph.PhaseRinging
 	}
 	c := d.listing.Add(r)
-	c.Withheld, c.HoldEvent, c.MoveEvent = !outbound && withholds(e), e.Sequence(), e.Sequence()
+	c.SetWithheld(!outbound && withholds(e))
+	c.HoldEvent, c.MoveEvent = e.Sequence(), e.Sequence()
 	c.Peers = 2
 	if queue := d.queueOf(e); queue != "" {
 		queue, _ = d.queue(queue)
@@ -166,12 +167,15 @@ func (d drawing) connect(c *callgraph.Channel, e esl.Event) {
 	d.Pair(c, d.Channels[d.otherHalf(e)])
 	d.listing.Bridged(c, false)
 	switch by := d.Channels[d.diallerOf(e)]; {
-	case c.Dialled && diallerOf(e) == "":
-		if c.Alerts = c.Phone && e[variable+requestedTo] == ""; e[variable+requestedBy] != "" {
+	case c.WasDialled() && diallerOf(e) == "":
+		if c.IsPhone() && e[variable+requestedTo] == "" {
+			c.MarkAlerted()
+		}
+		if e[variable+requestedBy] != "" {
 			d.Fork(c)
 		}
 		d.listing.Originated(c)
-	case by != nil && c.Bridge == "" && (!c.Answered || by.Queue != ""):
+	case by != nil && c.Bridge == "" && (!c.HasAnswered() || by.Queue != ""):
 		d.listing.DialledBy(c, by)
 	}
 }
@@ -181,7 +185,7 @@ func (d drawing) complete(c *callgraph.Channel, e esl.Event) {
 	if held := d.Channels[e[variable+"soft_holding_uuid"]]; held != nil && held.Call != c.Call && !c.IsWire() {
 		d.listing.Consults(c, held, false)
 	}
-	if a := d.agents[e[variable+"cc_agent"]]; a != nil && c.Answered && d.Resolve(a.user) == c.Device && d.Graph.Agents[c.Device] != nil {
+	if a := d.agents[e[variable+"cc_agent"]]; a != nil && c.HasAnswered() && d.Resolve(a.user) == c.Device && d.Graph.Agents[c.Device] != nil {
 		d.listing.Serves(c, c.Device)
 	}
 	d.listing.Data(c, func(name string) string { return e[variable+name] })

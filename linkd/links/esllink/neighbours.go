@@ -109,7 +109,7 @@ func (p *picture) locate(c *callgraph.Channel, e esl.Event) {
 	if !c.InCall() || !p.HasBoundaries() {
 		return
 	}
-	if c.Endpoint == external && !c.Dialled && p.comesFromNeighbour(e) { // it may be known only from a dial
+	if c.Endpoint == external && !c.WasDialled() && p.comesFromNeighbour(e) { // it may be known only from a dial
 		p.Disown(c)
 	}
 	side, overtaken := p.dialplanOf(e), e.Sequence() < c.MoveEvent
@@ -131,7 +131,7 @@ func (p *picture) comesFromNeighbour(e esl.Event) bool {
 // hasCallData reports whether a channel's variables are its call's attached data. The caller's are, but
 // clients' values are not written to a channel that another tenant can read.
 func hasCallData(c *callgraph.Channel) bool {
-	if !c.InCall() || c.Consulting || c.HasForeignData() {
+	if !c.InCall() || c.IsConsulting() || c.HasForeignData() {
 		return false
 	}
 	caller := c.Call.Caller()

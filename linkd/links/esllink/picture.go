@@ -66,7 +66,7 @@ func (p *picture) change(c *callgraph.Channel, e esl.Event) {
 	case "CHANNEL_PROGRESS":
 		p.ring(c)
 	case "CHANNEL_PROGRESS_MEDIA":
-		if c.Dialled && c.Phase != callgraph.PhaseUp {
+		if c.WasDialled() && c.Phase != callgraph.PhaseUp {
 			p.EarlyMedia(c)
 		}
 	case "CHANNEL_HOLD", "CHANNEL_UNHOLD":
@@ -117,7 +117,7 @@ func (p *picture) see(e esl.Event) *callgraph.Channel {
 	if c.Pair == nil && c.IsWire() {
 		p.Pair(c, p.Touch(e[variable+"other_loopback_leg_uuid"]))
 	}
-	c.Withheld = c.Withheld || !isOutbound(e) && withholds(e)
+	c.SetWithheld(c.IsWithheld() || !isOutbound(e) && withholds(e))
 	p.locate(c, e)
 	if hasCallData(c) {
 		for _, name := range p.Variables {
@@ -157,7 +157,7 @@ func (p *picture) create(e esl.Event) *callgraph.Channel {
 	}
 	c := p.See(s)
 	if !isOutbound(e) {
-		c.Withheld = withholds(e)
+		c.SetWithheld(withholds(e))
 		p.Create(c, e["Caller-Context"], dialled(e), true)
 		return c
 	}
@@ -174,13 +174,15 @@ func (p *picture) create(e esl.Event) *callgraph.Channel {
 		}
 		p.BeginDial(from, c, to)
 	case diallerOf(e) != "":
-		c.Dialled = true // for a caller that has gone, or that a bridge will show
+		c.MarkDialled() // for a caller that has gone, or that a bridge will show
 	case to != "":
 		p.Fork(c)
 		p.RequestedFor(c, to)
 		p.Originate(c, "")
 	default:
-		c.Alerts = c.Phone
+		if c.IsPhone() {
+			c.MarkAlerted()
+		}
 		p.Originate(c, "")
 	}
 	return c
@@ -196,7 +198,7 @@ func (p *picture) dialler(e esl.Event) *callgraph.Channel {
 	c := p.See(callgraph.Sighting{
 		ID: id, Name: partyName(id, external), Number: e["Caller-Caller-ID-Number"], CallerName: callerName(e), Phase: callgraph.PhaseCalling,
 	})
-	c.Withheld = withholds(e)
+	c.SetWithheld(withholds(e))
 	p.Create(c, "", "", true)
 	return c
 }
@@ -206,7 +208,7 @@ func (p *picture) setPhase(c *callgraph.Channel, phase string) {
 }
 
 func (p *picture) ring(c *callgraph.Channel) {
-	if c.Dialled && c.Phase != callgraph.PhaseUp {
+	if c.WasDialled() && c.Phase != callgraph.PhaseUp {
 		p.setPhase(c, callgraph.PhaseRinging)
 		p.EnterPhase(c, "", false)
 	}
@@ -216,14 +218,14 @@ func (p *picture) ring(c *callgraph.Channel) {
 // before the answer, so a dialled channel is bridged here.
 func (p *picture) answer(c *callgraph.Channel, e esl.Event) {
 	p.ring(c)
-	if p.setPhase(c, callgraph.PhaseUp); !c.Dialled {
+	if p.setPhase(c, callgraph.PhaseUp); !c.WasDialled() {
 		p.EnterPhase(c, e[destination], true)
 		return
 	}
 	from, confirms := c.Dialler, e[variable+"group_confirm_key"] != ""
 	wins := from.InCall() && from.Queue == "" && !confirms
 	for _, x := range slices.Clone(c.Call.Members()) {
-		if wins && x.Dialler == from && x.Phase != callgraph.PhaseUp && x.Device != c.Device && x.Phone { // its HANGUP may come before or after
+		if wins && x.Dialler == from && x.Phase != callgraph.PhaseUp && x.Device != c.Device && x.IsPhone() { // its HANGUP may come before or after
 			p.Hangup(x, causes["LOSE_RACE"])
 		}
 	}
@@ -279,14 +281,14 @@ func (p *picture) hangUp(c *callgraph.Channel, e esl.Event) {
 		}
 	}
 	switch {
-	case c.Dialled && !c.Talks() && cause == 0 && (e["Hangup-Cause"] == "NORMAL_CLEARING" || !c.Dialler.InCall()):
+	case c.WasDialled() && !c.Talks() && cause == 0 && (e["Hangup-Cause"] == "NORMAL_CLEARING" || !c.Dialler.InCall()):
 		p.RequestHangup(c, 0, false) // a command has ended it, or its caller has gone: the call is not diverted
-	case c.Dialled && !c.Talks():
+	case c.WasDialled() && !c.Talks():
 		p.EndDial(c.Dialler, c, dialResult(e))
-	case c.InCall() && len(c.Call.Channels) == 1 && !c.Phone && c.Queue == "" && cause == 0 && !endedByParty(e):
+	case c.InCall() && len(c.Call.Channels) == 1 && !c.IsPhone() && c.Queue == "" && cause == 0 && !endedByParty(e):
 		// The dialplan has ended a call that reached no party.
 	default:
-		p.RequestHangup(c, cause, up && !c.Dialled)
+		p.RequestHangup(c, cause, up && !c.WasDialled())
 	}
 	p.GiveUpQueue(c)
 	p.LeaveQueue(c)

@@ -190,7 +190,7 @@ func (r *request) dialVariables() *esl.Variables {
 func (r *request) setData(call *callgraph.Call) (list []esl.Command) {
 	for name, value := range r.data {
 		for _, x := range call.Members() {
-			if x.Talks() && !x.Consulting && !x.IsShared() {
+			if x.Talks() && !x.IsConsulting() && !x.IsShared() {
 				list = append(list, esl.API("uuid_setvar %s %s %s", esl.ID(x.ID), esl.Name(name), value))
 			}
 		}
@@ -253,7 +253,7 @@ func (r *request) answer() error {
 		switch at := r.Channels(p.Graph); {
 		case len(at) == 0:
 			return graphlink.ErrNoConnection
-		case !at[0].Phone || !at[0].Dialled || at[0].Phase == callgraph.PhaseUp:
+		case !at[0].IsPhone() || !at[0].WasDialled() || at[0].Phase == callgraph.PhaseUp:
 			return graphlink.ErrWrongState
 		default:
 			id = at[0].ID
@@ -290,7 +290,7 @@ func (r *request) clear() error {
 // own rights, and may be another tenant's phone.
 func (r *request) phone(p *picture) (*callgraph.Channel, error) {
 	c, err := r.Connected(p.Graph)
-	if err == nil && !c.Phone {
+	if err == nil && !c.IsPhone() {
 		return nil, errForeign
 	}
 	return c, err

@@ -155,7 +155,7 @@ func (g *Graph) ConnectAgent(device string, c *Channel) {
 		return
 	}
 	if c.IsWire() { // the PBX may take it out of the call at any moment, and the phone talks on
-		c = cmp.Or(c.Call.Find(func(x *Channel) bool { return x.Answered && x.Device == device }), c.Call.Find(func(x *Channel) bool { return x.Answered }), c)
+		c = cmp.Or(c.Call.Find(func(x *Channel) bool { return x.HasAnswered() && x.Device == device }), c.Call.Find(func(x *Channel) bool { return x.HasAnswered() }), c)
 	}
 	g.serves(c, device)
 }

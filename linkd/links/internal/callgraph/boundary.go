@@ -110,7 +110,7 @@ func (g *Graph) admit(c *Call, called string) {
 	}
 	g.nameOuter(c)
 	c.outer.State, c.Called = fsmpb.ConnectionState_CONNECTED, cmp.Or(called, c.Called)
-	if x := c.Caller(); x != nil && x.Listed && x.isAway() { // a transfer may have brought it, unknown to this switch
+	if x := c.Caller(); x != nil && x.IsListed() && x.isAway() { // a transfer may have brought it, unknown to this switch
 		c.outer.Device, c.Called = unnamedOuter, called
 	}
 	c.left, c.clicked, c.direction = nil, false, 0
@@ -250,7 +250,7 @@ func (c *Call) ChannelsToOuter(device string) []*Channel {
 	for _, cuts := range []func(*Channel) bool{
 		func(x *Channel) bool { return x.IsForeign() && c.MayClear(x) },
 		func(x *Channel) bool { return x.IsWire() && !x.isAway() && x.Pair != nil && x.Pair.isAway() },
-		func(x *Channel) bool { return !x.isBeyond() && !x.Consulting && len(c.shownParts()) == 2 },
+		func(x *Channel) bool { return !x.isBeyond() && !x.IsConsulting() && len(c.shownParts()) == 2 },
 	} {
 		if list := slices.DeleteFunc(slices.Clone(c.Channels), func(x *Channel) bool { return !cuts(x) }); len(list) > 0 {
 			return list

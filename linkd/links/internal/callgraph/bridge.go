@@ -46,7 +46,7 @@ func (g *Graph) EnterBridge(c *Channel, b Bridge, replaces bool) {
 	}
 	g.leaveRoutePoint(c, partyOr(""))
 	g.addToBridge(c, b.ID)
-	c.Room = b.Kind == RoomBridge
+	c.bridgeKind = b.Kind
 	if replaces || g.merging[c.Bridge] > 0 {
 		g.later(meetingWait, timer{kind: meetTimer, subject: c.ID})
 		return
@@ -79,9 +79,10 @@ func (g *Graph) LeaveBridge(c *Channel, b Bridge) {
 	if c.Bridge != "" && c.Bridge != b.ID {
 		return // a transfer has already moved it on
 	}
-	c.leftFirst = len(g.Bridges[c.Bridge]) == 2
-	id, room := c.Bridge, c.Room
-	if g.removeFromBridge(c); room {
+	c.departure = stateIf(len(g.Bridges[c.Bridge]) == 2, leftPeer)
+	id, room := c.Bridge, c.InRoom()
+	g.removeFromBridge(c)
+	if room {
 		g.roomLeft(id)
 	}
 }
@@ -108,9 +109,10 @@ func (g *Graph) removeFromBridge(c *Channel) {
 	if g.Bridges[c.Bridge] = rest; len(rest) == 0 {
 		delete(g.Bridges, c.Bridge)
 	}
-	c.Bridge, c.place, c.Room, c.host, c.Dialler = "", 0, false, false, nil
+	c.vacate()
+	c.Dialler = nil
 	for _, x := range c.Call.Members() {
-		if x.Dialler == c && x.Answered {
+		if x.Dialler == c && x.HasAnswered() {
 			x.Dialler = nil
 		}
 	}
@@ -137,7 +139,7 @@ func (g *Graph) meet(c *Channel) {
 			g.join(c, x)
 		}
 	}
-	if !c.Caller && !c.Answered {
+	if !c.isConnected() {
 		g.answers(c)
 	}
 	g.refresh(c.Call, detail{})

@@ -81,7 +81,7 @@ func (c *Call) Part(device string) *Part {
 
 // Caller returns the calling party's channel; nil if the PBX itself calls, or if it is unknown.
 func (c *Call) Caller() *Channel {
-	return c.Find(func(x *Channel) bool { return x.Caller })
+	return c.Find(func(x *Channel) bool { return x.IsCaller() })
 }
 
 // Find returns the first party's channel that satisfies a condition, or nil.
@@ -96,7 +96,7 @@ func (c *Call) Find(is func(*Channel) bool) *Channel {
 
 // alone reports whether no channel of the call but one has called or answered.
 func (c *Call) alone(but *Channel) bool {
-	return c.Find(func(x *Channel) bool { return x != but && (x.Caller || x.Answered) }) == nil
+	return c.Find(func(x *Channel) bool { return x != but && x.isConnected() }) == nil
 }
 
 // Talking returns the devices that are connected or hold, apart from one.

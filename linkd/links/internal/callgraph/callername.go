@@ -21,7 +21,7 @@ const (
 // caller's name up, so the latest counts. A phone keeps its first, because outbound routes replace
 // it with the company's.
 func (c *Channel) noteName(name string) {
-	if name != "" && name != c.callerName && !c.IsWire() && !c.Dialled && !c.masked && (!c.Phone || c.callerName == "") {
+	if name != "" && name != c.callerName && !c.IsWire() && !c.WasDialled() && c.shownID == ownID && (!c.IsPhone() || c.callerName == "") {
 		c.callerName = strings.Clone(name)
 	}
 }
@@ -29,7 +29,7 @@ func (c *Channel) noteName(name string) {
 // showsOwnNumber reports whether a caller ID is still the party's. An outbound route replaces that of a
 // forwarded caller with the company's.
 func (c *Channel) showsOwnNumber(number string) bool {
-	return !c.isExternal() || c.Dialled || !IsNumber(number) || sameNumber(number, plainDevice(c.Device)) || c.Call.Part(c.Device) == nil || c.Preset && c.Device == c.Endpoint
+	return !c.isExternal() || c.WasDialled() || !IsNumber(number) || sameNumber(number, plainDevice(c.Device)) || c.Call.Part(c.Device) == nil || c.HasPresetNumber() && c.Device == c.Endpoint
 }
 
 // addCallerName adds the calling party's name to the events that present a call to a device, and to
@@ -38,8 +38,8 @@ func (c *Call) addCallerName(e *fsmpb.CallEvent, namespace string) {
 	if e.Via != "" && e.Type != fsmpb.EventType_DELIVERED && e.Type != fsmpb.EventType_QUEUED && e.Type != fsmpb.EventType_ESTABLISHED {
 		return
 	}
-	caller := c.Find(func(x *Channel) bool { return x.Device == c.Calling && !x.Dialled })
-	if caller == nil || caller.Withheld {
+	caller := c.Find(func(x *Channel) bool { return x.Device == c.Calling && !x.WasDialled() })
+	if caller == nil || caller.IsWithheld() {
 		return
 	}
 	name := printable(caller.callerName)

@@ -4,103 +4,47 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
 // Channel is a phone's or trunk's leg of a call, or wire between others, such as one half of a local
 // pair. Wire is never reported.
+//
+// Its state is divided into roles, which the files channel_*.go define. A role's zero value is that of a
+// new channel. Its methods change only that role; the operations of [Graph] combine them and report.
 type Channel struct {
-	ID, Name   string
-	Endpoint   string // empty: wire
-	Device     string // the DN or external number under which it is reported; empty: wire
-	Phone      bool   // Device is the endpoint's own, not the number of an external party
-	Preset     bool   // it had a caller ID when it was first seen
-	Withheld   bool   // its caller ID must not be presented
-	Restricted bool   // the driver has barred it from transferring calls
-	Context    string // of its endpoint; empty if it was first seen in a list
-	Phase      string // one of the phases, or the PBX's word for another state
-	Call       *Call  // nil: it has left its call
-	parsed     NameParts
-	callerName string
-	masked     bool   // the dialplan has replaced its caller ID with another party's
-	exten      string // that it dialled
-	private    words  // variables whose next value is not call data
+	ID, Name string
+	Phase    string // one of the phases, or the PBX's word for another state
+	Call     *Call  // nil: it has left its call
 
-	// Set-up.
-	Caller    bool     // it called, or the PBX called it first to make a call for it
-	Dialled   bool     // the PBX called it
-	Answered  bool     // it was called, and took the call
-	Abandoned bool     // its dial ended without an answer
-	Dialler   *Channel // the channel that called it, until one of the two leaves a bridge
-	Pair      *Channel // the other half of a local pair
-	Alerts    bool     // the PBX itself calls it, and nothing shows yet that this is to make a call for it
-	ringing   bool
-	awaits    *Channel // it has picked up, and this local channel has not joined the caller yet
-	refusal   string   // the cause with which its party has refused the dial
-	failed    string   // the cause with which its dial has failed
-
-	// Bridges.
-	Bridge string
-	Room   bool // its bridge is a conference room
-	place  int  // orders the channels of a bridge
-	host   bool // it was in its room before the customer, who is the only external party there
-	idle   bool // it waits in a room for the next party
-
-	// Hold, consultation and transfer.
-	Held       bool     // its phone holds the call
-	Consulting bool     // it is also in another call, which it holds
-	Swapped    bool     // it consults, and is back in the call that it consulted from
-	resuming   bool     // it is back in a call that it held, and the end of the hold is still to come
-	heldPeer   string   // the ID of the only other channel in its bridge when it began to hold
-	heldLine   string   // its connected line number then
-	successor  *Channel // the transferee that took over its application
-	recalls    string   // the call that it transferred to a ringing party
-	recalled   bool     // it rings because that transfer failed
-
-	// Queues and the dialplan.
-	dialplan   Side   // the tenant whose dialplan it has last run, or that has dialled it
-	Queue      string // the device of the queue or route point where it waits
-	Visit      *Visit // its stay at that route point
-	App        string // the device of the dialplan application that answered it
-	taken      bool   // a party that it dialled has answered since it joined the queue
-	gaveUp     bool   // its queue has counted it as not answered
-	exited     string // the queue that it has left for a reason that is not known yet
-	announcing bool   // it has answered for a queue, which has not connected the caller yet
-	agent      string // the device of the agent that is busy with it
-
-	// Recording and listening.
-	Listens           bool // it is a supervisor's, and hears its call without a bridge
-	Tap               Tap
-	Records, Recorded *Recording // that it makes, and that is made of it
-
-	// Clearing.
-	Hanging   bool // its end was requested
-	request   int  // the place of its hangup request in its call; 0: it made none
-	leftFirst bool // it left its last bridge while the other party was still in it
-	released  bool // its connection was cleared ahead of its hang-up
+	identity
+	callerID
+	setup
+	bridging
+	holding
+	transferring
+	routing
+	serving
+	overhearing
+	clearing
+	evidence
 
 	// For a PBX whose events can change places: the numbers of the last ones that have changed its hold, and
 	// its bridge or queue.
 	HoldEvent, MoveEvent int64
-	Peers                int64 // how many channels it has been bridged to; 2 if that is not known
-
-	dormant bool // the PBX has restarted, and may still bring it back
-
-	// From lists.
-	Listed  bool // it was first seen in a list
-	offHold bool // the list showed that no party holds it
-	runs    bool // the list showed it in an application that calls no other party
-	unsure  bool // only lists have shown it, and they lack some holds
-	overdue bool // a list has lacked it before
 }
 
-// IsWire reports whether a channel only connects others.
-func (c *Channel) IsWire() bool { return c.Device == "" }
+// stateIf returns a state if a condition holds, and else the initial state of its type.
+func stateIf[S ~uint8 | ~int](condition bool, state S) S {
+	if condition {
+		return state
+	}
+	return 0
+}
 
 // Talks reports whether a party is connected to its call, or holds it.
-func (c *Channel) Talks() bool { return !c.IsWire() && (c.Caller || c.Answered) }
+func (c *Channel) Talks() bool { return !c.IsWire() && c.isConnected() }
 
 // The phases of a channel that the graph interprets. Checkpoints contain these words.
 const (
@@ -137,18 +81,18 @@ func (g *Graph) See(s Sighting) *Channel {
 		c.Call.Channels = append(c.Call.Channels, c)
 		g.addChannel(c)
 		g.changed.channel(c)
-	} else if !c.IsWire() && !c.Phone && !c.Dialled && c.Device == c.Endpoint && c.Call != nil && c.Call.Part(c.Device) == nil {
+	} else if !c.IsWire() && !c.IsPhone() && !c.WasDialled() && c.Device == c.Endpoint && c.Call != nil && c.Call.Part(c.Device) == nil {
 		c.Device = g.external(c, s.Number) // the number may arrive after the channel
 	}
 	if s.Phase != "" && s.Phase != c.Phase {
 		c.Phase = strings.Clone(s.Phase)
 	}
-	if c.isAway() && !c.IsForeign() && !c.Phone {
+	if c.isAway() && !c.IsForeign() && !c.IsPhone() {
 		return c // another tenant's dialplan may have changed its caller ID
 	}
 	g.renumber(c, s.Number)
 	if g.corrects() && !c.showsOwnNumber(s.Number) {
-		c.masked = true
+		c.shownID = replacedID
 	}
 	c.noteName(s.CallerName)
 	return c
@@ -171,50 +115,20 @@ func (c *Channel) InCall() bool { return c != nil && c.Call != nil }
 // digits of the party that called the pair.
 func (c *Channel) IsSecondHalf() bool { return c.Pair != nil && c.parsed.SecondHalf }
 
-// Hold takes the start or the end of a hold. line is the number that the holder's phone shows.
-func (g *Graph) Hold(c *Channel, held bool, line string) {
-	if !c.InCall() {
-		return
-	}
-	if t := (timer{kind: retrieveTimer, subject: c.ID}); g.runs(t) {
-		g.cancel(t.kind, "", c.ID)
-		g.Hold(c, false, "")
-	}
-	c.Held, c.unsure, c.resuming, c.heldPeer = held, false, false, ""
-	if members := g.Bridges[c.Bridge]; held && len(members) == 2 && !c.Room {
-		c.heldPeer = members[1-slices.Index(members, c)].ID
-	}
-	if held && !c.Consulting {
-		c.heldLine = strings.Clone(line)
-	}
-	g.update(c.Call, c.Device, detail{})
-}
-
-// retrieveWait is how long a hang-up may follow the end of its channel's hold. One thread fires both.
-const retrieveWait = 50 * time.Millisecond
-
-// RetrieveSoon takes the end of a hold from a PBX that also reports one just before the holder's hang-up
-// or transfer.
-func (g *Graph) RetrieveSoon(c *Channel) {
-	if t := (timer{kind: retrieveTimer, subject: c.ID}); c.Held && !g.runs(t) {
-		g.later(retrieveWait, t)
-	}
-}
-
 // state returns the channel's ECMA-269 connection state; null if it has no connection to report.
 func (c *Channel) state() fsmpb.ConnectionState {
 	switch {
-	case c.IsWire() || c.released:
+	case c.IsWire() || c.connection == released:
 		return fsmpb.ConnectionState_NULL
 	case c.failed != "":
 		return fsmpb.ConnectionState_FAIL
-	case c.Held && (c.Caller || c.Answered):
+	case c.IsHeld() && c.isConnected():
 		return fsmpb.ConnectionState_HOLD
-	case c.Caller || c.Answered:
+	case c.isConnected():
 		return fsmpb.ConnectionState_CONNECTED
-	case !c.ringing:
+	case !c.isRinging():
 		return fsmpb.ConnectionState_NULL
-	case !c.Call.alone(c), c.Alerts:
+	case !c.Call.alone(c), c.origin == alertedByPBX:
 		return fsmpb.ConnectionState_ALERTING
 	case c.Call.clicked:
 		return fsmpb.ConnectionState_INITIATED // its own phone rings for the call that it is to make
@@ -259,7 +173,7 @@ func (g *Graph) Connected(c *Channel) []*Channel {
 func (g *Graph) leavesOthers(c *Channel) bool {
 	var with map[*Channel]bool
 	for _, x := range c.Call.Members() {
-		if x == c || x.IsWire() || x.Bridge == "" || x.Hanging || x.awaits != nil {
+		if x == c || x.IsWire() || x.Bridge == "" || x.IsHangingUp() || x.awaits != nil {
 			continue
 		}
 		if with == nil {
@@ -278,7 +192,7 @@ func (g *Graph) splitsOff(c *Channel) bool {
 	if !g.leavesOthers(c) {
 		return false
 	}
-	othersStay := slices.ContainsFunc(c.Call.Channels, func(x *Channel) bool { return x.Room || x.Consulting }) || c.Held
+	othersStay := slices.ContainsFunc(c.Call.Channels, func(x *Channel) bool { return x.InRoom() || x.IsConsulting() }) || c.IsHeld()
 	return othersStay || len(c.Call.Talking("")) > 2 || !g.corrects()
 }
 
@@ -293,7 +207,7 @@ func (g *Graph) withheldIn(c *Call) (devices []string) {
 	}
 	for _, x := range c.Channels {
 		device := plainDevice(x.Device)
-		if !x.Withheld || x.IsWire() || device != c.Shown(x.Device) {
+		if !x.IsWithheld() || x.IsWire() || device != c.Shown(x.Device) {
 			continue
 		}
 		if !slices.Contains(devices, device) && (x.isExternal() || g.watched(c, device) != "") {

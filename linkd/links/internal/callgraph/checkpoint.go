@@ -106,7 +106,7 @@ func (g *Graph) TakeUnreplicated(from *Graph) {
 		if o == nil {
 			continue
 		}
-		c.Withheld = c.Withheld || o.Withheld
+		c.presentation = max(c.presentation, o.presentation)
 		c.noteName(o.callerName)
 		if c.Visit != nil && o.Visit != nil && c.Visit.Playing != "" {
 			c.Visit.digits = o.Visit.digits
@@ -134,7 +134,9 @@ func (g *Graph) TakeCheckpoint(known *Graph, exact bool) (revised bool) {
 // state's notes lack.
 func (g *Graph) ExpectHangups(state driver.Notebook) {
 	for id, c := range g.Channels {
-		c.overdue = c.overdue || state.Note(channelKey+id) == ""
+		if state.Note(channelKey+id) == "" {
+			c.absence = overdue
+		}
 	}
 }
 

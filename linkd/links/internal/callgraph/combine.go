@@ -48,7 +48,7 @@ func (g *Graph) Confirmed(known *Graph) func(id string) bool {
 			}
 			c, d := known.Channels[id], g.Channels[id]
 			others, seen := agrees[s.root(id)]
-			agrees[s.root(id)] = (others || !seen) && c != nil && (d == nil && c.dormant || d != nil && c.confirmedBy(d) && c.Visit.same(d.Visit))
+			agrees[s.root(id)] = (others || !seen) && c != nil && (d == nil && c.presence == dormant || d != nil && c.confirmedBy(d) && c.Visit.same(d.Visit))
 		}
 	}
 	return func(id string) bool { return agrees[s.root(id)] }
@@ -109,7 +109,7 @@ func (g *Graph) TakeListedCalls(known *Graph) {
 	s.link(known)
 	listed := make(map[string]bool) // by root
 	for id, c := range g.Channels {
-		listed[s.root(id)] = listed[s.root(id)] || c.Listed
+		listed[s.root(id)] = listed[s.root(id)] || c.IsListed()
 	}
 	confirmed := g.Confirmed(known)
 	takes := func(id string) bool { return listed[s.root(id)] && confirmed(id) }
@@ -192,8 +192,8 @@ func (g *Graph) takeTimers(known *Graph, takes func(id string) bool) {
 func (g *Graph) takeRetrievals(known *Graph) {
 	for id, o := range known.Channels {
 		c, peer := g.Channels[id], g.Channels[o.heldPeer]
-		if o.Held && c != nil && !c.Held && peer != nil && peer.offHold && c.Bridge != "" && peer.Bridge == c.Bridge {
-			o.Held, c.unsure = false, false
+		if o.IsHeld() && c != nil && !c.IsHeld() && peer != nil && peer.peerHold == listedOffHold && c.Bridge != "" && peer.Bridge == c.Bridge {
+			o.hold, c.ownHold = notHolding, holdKnown
 			known.update(o.Call, o.Device, detail{})
 		}
 	}

@@ -44,7 +44,7 @@ func (g *Graph) follow(c *Call) bool {
 // isUnshown reports whether a call's only party so far is a caller that no list or monitor has shown.
 // If it was not followed from its start, the driver may not know yet that the number is withheld.
 func (c *Call) isUnshown() bool {
-	return c.via == "" && len(c.Parts)+len(c.left) <= 1 && !slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.Listed })
+	return c.via == "" && len(c.Parts)+len(c.left) <= 1 && !slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.IsListed() })
 }
 
 // followFromStart is follow for a call of which applications have missed nothing.
@@ -74,7 +74,7 @@ func (c *Call) course(device string) *fsmpb.Course {
 		if x.exited != "" && !isForeign(x.exited) {
 			set(x.exited, fsmpb.ConnectionState_QUEUED_STATE)
 		}
-		if x.announcing && !x.IsForeign() && x.state() != fsmpb.ConnectionState_NULL {
+		if x.offer == announcing && !x.IsForeign() && x.state() != fsmpb.ConnectionState_NULL {
 			set(x.Device, fsmpb.ConnectionState_ALERTING)
 			course.Silent = course.Silent || x.Device == device
 		}
@@ -125,9 +125,9 @@ func (g *Graph) firstParty(c *Call, device string, typ fsmpb.EventType) {
 	switch {
 	case x == nil || x.IsForeign() || !g.corrects():
 		return
-	case c.clicked && !x.Phone:
+	case c.clicked && !x.IsPhone():
 		c.direction = fsmpb.Course_OUTBOUND // a dialler calls the customer first
-	case x.Phone && g.DN(device) == "":
+	case x.IsPhone() && g.DN(device) == "":
 		c.direction = fsmpb.Course_INTERNAL
 	}
 	if c.clicked && typ == fsmpb.EventType_FAILED { // it never rang
@@ -171,7 +171,7 @@ func (c *Call) dialsOut(from, to *Channel) {
 // device has received the call.
 func (g *Graph) renumber(c *Channel, number string) {
 	was := c.Device
-	if number == was || !sameNumber(number, was) || !c.isExternal() || c.Dialled || !c.InCall() || c.Call.via != "" || !g.corrects() {
+	if number == was || !sameNumber(number, was) || !c.isExternal() || c.WasDialled() || !c.InCall() || c.Call.via != "" || !g.corrects() {
 		return
 	}
 	if device := g.external(c, number); device != c.Endpoint && c.Call.Part(device) == nil {

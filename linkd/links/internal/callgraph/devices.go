@@ -26,12 +26,12 @@ func (g *Graph) identify(c *Channel, number, context string) {
 	if c.Endpoint = c.parsed.Endpoint; c.Endpoint == "" {
 		return
 	}
-	c.Preset = Address(number) != ""
+	c.firstNumber = stateIf(Address(number) != "", numberPreset)
 	switch dn := g.DN(c.Endpoint); {
 	case dn != "":
-		c.Device, c.Phone = dn, true
+		c.Device, c.naming = dn, namedByEndpoint
 	case IsNumber(c.Endpoint) && (number == c.Endpoint || context != "" && context == g.Context):
-		c.Device, c.Phone = c.Endpoint, true
+		c.Device, c.naming = c.Endpoint, namedByEndpoint
 	default:
 		c.Device = g.external(c, number)
 	}
@@ -49,14 +49,14 @@ func (g *Graph) external(c *Channel, number string) string {
 // DialledPhone makes a channel that was dialled by its numeric endpoint name that phone's.
 func (g *Graph) DialledPhone(c *Channel) {
 	if g.isUnidentified(c) {
-		c.Device, c.Phone = c.Endpoint, true
+		c.Device, c.naming = c.Endpoint, namedByEndpoint
 	}
 }
 
 // DialledNumber makes a channel that was dialled with a number that external party's.
 func (g *Graph) DialledNumber(c *Channel, number string) {
 	if g.isUnidentified(c) {
-		c.Device, c.Phone = g.external(c, number), false
+		c.Device, c.naming = g.external(c, number), namedByNumber
 	}
 }
 
@@ -73,7 +73,7 @@ func (c *Channel) distinct() string {
 
 // collides reports whether another party in a call has the device of the external party c.
 func (c *Channel) collides(in *Call) bool {
-	return !c.IsWire() && !c.Phone && in.Find(func(x *Channel) bool { return x != c && x.Device == c.Device && x.Talks() }) != nil
+	return !c.IsWire() && !c.IsPhone() && in.Find(func(x *Channel) bool { return x != c && x.Device == c.Device && x.Talks() }) != nil
 }
 
 // setDevice changes the device of a channel and of its connection, without an event.
@@ -105,7 +105,7 @@ func (g *Graph) claim(dn string) {
 	}
 	for _, c := range channels {
 		if c.Device != dn && !c.IsForeign() && slices.Contains(names, c.Endpoint) {
-			c.Phone = true
+			c.naming = namedByEndpoint
 			g.setDevice(c, dn)
 			g.changed.channel(c)
 		}
@@ -141,4 +141,6 @@ func (g *Graph) claim(dn string) {
 
 // ofOtherTenant reports whether a caller is another tenant's phone: it is no DN, and yet it presents
 // an internal number, which external replaces by the endpoint's name.
-func (c *Channel) ofOtherTenant() bool { return c.isExternal() && c.Preset && c.Device == c.Endpoint }
+func (c *Channel) ofOtherTenant() bool {
+	return c.isExternal() && c.HasPresetNumber() && c.Device == c.Endpoint
+}

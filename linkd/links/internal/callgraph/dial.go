@@ -20,7 +20,7 @@ func (g *Graph) Create(c *Channel, context, exten string, first bool) {
 	}
 	g.learn(c)
 	c.Context = strings.Clone(context)
-	if !c.Caller {
+	if !c.IsCaller() {
 		c.exten = Address(exten)
 	}
 	switch {
@@ -40,13 +40,13 @@ func (g *Graph) EnterPhase(c *Channel, exten string, first bool) {
 	case PhaseCalling:
 		g.originates(c, exten)
 	case PhaseRinging:
-		c.ringing = true
+		c.alerting = ringing
 		g.update(c.Call, c.Device, c.Call.delivered())
 	case PhaseUp:
 		if first && !c.IsWire() {
 			g.originates(c, exten)
 		}
-		if c.Caller && !g.Wanted(c.Device) { // no application will be reported as its party
+		if c.IsCaller() && !g.Wanted(c.Device) { // no application will be reported as its party
 			g.begin(c.Call)
 		}
 		g.maybeAnsweredByDialplan(c, exten)
@@ -55,22 +55,23 @@ func (g *Graph) EnterPhase(c *Channel, exten string, first bool) {
 
 // originates makes a channel its call's caller, unless it was dialled or already has a role.
 func (g *Graph) originates(c *Channel, exten string) {
-	if c.IsWire() && c.Phase == PhaseUp && !c.Answered && c.Dialler != nil { // Dial has sent it on into the dialplan
+	if c.IsWire() && c.Phase == PhaseUp && !c.HasAnswered() && c.Dialler != nil { // Dial has sent it on into the dialplan
 		g.answers(c)
 	}
-	if c.IsWire() || c.Dialled && !c.idle || c.ringing || c.Talks() {
+	if c.IsWire() || c.WasDialled() && !c.isIdle() || c.isRinging() || c.Talks() {
 		return
 	}
 	g.startTentatively(c.Call)
-	c.Caller, c.idle, c.exten = true, false, cmp.Or(c.exten, Address(exten))
+	c.becomeCaller()
+	c.attendance, c.exten = attending, cmp.Or(c.exten, Address(exten))
 	g.refresh(c.Call, detail{})
 }
 
 // EarlyMedia reports a dialled channel as alerting. Many carriers send 183 and no 180, and the channel's
 // phase does not change.
 func (g *Graph) EarlyMedia(c *Channel) {
-	if c.InCall() && !c.IsWire() && !c.ringing {
-		c.ringing = true
+	if c.InCall() && !c.IsWire() && !c.isRinging() {
+		c.alerting = ringing
 		w := c.Call.delivered()
 		w.cause = cmp.Or(w.cause, "networkSignal")
 		g.update(c.Call, c.Device, w)
@@ -83,7 +84,7 @@ func (c *Call) delivered() detail {
 		if x.Queue != "" && !isForeign(x.Queue) {
 			return detail{cause: "distributed", last: x.Queue}
 		}
-		if x.recalled && !x.Answered && !x.Abandoned {
+		if x.purpose == recallDial && !x.HasAnswered() && !x.IsAbandoned() {
 			return detail{cause: "recall"}
 		}
 	}
@@ -121,13 +122,16 @@ func (g *Graph) Originate(to *Channel, line string) {
 	if !to.InCall() {
 		return
 	}
-	if to.Dialled = true; g.recall(to, line) {
+	to.MarkDialled()
+	recalled := g.recall(to, line)
+	if recalled {
 		return
 	}
 	if !to.Call.requested && to.Call.Caller() == nil {
 		to.Call.Called = "" // a local channel's extension is the caller's own number
 	}
-	if to.Call.clicked = true; to.Alerts {
+	to.Call.clicked = true
+	if to.origin == alertedByPBX {
 		to.Call.Calling = to.Device
 	}
 	g.refresh(to.Call, detail{})
@@ -148,7 +152,7 @@ func (g *Graph) BeginDial(from, to *Channel, exten string) {
 	if !to.InCall() {
 		return
 	}
-	to.Dialled = true
+	to.MarkDialled()
 	if from.Call == nil { // it was transferred away, and yet it goes on
 		g.enter(from, g.newCall(from.ID))
 	}
@@ -187,7 +191,7 @@ func (g *Graph) EndDial(from, to *Channel, r DialResult) {
 	if !to.InCall() {
 		return
 	}
-	to.Abandoned = !r.Answered
+	to.dial = stateIf(!r.Answered, dialAbandoned)
 	if r.TimedOut && to.refusal != "" { // a PBX may report a refusal, such as 404, as no answer
 		r = DialResult{Failure: to.refusal}
 	}
@@ -198,7 +202,7 @@ func (g *Graph) EndDial(from, to *Channel, r DialResult) {
 				g.leaveDialplan(to, nil)
 				to.Dialler = from
 			}
-			from.taken = true
+			from.markTaken()
 			g.join(to, from)
 			if from.Queue == "" && r.Unconfirmed && !g.AsReleased() {
 				return // only the bridge counts
@@ -228,27 +232,30 @@ func (g *Graph) timedOut(from, to *Channel) bool {
 	if g.AsReleased() || from == nil || from.Call != to.Call || from.IsWire() || to.IsWire() {
 		return false
 	}
-	return from.Caller && !from.Hanging && from.Queue == "" && to.ringing && len(to.Call.Talking("")) == 1
+	return from.IsCaller() && !from.IsHangingUp() && from.Queue == "" && to.isRinging() && len(to.Call.Talking("")) == 1
 }
 
 // answers connects a called channel, unless it must still confirm.
 func (g *Graph) answers(c *Channel) {
-	if !c.IsWire() && c.Dialled && c.awaits == nil && !g.AsReleased() {
+	if !c.IsWire() && c.WasDialled() && c.awaits == nil && !g.AsReleased() {
 		c.awaits = c.screener()
 	}
 	if c.awaits != nil {
 		return
 	}
 	if c.Call.clicked && c.Call.alone(c) && !c.IsWire() {
-		c.Caller = true // its call goes out from here
+		c.becomeCaller() // its call goes out from here
 		c.Call.Calling = c.Device
 	}
-	c.announcing = c.announcing || !c.Talks() && g.answersForQueue(c)
-	c.Answered, c.ringing, c.idle = true, false, false
+	if c.offer == noOpenOffer && !c.Talks() && g.answersForQueue(c) {
+		c.offer = announcing
+	}
+	c.answer()
+	c.attendance = attending
 	g.confirm(c)
 	for _, x := range c.Call.Channels {
 		if x.Device == c.Device && !c.IsWire() && !x.Talks() && x.Dialler == c.Dialler {
-			x.released = true // the DN's other endpoints stop ringing, however late their Hangup comes
+			x.connection = released // the DN's other endpoints stop ringing, however late their Hangup comes
 		}
 	}
 	g.update(c.Call, c.Device, detail{})
@@ -278,7 +285,7 @@ func (g *Graph) forgetFailed(c *Call, w detail) {
 func (c *Channel) Source() *Channel {
 	x := c.Dialler
 	for range c.Call.Members() { // bounds the walk
-		if x == nil || x.Queue != "" && !x.IsWire() || x.Pair == nil || x.Pair.Dialler == nil || x.Pair.Answered {
+		if x == nil || x.Queue != "" && !x.IsWire() || x.Pair == nil || x.Pair.Dialler == nil || x.Pair.HasAnswered() {
 			break
 		}
 		x = x.Pair.Dialler

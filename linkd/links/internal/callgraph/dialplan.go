@@ -70,11 +70,11 @@ func (g *Graph) Voicemail(c *Channel) {
 }
 
 func (g *Graph) aloneInDialplan(c *Channel) bool {
-	if c.Call == nil || c.Dialled && !c.Caller || c.App != "" || !g.IsAlone(c) || c.Hanging || c.Call.parked != "" {
+	if c.Call == nil || c.WasDialled() && !c.IsCaller() || c.App != "" || !g.IsAlone(c) || c.IsHangingUp() || c.Call.parked != "" {
 		return false
 	}
 	return len(c.Call.Talking("")) == 1 && !slices.ContainsFunc(c.Call.Channels, func(x *Channel) bool {
-		return x.Queue != "" || x.Dialled && !x.IsWire() && !x.Talks() && !x.Hanging && x.Phase != PhaseRinging || x.ringing && !x.IsWire()
+		return x.Queue != "" || x.WasDialled() && !x.IsWire() && !x.Talks() && !x.IsHangingUp() && x.Phase != PhaseRinging || x.isRinging() && !x.IsWire()
 	})
 }
 

@@ -23,7 +23,7 @@
 // link replicates its graph ([Writer]), and a later connection continues from there ([Restore]).
 //
 // A driver reads the exported fields to translate requests. It sets only what the graph cannot derive: a
-// channel's Withheld, Restricted, Alerts, Dialled and event numbers, and a tap's Client and Mode.
+// channel's presentation, transfer rights, origin and event numbers, and a tap's Client and Mode.
 //
 // The package never parses a wire protocol, sends a command, or reads a clock.
 package callgraph

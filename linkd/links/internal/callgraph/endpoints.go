@@ -59,7 +59,7 @@ func (g *Graph) Endpoints(yield func(string) bool) {
 
 // learn records the dial string of a phone that the PBX's list of endpoints lacks.
 func (g *Graph) learn(c *Channel) {
-	if c.Phone && g.DN(c.Endpoint) != "" && !g.Dialect.ListsRegistered {
+	if c.IsPhone() && g.DN(c.Endpoint) != "" && !g.Dialect.ListsRegistered {
 		g.DialStrings[c.Endpoint] = c.parsed.DialString
 	}
 }

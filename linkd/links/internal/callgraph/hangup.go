@@ -26,7 +26,7 @@ func (g *Graph) RequestHangup(c *Channel, q850 int, up bool) {
 		return
 	}
 	g.noteHangupRequest(c)
-	if g.corrects() && c.Dialled && !c.Talks() {
+	if g.corrects() && c.WasDialled() && !c.Talks() {
 		c.refusal = failures[q850]
 	}
 	cause, called := failures[q850], g.Resolve(c.exten)
@@ -37,7 +37,7 @@ func (g *Graph) RequestHangup(c *Channel, q850 int, up bool) {
 		called = g.Resolve(c.Call.Called)
 	}
 	foreign := c.ofOtherTenant() && !g.AsReleased()
-	if c.Call == nil || !c.Caller || foreign || cause == "" || called == "" || len(c.Call.Parts) > 1 || up {
+	if c.Call == nil || !c.IsCaller() || foreign || cause == "" || called == "" || len(c.Call.Parts) > 1 || up {
 		return
 	}
 	if c.Call.Part(called) == nil {
@@ -52,8 +52,8 @@ func (g *Graph) RequestHangup(c *Channel, q850 int, up bool) {
 func (g *Graph) EndDialplan(c *Channel) {
 	switch {
 	case c == nil:
-	case !c.leftFirst || c.Call == nil || c.Call.ending:
-		c.Hanging = true
+	case c.departure != leftPeer || c.Call == nil || c.Call.ending:
+		c.life = hangingUp
 	default:
 		g.noteHangupRequest(c)
 	}
@@ -62,14 +62,12 @@ func (g *Graph) EndDialplan(c *Channel) {
 // noteHangupRequest gives a channel its place among those of its call that asked to hang up.
 func (g *Graph) noteHangupRequest(c *Channel) {
 	g.proceed(c)
-	if c.Hanging = true; c.request == 0 {
-		last := 0
-		for _, x := range c.Call.Members() {
-			last = max(last, x.request)
-		}
-		c.request = last + 1
+	last := 0
+	for _, x := range c.Call.Members() {
+		last = max(last, x.request)
 	}
-	if c.Call != nil && c.Talks() && !c.Listens {
+	c.requestHangup(last)
+	if c.Call != nil && c.Talks() && !c.IsListener() {
 		c.Call.ending = true
 	}
 }
@@ -78,7 +76,7 @@ func (g *Graph) noteHangupRequest(c *Channel) {
 func (g *Graph) releaseBefore(c *Channel) {
 	var first []*Channel
 	for _, x := range c.Call.Members() {
-		if x != c && x.Talks() && x.request != 0 && (c.request == 0 || x.request < c.request) {
+		if x != c && x.Talks() && x.hungUpBefore(&c.clearing) {
 			first = append(first, x)
 		}
 	}
@@ -90,7 +88,7 @@ func (g *Graph) releaseBefore(c *Channel) {
 
 // release clears the connection of a channel ahead of its Hangup.
 func (g *Graph) release(c *Channel) {
-	c.released = true
+	c.connection = released
 	g.update(c.Call, c.Device, detail{})
 }
 
@@ -145,8 +143,8 @@ func (g *Graph) Hangup(c *Channel, q850 int) {
 // dismissCaller clears an external caller whose call the dialplan ends before it has reached anything.
 // The cause tells applications that the caller did not give up.
 func (g *Graph) dismissCaller(c *Channel, q850 int) {
-	if of := c.Call; of.followed && of.via == "" && !of.clicked && c.Caller && c.isExternal() && len(of.Parts)+len(of.left) == 1 {
-		c.released = true
+	if of := c.Call; of.followed && of.via == "" && !of.clicked && c.IsCaller() && c.isExternal() && len(of.Parts)+len(of.left) == 1 {
+		c.connection = released
 		g.update(of, c.Device, detail{cause: cmp.Or(failures[q850], "callNotAnswered")})
 	}
 }
@@ -157,7 +155,7 @@ func (g *Graph) leaveCall(c *Channel, w detail) {
 	g.setQueue(c, "")
 	c.App, c.Visit = "", nil
 	if len(of.Channels) == 1 && c.failed == "" && cmp.Or(queue, app) != "" { // the call ends with its last channel
-		c.released = true
+		c.connection = released
 		g.update(of, c.Device, w)
 	}
 	g.enter(c, nil)
@@ -171,16 +169,16 @@ func (g *Graph) goesTo(c *Channel) *fsmpb.Party {
 	if c.Call.parked != "" {
 		return party(c.Call.parked)
 	}
-	if c.Caller || c.Hanging || c.Answered && c.Call.ending {
+	if c.IsCaller() || c.IsHangingUp() || c.HasAnswered() && c.Call.ending {
 		return nil
 	}
 	others := c.Call.Talking(c.Device)
 	for _, x := range c.Call.Channels {
 		switch {
-		case x == c || x.IsWire() || x.Hanging || x.Device == c.Device:
+		case x == c || x.IsWire() || x.IsHangingUp() || x.Device == c.Device:
 		case x.Queue != "":
 			return party(x.Queue)
-		case x.Caller && len(others) == 1, x.Answered && len(others) == 1:
+		case x.IsCaller() && len(others) == 1, x.HasAnswered() && len(others) == 1:
 			return partyOr("") // it is alone, and lives on
 		}
 	}
@@ -195,5 +193,7 @@ func (g *Graph) agentWaits(c *Channel) {
 		g.leaveCall(c, detail{})
 	}
 	g.agentLeaves(c)
-	c.Caller, c.Answered, c.Held, c.released, c.exten = false, false, false, false, ""
+	c.standBy()
+	c.dropHold()
+	c.connection = reported
 }

@@ -42,7 +42,7 @@ func (g *Graph) reindex() {
 	for _, c := range g.Channels {
 		g.byEndpoint.add(c.Endpoint, c)
 		g.byQueue.add(c.Queue, c)
-		if c.Consulting || c.recalls != "" {
+		if c.IsConsulting() || c.recalls != "" {
 			g.consulted[c] = true
 		}
 	}
@@ -82,7 +82,7 @@ func (g *Graph) setQueue(c *Channel, device string) {
 }
 
 func (g *Graph) startConsulting(c *Channel) {
-	c.Consulting = true
+	c.consultation = inSecondCall
 	if g.Channels[c.ID] == c {
 		g.consulted[c] = true
 	}

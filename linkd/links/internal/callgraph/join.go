@@ -25,7 +25,7 @@ func (g *Graph) join(c, with *Channel) {
 	case len(into.Talking(c.Device)) > 1 && len(from.Parts) == 1:
 		g.confer(into, from, cmp.Or(g.watched(into, c.Device), into.Talking(c.Device)[0]))
 	default: // c comes alone; whoever was with it says so for themselves
-		if c.Room && len(from.Parts) == 1 && !g.AsReleased() {
+		if c.InRoom() && len(from.Parts) == 1 && !g.AsReleased() {
 			into.inherit(from)
 		}
 		g.move(c, into, "")
@@ -38,7 +38,7 @@ func (g *Graph) move(c *Channel, into *Call, cause string) {
 	if c.collides(into) {
 		c.Device = c.distinct()
 	}
-	c.Caller, c.Answered = false, true
+	c.standing = answeringParty
 	g.update(into, c.Device, detail{cause: cause})
 }
 
@@ -55,11 +55,13 @@ func (g *Graph) take(c *Channel, into *Call, cause string) {
 // them, it is in both, as a phone with two calls is.
 func (g *Graph) depart(c *Channel, to *Call) {
 	from := c.Call
-	if x := from.Part(c.Device); x != nil && c.Held {
+	if x := from.Part(c.Device); x != nil && c.IsHeld() {
 		g.startConsulting(c)
-		x.kept, c.Held, c.Swapped = true, false, false
+		c.dropHold()
+		x.kept = true
 	}
-	c.Caller, c.exten = true, ""
+	c.becomeCaller()
+	c.exten = ""
 	to.foreignData = slices.Clone(from.foreignData)
 	g.take(c, to, "")
 	if c.Queue != "" && g.corrects() { // its queue goes with it
@@ -71,7 +73,7 @@ func (g *Graph) depart(c *Channel, to *Call) {
 
 // HeldCall is the call that a channel holds while it is in another one; nil: there is none.
 func (g *Graph) HeldCall(c *Channel) *Call {
-	if c.Consulting {
+	if c.IsConsulting() {
 		for _, o := range g.byParty[c.Device] {
 			if x := o.Part(c.Device); o != c.Call && x.kept && x.State == fsmpb.ConnectionState_HOLD && !g.heldOnOtherLine(o, c) {
 				return o
@@ -84,7 +86,7 @@ func (g *Graph) HeldCall(c *Channel) *Call {
 // heldOnOtherLine reports whether another channel of c's device consults from a call.
 func (g *Graph) heldOnOtherLine(held *Call, c *Channel) bool {
 	for x := range g.consulted {
-		if x.Consulting && x != c && x.Device == c.Device && x.Call != held && g.Channels[x.heldPeer] != nil && g.Channels[x.heldPeer].Call == held {
+		if x.IsConsulting() && x != c && x.Device == c.Device && x.Call != held && g.Channels[x.heldPeer] != nil && g.Channels[x.heldPeer].Call == held {
 			return g.corrects() && x.heldPeer != c.heldPeer
 		}
 	}
@@ -93,12 +95,13 @@ func (g *Graph) heldOnOtherLine(held *Call, c *Channel) bool {
 
 // comeBack takes a held call back. The other call ends for the channel, unless it holds that one now.
 func (g *Graph) comeBack(c *Channel, first *Call) {
-	first.Part(c.Device).kept, c.Consulting = false, false
-	if x := c.Call.Part(c.Device); x != nil && c.Held {
-		g.startConsulting(c)
-		x.kept, c.Held = true, false
+	first.Part(c.Device).kept = false
+	if x := c.Call.Part(c.Device); x != nil && c.IsHeld() {
+		x.kept = true
+		c.alternate()
+	} else {
+		c.reconnect()
 	}
-	c.Swapped, c.resuming = c.Consulting && !c.Swapped, true
 	g.take(c, first, "")
 	g.update(first, c.Device, detail{})
 }
@@ -114,7 +117,7 @@ func (g *Graph) takeOver(c, of *Channel, cause string) {
 		return
 	}
 	g.take(c, of.Call, cause)
-	c.Caller, c.Answered, c.Dialler = false, false, of.Dialler
+	c.standing, c.Dialler = unconnected, of.Dialler
 }
 
 // Park notes the space in which a channel waits to be retrieved.
@@ -147,4 +150,4 @@ func (g *Graph) Consulters(c *Call) (list []*Channel) {
 }
 
 // ConsultsIn reports whether a call is a consulting channel's second one.
-func (c *Channel) ConsultsIn(of *Call) bool { return (c.Call == of) != c.Swapped }
+func (c *Channel) ConsultsIn(of *Call) bool { return (c.Call == of) != c.IsSwapped() }

@@ -40,16 +40,19 @@ func (l *Listing) Add(r Row) *Channel {
 	c := l.g.See(r.Sighting)
 	l.g.learn(c)
 	l.linked[c.ID], l.logins[c.ID] = r.Linked, r.Login
-	c.Caller, c.Dialled, c.ringing, c.Answered = r.Caller, r.Dialled, r.Ringing, r.Answered
-	c.Listed, c.unsure, c.runs, c.offHold, c.exten = true, !l.g.Dialect.ListsHolds, r.Runs, r.OffHold, Address(r.Exten)
-	c.Held = r.Held
+	c.origin = stateIf(r.Dialled, dialledOut)
+	c.standing = standingOf(r.Caller, r.Answered)
+	c.alerting = stateIf(r.Ringing, ringing)
+	c.exten = Address(r.Exten)
+	c.hold = stateIf(r.Held, holdsCall)
+	c.evidence = evidenceOf(r, l.g.Dialect)
 	if l.g.HasBoundaries() {
 		c.dialplan = cmp.Or(r.Dialplan, c.dialplan)
 	}
 	if r.Bridge.ID != "" && !r.Bridge.holds() {
 		l.g.addToBridge(c, r.Bridge.ID)
 	}
-	c.Room = r.Bridge.Kind == RoomBridge
+	c.bridgeKind = stateIf(r.Bridge.Kind == RoomBridge, RoomBridge)
 	return c
 }
 
@@ -66,7 +69,7 @@ func (l *Listing) Bridged(c *Channel, held bool) {
 	for _, x := range l.g.Bridges[c.Bridge] {
 		l.g.join(c, x)
 		if held && x != c && !x.IsWire() {
-			x.Held = true
+			x.hold = holdsCall
 		}
 	}
 }
@@ -86,7 +89,11 @@ func (l *Listing) Originated(c *Channel) { c.Call.clicked = true }
 func (l *Listing) Consults(c, held *Channel, swapped bool) {
 	l.g.addPart(held.Call, &Part{Device: c.Device, State: fsmpb.ConnectionState_HOLD, kept: true})
 	l.g.startConsulting(c)
-	c.Swapped, c.Caller = swapped, c.Caller || !swapped
+	if swapped {
+		c.consultation = backInFirstCall
+	} else {
+		c.becomeCaller()
+	}
 	if l.g.Dialect.ListsHolds {
 		c.heldPeer = held.ID
 	}
@@ -97,16 +104,18 @@ func (l *Listing) Consults(c, held *Channel, swapped bool) {
 func (l *Listing) Screen(prompted []string) {
 	g := l.g
 	for _, id := range prompted {
-		g.Channels[id].Answered, g.Channels[id].ringing = false, true
+		g.Channels[id].retractAnswer()
+		g.Channels[id].alerting = ringing
 	}
 	for _, local := range g.Channels {
 		if local.Pair == nil || local.Dialler == nil || local.Dialler.Queue != "" || local.Bridge != "" || g.AsReleased() {
 			continue
 		}
-		local.Answered = false
+		local.retractAnswer()
 		for _, x := range g.Bridges[local.Pair.Bridge] {
-			if !x.IsWire() && x.Dialled {
-				x.Answered, x.ringing, x.awaits = false, true, local
+			if !x.IsWire() && x.WasDialled() {
+				x.retractAnswer()
+				x.alerting, x.awaits = ringing, local
 			}
 		}
 	}
@@ -124,7 +133,7 @@ func (l *Listing) Visits(c *Channel, s Step) {
 // Listens joins a supervisor's channel with the one that it listens to.
 func (l *Listing) Listens(c, target *Channel) {
 	l.g.startTap(c, target)
-	c.Listens, c.Caller, c.Answered = true, false, true
+	c.hearing, c.standing = hearsByTap, answeringParty
 	l.g.join(c, target)
 }
 
@@ -136,7 +145,7 @@ func (l *Listing) Data(c *Channel, valueOf func(variable string) string) {
 		return
 	}
 	for _, name := range l.g.Variables {
-		if value := valueOf(name); value != "" && (c.Call.Variables[name] == "" || c.Caller && !c.IsWire() && !c.Consulting) {
+		if value := valueOf(name); value != "" && (c.Call.Variables[name] == "" || c.IsCaller() && !c.IsWire() && !c.IsConsulting()) {
 			c.Call.setVariable(name, value)
 		}
 	}
@@ -182,7 +191,7 @@ func (c *Call) guessSides() {
 			x.Device, x.dialplan = foreignDevice(x.Device), ForeignSide
 		}
 	}
-	if x := c.Find(func(x *Channel) bool { return x.Caller && !x.IsForeign() }); x != nil {
+	if x := c.Find(func(x *Channel) bool { return x.IsCaller() && !x.IsForeign() }); x != nil {
 		c.Calling, c.Called = x.Device, x.exten
 	}
 }

@@ -53,15 +53,15 @@ func (g *Graph) nameConsultations(known knownCalls) map[*Call]bool {
 	named := make(map[*Call]bool)
 	for _, x := range g.Channels {
 		c := x.Call
-		if x.Swapped {
+		if x.IsSwapped() {
 			c = g.HeldCall(x)
 		}
-		if !x.Consulting || c == nil {
+		if !x.IsConsulting() || c == nil {
 			continue
 		}
 		bridge := x.Bridge
 		for _, y := range c.Channels {
-			if x.Swapped && y.Bridge != "" && g.IsAlone(y) {
+			if x.IsSwapped() && y.Bridge != "" && g.IsAlone(y) {
 				bridge = y.Bridge
 			}
 		}
@@ -89,7 +89,7 @@ func (g *Graph) onlyCall(c *Call, known knownCalls) *driver.Part {
 		if len(parts) != 1 || len(parts[0].Tracking) == 0 || g.Calls[parts[0].Tracking[0]] != nil {
 			continue
 		}
-		if name := parts[0].Tracking[0]; g.Dialect.Predates(x.ID, name) || x.runs && x.Bridge != "" && x.exten != "" && x.exten == parts[0].Called {
+		if name := parts[0].Tracking[0]; g.Dialect.Predates(x.ID, name) || x.source == listedInApplication && x.Bridge != "" && x.exten != "" && x.exten == parts[0].Called {
 			return &parts[0]
 		}
 	}

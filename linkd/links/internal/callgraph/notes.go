@@ -28,39 +28,6 @@ type field struct {
 	value any
 }
 
-// fields omits what only the lists set, and what must stay out of the Raft log: collected digits,
-// and the name of an external caller. That name is kept if the call's record has it, and no further
-// event will show it.
-func (c *Channel) fields() []field { return c.appendFields(make([]field, 0, 72)) } // inlined, to stay on the stack
-
-func (c *Channel) appendFields(list []field) []field {
-	list = append(list, []field{
-		{"name", &c.Name}, {"endpoint", &c.Endpoint}, {"device", &c.Device}, {"phone", &c.Phone}, {"preset", &c.Preset},
-		{"withheld", &c.Withheld}, {"home", &c.Context}, {"restricted", &c.Restricted}, {"exten", &c.exten}, {"desc", &c.Phase},
-		{"dialled", &c.Dialled}, {"ringing", &c.ringing}, {"caller", &c.Caller}, {"answered", &c.Answered}, {"held", &c.Held},
-		{"heldPeer", &c.heldPeer}, {"heldLine", &c.heldLine}, {"resuming", &c.resuming}, {"double", &c.Consulting}, {"swapped", &c.Swapped},
-		{"hanging", &c.Hanging}, {"request", &c.request}, {"leftFirst", &c.leftFirst}, {"abandoned", &c.Abandoned},
-		{"released", &c.released}, {"failed", &c.failed}, {"bridge", &c.Bridge}, {"place", &c.place}, {"room", &c.Room},
-		{"host", &c.host}, {"idle", &c.idle}, {"pair", &c.Pair}, {"dialler", &c.Dialler}, {"successor", &c.successor}, {"awaits", &c.awaits},
-		{"recalls", &c.recalls}, {"recalled", &c.recalled}, {"queue", &c.Queue}, {"taken", &c.taken}, {"app", &c.App},
-		{"agent", &c.agent}, {"call", &c.Call}, {"private", &c.private}, {"listens", &c.Listens},
-		{"tap", &c.Tap.Target}, {"tapClient", &c.Tap.Client}, {"tapMode", &c.Tap.Mode}, {"tapMuted", &c.Tap.Muted},
-		{"masked", &c.masked}, {"refusal", &c.refusal}, {"gaveUp", &c.gaveUp}, {"exited", &c.exited}, {"announcing", &c.announcing},
-		{"alerts", &c.Alerts}, {"holdEvent", &c.HoldEvent}, {"moveEvent", &c.MoveEvent}, {"peers", &c.Peers}, {"dormant", &c.dormant},
-		{"dialplan", (*int32)(&c.dialplan)},
-	}...)
-	if c.Phone || c.masked && !c.Withheld && c.InCall() && c.Call.followed {
-		list = append(list, field{"callerName", &c.callerName})
-	}
-	if v := c.Visit; v != nil {
-		list = append(list, field{"visit", &v.ID}, field{"visitWait", &v.waitMS}, field{"visitPlaying", &v.Playing}, field{"visitSteps", &v.Steps})
-	}
-	if r := c.Records; r != nil {
-		list = append(list, field{"records", &r.Of}, field{"recording", &r.Name}, field{"recordingPaused", &r.Paused}, field{"recordingRuns", &r.runs})
-	}
-	return list
-}
-
 func (c *Call) fields() []field {
 	return []field{
 		{"channel", &c.Channels}, {"part", &c.Parts}, {"left", &c.left}, {"calling", &c.Calling}, {"called", &c.Called},
@@ -259,7 +226,7 @@ func Restore(notes map[string]string, names Directory) (g *Graph, complete bool)
 	d.reindex()
 	if d.losses > 0 {
 		for _, c := range d.Channels {
-			if c.Consulting && d.HeldCall(c) == nil {
+			if c.IsConsulting() && d.HeldCall(c) == nil {
 				affected = append(affected, c)
 			}
 		}
@@ -278,7 +245,9 @@ func (d *decoder) channel(c *Channel, values url.Values) {
 	if values.Has("records") {
 		c.Records = &Recording{Recorder: c}
 	}
-	d.decode(values, c.fields())
+	var flags noteFlags
+	d.decode(values, c.appendFields(nil, &flags))
+	c.restoreStates(flags)
 	c.callerName = values.Get("callerName")
 	c.parsed = d.Dialect.Parse(c.Name)
 	if c.Records != nil && d.Channels[c.Records.Of.ID] != nil {
@@ -308,7 +277,7 @@ func NotedChannels(notes map[string]string) map[string]string {
 func (g *Graph) Notes() map[string]string {
 	notes := make(map[string]string)
 	for id, c := range g.Channels {
-		notes[channelKey+id] = encode(c.fields())
+		notes[channelKey+id] = c.note()
 	}
 	for name, c := range g.Calls {
 		notes[callKey+name] = encode(c.fields())
@@ -381,6 +350,6 @@ func (g *Graph) noteChannel(notes map[string]string, id string) {
 	}
 	source := c.noteSource()
 	if last := g.noted[id]; last == nil || *last != source {
-		notes[channelKey+id], g.noted[id] = encode(c.fields()), new(source)
+		notes[channelKey+id], g.noted[id] = c.note(), new(source)
 	}
 }

@@ -29,7 +29,7 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 	g.leaveRoutePoint(c, party(device))
 	g.leaveDialplan(c, party(queue))
 	g.setQueue(c, device)
-	c.taken, c.gaveUp = false, false
+	c.wait = waiting
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(c.Queue)})
 	g.update(c.Call, c.Queue, detail{more: func(e *fsmpb.CallEvent) {
 		e.NumberQueued, e.CallsInFront = new(count), new(position-1)
@@ -39,7 +39,7 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 // GiveUpQueue takes a queue's report that a caller leaves without an answer, and not by a key.
 func (g *Graph) GiveUpQueue(c *Channel) {
 	if c.InCall() && c.Queue != "" && g.corrects() {
-		c.gaveUp = true
+		c.markGivenUp()
 	}
 }
 
@@ -48,23 +48,24 @@ func (g *Graph) LeaveQueue(c *Channel) {
 	if !c.InCall() || c.Queue == "" {
 		return
 	}
-	if g.releaseBefore(c); c.request != 0 && !c.taken {
+	g.releaseBefore(c)
+	if c.request != 0 && !c.isTaken() {
 		g.release(c) // the caller abandoned
 	}
 	queue := c.Queue
 	g.setQueue(c, "")
 	w, answered := detail{}, c.Call.Talking(c.Device)
-	if len(answered) > 0 && (c.taken || !c.IsWire()) {
+	if len(answered) > 0 && (c.isTaken() || !c.IsWire()) {
 		w = detail{cause: "distributed", to: party(answered[len(answered)-1])}
-	} else if !c.Hanging {
+	} else if !c.IsHangingUp() {
 		w = detail{to: partyOr("")} // its time in the queue is over
 	}
 	switch {
 	case !g.corrects():
-	case c.taken && len(answered) > 0 && !c.gaveUp:
+	case c.wait == taken && len(answered) > 0:
 		g.connectAnnounced(c.Call)
 		w.more = withExit(fsmpb.QueueExit_EXIT_ANSWERED)
-	case c.Hanging:
+	case c.IsHangingUp():
 		w.more = withExit(fsmpb.QueueExit_EXIT_ABANDONED)
 	case g.follow(c.Call):
 		c.exited = queue
@@ -90,7 +91,7 @@ func (g *Graph) ExplainExit(c *Channel, exit fsmpb.QueueExit) {
 
 // settleExit reports an exit from a queue that no event explains.
 func (g *Graph) settleExit(c *Channel) {
-	if c.gaveUp {
+	if c.isGivenUp() {
 		g.ExplainExit(c, fsmpb.QueueExit_EXIT_DIVERTED) // another program has moved it
 	} else {
 		g.ExplainExit(c, fsmpb.QueueExit_EXIT_KEY)
@@ -113,16 +114,14 @@ func (g *Graph) answersForQueue(c *Channel) bool {
 	return !c.IsWire() && slices.ContainsFunc(c.Call.Channels, (*Channel).isQueued) && g.follow(c.Call)
 }
 
-func (c *Channel) isQueued() bool { return c.Queue != "" && c.Visit == nil }
-
 // connectAnnounced reports the answers that a call's queue has accepted.
 func (g *Graph) connectAnnounced(c *Call) {
-	if slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.isQueued() || x.Caller && x.Hanging }) {
+	if slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.isQueued() || x.IsCaller() && x.IsHangingUp() }) {
 		return
 	}
 	for _, x := range c.Channels {
-		if x.announcing {
-			x.announcing = false
+		if x.offer == announcing {
+			x.offer = noOpenOffer
 			g.supplement(c, fsmpb.EventType_ESTABLISHED, x.Device, detail{})
 		}
 	}

@@ -28,7 +28,7 @@ func (g *Graph) recall(to *Channel, line string) bool {
 	}
 	g.absorb(c, to.Call)
 	g.forgetFailed(c, detail{cause: "recall", to: partyOr(to.Device)})
-	to.recalled, to.Dialler, c.ending = true, c.Find((*Channel).Talks), false
+	to.purpose, to.Dialler, c.ending = recallDial, c.Find((*Channel).Talks), false
 	g.refresh(c, c.delivered())
 	return true
 }

@@ -17,9 +17,9 @@ import (
 func (g *Graph) AgreesWith(o *Graph) bool {
 	for id, c := range g.Channels {
 		switch d := o.Channels[id]; {
-		case g.mayBeUnlisted(c), d == nil && c.dormant:
-		case d == nil && !c.overdue && (c.Hanging || c.Abandoned || c.Call == nil || c.Call.ending):
-			c.overdue = true
+		case g.mayBeUnlisted(c), d == nil && c.presence == dormant:
+		case d == nil && c.absence == neverMissed && (c.IsHangingUp() || c.IsAbandoned() || c.Call == nil || c.Call.ending):
+			c.absence = overdue
 		case d == nil || !c.confirmedBy(d):
 			return false
 		}
@@ -34,7 +34,7 @@ func (g *Graph) AgreesWith(o *Graph) bool {
 
 // confirmedBy accepts a connection state that the lists derive differently from the same raw state.
 func (c *Channel) confirmedBy(d *Channel) bool {
-	return c.Bridge == d.Bridge && c.Queue == d.Queue && (c.shown() == d.shown() || c.Phase == d.Phase && (c.Held == d.Held || c.Consulting || c.resuming))
+	return c.Bridge == d.Bridge && c.Queue == d.Queue && (c.shown() == d.shown() || c.Phase == d.Phase && (c.IsHeld() == d.IsHeld() || c.IsConsulting() || c.hold == resuming))
 }
 
 // mayBeUnlisted also covers a transferer that may be recalled: it has left the lists, and its Hangup
@@ -55,12 +55,12 @@ func (c *Channel) shown() fsmpb.ConnectionState {
 func (g *Graph) HoldsAs(known Known) {
 	state := known.indexed()
 	for _, c := range g.Channels {
-		if !c.unsure || c.Call == nil || c.Consulting {
+		if c.ownHold == holdKnown || c.Call == nil || c.IsConsulting() {
 			continue
 		}
 		for _, part := range state.at(c.Device).parts {
 			if part.Holds && slices.Contains(part.Tracking, c.Call.Name) {
-				c.Held = true // the state has the hold, so no client needs an event
+				c.hold = holdsCall // the state has the hold, so no client needs an event
 				g.update(c.Call, c.Device, detail{})
 			}
 		}
@@ -70,8 +70,13 @@ func (g *Graph) HoldsAs(known Known) {
 // KeepHolds takes the holds of an earlier graph. Lists lack those of a channel in a room or alone.
 func (g *Graph) KeepHolds(old *Graph) {
 	for id, c := range g.Channels {
-		if o := old.Channels[id]; o != nil && c.Call != nil && !c.Consulting && !g.Dialect.ListsHolds {
-			c.Held, c.unsure = c.Held || o.Held, c.unsure && o.unsure
+		if o := old.Channels[id]; o != nil && c.Call != nil && !c.IsConsulting() && !g.Dialect.ListsHolds {
+			if o.IsHeld() {
+				c.hold = holdsCall
+			}
+			if o.ownHold == holdKnown {
+				c.ownHold = holdKnown
+			}
 			g.update(c.Call, c.Device, detail{})
 		}
 	}
@@ -82,7 +87,7 @@ func (g *Graph) KeepHolds(old *Graph) {
 func (g *Graph) Adopt(known Known) {
 	state := known.indexed()
 	for _, c := range g.Calls {
-		if !slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.Listed }) {
+		if !slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.IsListed() }) {
 			continue
 		}
 		if part := c.partIn(state, func(*Channel) []string { return []string{c.Name} }); part != nil {
@@ -111,12 +116,12 @@ func (g *Graph) adoptParties(c *Call, parties []driver.Party) {
 	}
 	var strays []*Channel // external parties under a number that the state does not have
 	for _, x := range c.Channels {
-		if !x.Listed || x.IsWire() || g.DN(x.Endpoint) != "" {
+		if !x.IsListed() || x.IsWire() || g.DN(x.Endpoint) != "" {
 			continue
 		}
 		if _, ok := stateOf[x.distinct()]; ok {
 			g.setDevice(x, x.distinct())
-		} else if _, ok := stateOf[x.Device]; !ok && (x.Talks() || x.ringing) {
+		} else if _, ok := stateOf[x.Device]; !ok && (x.Talks() || x.isRinging()) {
 			strays = append(strays, x)
 		}
 	}
@@ -138,15 +143,15 @@ func (g *Graph) adoptParties(c *Call, parties []driver.Party) {
 		g.setDevice(strays[0], missing[0].Device)
 	case len(strays) == 0 && missing[0].State == fsmpb.ConnectionState_CONNECTED && g.DialStrings[g.Endpoint(missing[0].Device)] == "":
 		for _, x := range c.Channels {
-			if x.Listed && x.Phase == PhaseUp && x.runs && g.inDialplan(x) {
+			if x.source == listedInApplication && x.Phase == PhaseUp && g.inDialplan(x) {
 				x.App = missing[0].Device
 				g.update(c, x.App, detail{})
 			}
 		}
 	}
 	for _, x := range c.Channels {
-		if x.Listed && x.Dialled && x.Phase != PhaseUp && stateOf[x.Device] == fsmpb.ConnectionState_ALERTING {
-			x.ringing = true // early media
+		if x.IsListed() && x.WasDialled() && x.Phase != PhaseUp && stateOf[x.Device] == fsmpb.ConnectionState_ALERTING {
+			x.alerting = ringing // early media
 			g.update(c, x.Device, detail{})
 		}
 	}

@@ -28,7 +28,7 @@ func (g *Graph) AwaitRecovery(listed *Graph, wait time.Duration, known Known) {
 		switch {
 		case listed.Channels[c.ID] != nil:
 		case c.Phase == PhaseUp && c.Talks() && c.Call != nil && !cleared[c.Call]:
-			c.dormant = true
+			c.presence = dormant
 			g.later(wait, timer{kind: recoveryTimer, subject: c.ID})
 		default:
 			g.Hangup(c, 0)
@@ -40,13 +40,13 @@ func (g *Graph) AwaitRecovery(listed *Graph, wait time.Duration, known Known) {
 
 // Recover takes the return of a channel after a restart. The PBX has forgotten its hold.
 func (g *Graph) Recover(c *Channel) {
-	if c.dormant {
+	if c.presence == dormant {
 		g.wake(c)
 		g.Hold(c, false, "")
 	}
 }
 
 func (g *Graph) wake(c *Channel) {
-	c.dormant = false
+	c.presence = onPBX
 	g.cancel(recoveryTimer, "", c.ID)
 }

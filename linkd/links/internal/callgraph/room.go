@@ -10,7 +10,7 @@ import (
 // there. Each customer is a call of its own, and between them the agent is in no call.
 
 // isExternal reports whether a channel is a party's outside the PBX or the tenant.
-func (c *Channel) isExternal() bool { return !c.IsWire() && !c.Phone || c.IsForeign() }
+func (c *Channel) isExternal() bool { return !c.IsWire() && !c.IsPhone() || c.IsForeign() }
 
 // hosts returns the phones in the room of a channel, and all channels that are joined to it. There
 // are no hosts while an external party is in the room.
@@ -21,7 +21,7 @@ func (g *Graph) hosts(in *Channel) (phones, all []*Channel) {
 			continue
 		case x.isExternal(), x.isAway():
 			return nil, nil
-		case x.Phone:
+		case x.IsPhone():
 			phones = append(phones, x)
 		}
 		all = append(all, x)
@@ -36,7 +36,7 @@ func (g *Graph) roomLeft(bridge string) {
 	if len(rest) == 0 || rest[0].Call == nil || !rest[0].Call.guest {
 		return
 	}
-	if phones, all := g.hosts(rest[0]); len(phones) == 1 && phones[0].host {
+	if phones, all := g.hosts(rest[0]); len(phones) == 1 && phones[0].seat == hostSeat {
 		g.dismiss(phones, all)
 	}
 }
@@ -45,12 +45,12 @@ func (g *Graph) roomLeft(bridge string) {
 // if it was an earlier customer's, or if a lone phone's would displace one that clients already know.
 func (g *Graph) makeRoom(c *Channel) {
 	first := g.Bridges[c.Bridge][0]
-	if !c.Room || first.Call == nil || first.Call == c.Call || c.Call.Find((*Channel).isExternal) == nil || g.AsReleased() {
+	if !c.InRoom() || first.Call == nil || first.Call == c.Call || c.Call.Find((*Channel).isExternal) == nil || g.AsReleased() {
 		return
 	}
 	g.changed.call(first.Call)
 	for _, x := range first.Call.Channels {
-		x.host = false
+		x.seat = ordinarySeat
 	}
 	phones, all := g.hosts(first)
 	if len(phones) == 0 || len(c.Call.Talking("")) > 1 {
@@ -60,7 +60,7 @@ func (g *Graph) makeRoom(c *Channel) {
 		g.dismiss(phones, all)
 	}
 	for _, x := range phones {
-		x.host = true
+		x.seat = hostSeat
 	}
 }
 
@@ -72,7 +72,9 @@ func (g *Graph) dismiss(phones, all []*Channel) {
 		g.leaveDialplan(x, nil)
 	}
 	for _, x := range phones {
-		x.idle, x.Caller, x.Answered, x.Held, x.exten = true, false, false, false, ""
+		x.standBy()
+		x.dropHold()
+		x.attendance = idle
 		g.update(from, x.Device, detail{})
 	}
 	to := g.newCall(phones[0].ID + "-" + strconv.FormatInt(g.Now.UnixMicro(), 10))
@@ -83,11 +85,11 @@ func (g *Graph) dismiss(phones, all []*Channel) {
 
 // wakeHosts connects the idle phones of a call that another party has joined.
 func (g *Graph) wakeHosts(c *Call) {
-	if c.Find(func(x *Channel) bool { return !x.idle }) == nil {
+	if c.Find(func(x *Channel) bool { return !x.isIdle() }) == nil {
 		return
 	}
 	for _, x := range slices.Clone(c.Channels) {
-		if x.idle {
+		if x.isIdle() {
 			g.answers(x)
 		}
 	}

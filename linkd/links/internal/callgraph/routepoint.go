@@ -80,8 +80,8 @@ func (g *Graph) arrive(c *Channel, s Step) {
 	g.Locate(c, g.ownerOf(s.Point), "")
 	point := g.QueueDevice(c, s.Point)
 	g.leaveRoutePoint(c, party(point))
-	if !c.IsWire() && !c.Dialled && !c.ringing && !c.Talks() {
-		c.Caller = true
+	if !c.IsWire() && !c.WasDialled() && !c.isRinging() && !c.Talks() {
+		c.becomeCaller()
 		g.refresh(c.Call, detail{})
 	}
 	if g.splitsOff(c) {
@@ -92,7 +92,8 @@ func (g *Graph) arrive(c *Channel, s Step) {
 	g.proceed(c)
 	g.leaveDialplan(c, party(point))
 	g.setQueue(c, point)
-	c.taken, c.Visit, c.Call.ending = false, s.newVisit(), false
+	c.forgetTaken()
+	c.Visit, c.Call.ending = s.newVisit(), false
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(point)})
 	g.update(c.Call, point, detail{})
 	if g.Wanted(point) && g.Routes() {

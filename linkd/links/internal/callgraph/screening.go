@@ -12,7 +12,7 @@ func (c *Channel) screener() *Channel {
 		if x.Dialler == nil || !x.Dialler.IsSecondHalf() {
 			break
 		}
-		if x = x.Dialler.Pair; x.Dialler != nil && !x.Answered {
+		if x = x.Dialler.Pair; x.Dialler != nil && !x.HasAnswered() {
 			return x
 		}
 	}

@@ -74,9 +74,9 @@ func (g *Graph) ownerOf(name string) Side {
 func (g *Graph) findOwner(c *Channel, origin Side) {
 	switch side := g.ownerOf(c.Endpoint); {
 	case side == ForeignSide:
-		c.Phone = true
+		c.naming = namedByEndpoint
 		g.assign(c, side)
-	case c.Phone:
+	case c.IsPhone():
 		c.dialplan = side
 	case g.HasBoundaries():
 		g.assign(c, origin)
@@ -104,7 +104,7 @@ func (g *Graph) Locate(c *Channel, side Side, number string) {
 	c.dialplan = side
 	g.changed.channel(c)
 	switch {
-	case side == ForeignSide && unclaimed && c.Caller && !c.Phone:
+	case side == ForeignSide && unclaimed && c.IsCaller() && !c.IsPhone():
 		g.setDevice(c, foreignDevice(c.Device))
 		c.Call.disownVariables()
 	case side == ForeignSide:
@@ -121,7 +121,7 @@ func (c *Channel) isGuest() bool {
 	if c.IsSecondHalf() {
 		return c.dialplan == OwnSide
 	}
-	return !c.isAway() && c.Talks() && !c.Consulting && len(c.Call.Talking(c.Device)) == 0
+	return !c.isAway() && c.Talks() && !c.IsConsulting() && len(c.Call.Talking(c.Device)) == 0
 }
 
 // locateDial takes the sides that a dial shows. A consulting party dials for its own tenant, whichever
@@ -129,10 +129,10 @@ func (c *Channel) isGuest() bool {
 func (g *Graph) locateDial(from, to *Channel) {
 	switch {
 	case !g.HasBoundaries():
-	case to.Phone && !from.Consulting:
+	case to.IsPhone() && !from.IsConsulting():
 		g.Locate(from, to.dialplan, "")
-	case to.Phone:
-	case from.Consulting:
+	case to.IsPhone():
+	case from.IsConsulting():
 		g.assign(to, from.owner())
 	case from.dialplan != NoSide:
 		g.assign(to, from.dialplan)

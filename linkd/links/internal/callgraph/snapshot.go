@@ -36,7 +36,7 @@ func (g *Graph) Snapshot(device string) *fsmpb.DeviceSnapshot {
 // its call before any monitored party did, such as a queue. Without a gap, the snapshot must not either.
 func (g *Graph) OmitUnmonitored(s *fsmpb.DeviceSnapshot) {
 	for _, c := range s.Calls {
-		if slices.ContainsFunc(g.Calls[c.Call].Members(), func(x *Channel) bool { return x.Listed }) {
+		if slices.ContainsFunc(g.Calls[c.Call].Members(), func(x *Channel) bool { return x.IsListed() }) {
 			continue // the lists have corrected it
 		}
 		for _, x := range c.Parties {

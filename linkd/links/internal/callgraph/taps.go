@@ -7,6 +7,25 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
+// overhearing is a channel's role in recording and listening.
+type overhearing struct {
+	hearing  hearing
+	Tap      Tap
+	Records  *Recording // that it makes
+	Recorded *Recording // that is made of it
+}
+
+// hearing is the way in which a party hears its call.
+type hearing uint8
+
+const (
+	hearsByBridge hearing = iota
+	hearsByTap            // a supervisor
+)
+
+// IsListener reports whether the channel is a supervisor's, and hears its call without a bridge.
+func (o *overhearing) IsListener() bool { return o.hearing == hearsByTap }
+
 // Tap is the part of a recorder's or a supervisor's channel that overhears another channel.
 type Tap struct {
 	Target *Channel // nil until it starts to overhear
@@ -75,12 +94,12 @@ func (g *Graph) reportRecording(x *Recording, typ fsmpb.EventType) {
 
 // Listen makes a supervisor a party of the call of the channel that it listens to.
 func (g *Graph) Listen(c, target *Channel) {
-	if target == nil || c.Listens { // it listens again after it was muted
+	if target == nil || c.IsListener() { // it listens again after it was muted
 		return
 	}
 	if g.startTap(c, target); target.Call == nil || target.Call == c.Call {
 		return
 	}
-	c.Listens, c.Caller, c.Answered = true, false, true
+	c.hearing, c.standing = hearsByTap, answeringParty
 	g.confer(target.Call, c.Call, target.Device)
 }

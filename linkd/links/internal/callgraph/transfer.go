@@ -88,10 +88,10 @@ func (g *Graph) endConsultation(one, two *Channel, stays bool) (first, second *C
 		x.kept = false
 	}
 	if one == two {
-		if one.Swapped && !g.AsReleased() { // the original call keeps its ID and its data
+		if one.IsSwapped() && !g.AsReleased() { // the original call keeps its ID and its data
 			first, second = second, first
 		}
-		one.Consulting, one.Swapped = false, false
+		one.consultation = singleCall
 	}
 	return first, second
 }
@@ -104,7 +104,8 @@ func (g *Graph) succeed(transferee, c *Channel) {
 		}
 	}
 	g.setQueue(transferee, c.Queue)
-	transferee.App, transferee.Visit, transferee.taken = c.App, c.Visit, false
+	transferee.App, transferee.Visit = c.App, c.Visit
+	transferee.forgetTaken()
 	transferee.dialplan = c.dialplan
 	g.setQueue(c, "")
 	c.App, c.Visit, c.successor = "", nil, transferee
@@ -208,7 +209,7 @@ func (g *Graph) restate(calls ...*Call) {
 	listed := false
 	for _, c := range calls {
 		for _, x := range c.Channels {
-			listed = listed || x.Listed
+			listed = listed || x.IsListed()
 			if c.Part(x.Device) != nil && g.Wanted(x.Device) && !slices.Contains(devices, x.Device) {
 				devices = append(devices, x.Device)
 			}

@@ -84,7 +84,7 @@ func (c *Conn[E, L, P]) Follow(m E) {
 	if o == nil {
 		return
 	}
-	if x := c.graph().Channels[c.pbx.ChannelID(m)]; x != nil && x.Withheld {
+	if x := c.graph().Channels[c.pbx.ChannelID(m)]; x != nil && x.IsWithheld() {
 		o.withheld[x.ID] = true
 	}
 	if o.add(m, c.pbx.EventID(m)); len(o.events) > MaxOrigin {
@@ -163,7 +163,7 @@ func (c *Conn[E, L, P]) applyCheckpoint(notes map[string]string) {
 	c.kept.restart(exact)
 	for i, m := range o.events[span:] {
 		if x := g.Channels[c.pbx.ChannelID(m)]; x != nil && o.withheld[x.ID] {
-			x.Withheld = true
+			x.SetWithheld(true)
 		}
 		facts := c.FactsOf(m)
 		driver.Received(o.arrived[span+i], facts...)

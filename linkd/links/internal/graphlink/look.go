@@ -109,7 +109,7 @@ func (c *Conn[E, L, P]) TakeLists(l L, span []E, revises bool) {
 		}
 	}
 	for id, x := range g.Channels { // the lists lack a caller that came while they were read
-		x.Withheld = x.Withheld || own.Channels[id] != nil && own.Channels[id].Withheld
+		x.SetWithheld(x.IsWithheld() || own.Channels[id] != nil && own.Channels[id].IsWithheld())
 	}
 	if !first {
 		g.TakeConfirmedCalls(own)
