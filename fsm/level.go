@@ -127,6 +127,8 @@ func Needs(c *fsmpb.Command) uint32 {
 	}
 	f := c.GetFact()
 	switch {
+	case f.GetAgent().GetMember() != nil, len(f.GetDeviceSnapshot().GetMembers()) > 0, f.GetCall().GetCourse().GetAgent() != "":
+		return state.LevelQueueMembers
 	case f.GetFollowed() != nil, f.GetCall().GetCourse() != nil:
 		return state.LevelFollowedCalls
 	case f.GetReceivedMs() != 0:

@@ -514,6 +514,56 @@ func (Course_Direction) EnumDescriptor() ([]byte, []int) {
 	return file_fact_proto_rawDescGZIP(), []int{12, 0}
 }
 
+// Reach is whether the queue can call the member. BY_PHONE: it can while the device is in service.
+type Membership_Reach int32
+
+const (
+	Membership_BY_PHONE    Membership_Reach = 0
+	Membership_REACHABLE   Membership_Reach = 1
+	Membership_UNREACHABLE Membership_Reach = 2
+)
+
+// Enum value maps for Membership_Reach.
+var (
+	Membership_Reach_name = map[int32]string{
+		0: "BY_PHONE",
+		1: "REACHABLE",
+		2: "UNREACHABLE",
+	}
+	Membership_Reach_value = map[string]int32{
+		"BY_PHONE":    0,
+		"REACHABLE":   1,
+		"UNREACHABLE": 2,
+	}
+)
+
+func (x Membership_Reach) Enum() *Membership_Reach {
+	p := new(Membership_Reach)
+	*p = x
+	return p
+}
+
+func (x Membership_Reach) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Membership_Reach) Descriptor() protoreflect.EnumDescriptor {
+	return file_fact_proto_enumTypes[7].Descriptor()
+}
+
+func (Membership_Reach) Type() protoreflect.EnumType {
+	return &file_fact_proto_enumTypes[7]
+}
+
+func (x Membership_Reach) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Membership_Reach.Descriptor instead.
+func (Membership_Reach) EnumDescriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{19, 0}
+}
+
 // Fact is something that a link said. Ordinals count the facts of one link
 // epoch from 1; Apply takes exactly the next one.
 type Fact struct {
@@ -1894,6 +1944,7 @@ type Course struct {
 	AgeMs         int64                  `protobuf:"varint,4,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`                     // in the first event for applications: the time since the call began
 	FormerCaller  string                 `protobuf:"bytes,5,opt,name=former_caller,json=formerCaller,proto3" json:"former_caller,omitempty"` // the calling number before the dialplan rewrote it
 	Into          string                 `protobuf:"bytes,6,opt,name=into,proto3" json:"into,omitempty"`                                     // in the end: the switch's ID of the call that its last party has joined
+	Agent         string                 `protobuf:"bytes,82,opt,name=agent,proto3" json:"agent,omitempty"`                                  // level 14: the queue member for which the subject has answered
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1966,6 +2017,13 @@ func (x *Course) GetFormerCaller() string {
 func (x *Course) GetInto() string {
 	if x != nil {
 		return x.Into
+	}
+	return ""
+}
+
+func (x *Course) GetAgent() string {
+	if x != nil {
+		return x.Agent
 	}
 	return ""
 }
@@ -2227,6 +2285,7 @@ type AgentEvent struct {
 	Private       []byte                 `protobuf:"bytes,8,opt,name=private,proto3" json:"private,omitempty"`
 	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`  // level 11: reason code of the state
 	Queues        *Memberships           `protobuf:"bytes,10,opt,name=queues,proto3" json:"queues,omitempty"` // level 13: absent if unchanged. With EVENT_UNKNOWN, only they have changed
+	Member        *QueueMember           `protobuf:"bytes,82,opt,name=member,proto3" json:"member,omitempty"` // level 14, with EVENT_UNKNOWN: the device is a queue, and this member has changed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2331,6 +2390,13 @@ func (x *AgentEvent) GetQueues() *Memberships {
 	return nil
 }
 
+func (x *AgentEvent) GetMember() *QueueMember {
+	if x != nil {
+		return x.Member
+	}
+	return nil
+}
+
 // Memberships are all queues of the agent at a device, on a switch whose agents have one state for
 // all of them. Level 13.
 type Memberships struct {
@@ -2382,6 +2448,7 @@ type Membership struct {
 	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
 	Paused        bool                   `protobuf:"varint,2,opt,name=paused,proto3" json:"paused,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reach         Membership_Reach       `protobuf:"varint,4,opt,name=reach,proto3,enum=holdline.fsm.v1.Membership_Reach" json:"reach,omitempty"` // level 14
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2437,6 +2504,66 @@ func (x *Membership) GetReason() string {
 	return ""
 }
 
+func (x *Membership) GetReach() Membership_Reach {
+	if x != nil {
+		return x.Reach
+	}
+	return Membership_BY_PHONE
+}
+
+// QueueMember is a member that is no monitored device, such as a mobile. AGENT_NULL: it has left. Level 14.
+type QueueMember struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	State         AgentState             `protobuf:"varint,2,opt,name=state,proto3,enum=holdline.fsm.v1.AgentState" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueMember) Reset() {
+	*x = QueueMember{}
+	mi := &file_fact_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueMember) ProtoMessage() {}
+
+func (x *QueueMember) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueMember.ProtoReflect.Descriptor instead.
+func (*QueueMember) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *QueueMember) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *QueueMember) GetState() AgentState {
+	if x != nil {
+		return x.State
+	}
+	return AgentState_AGENT_STATE_UNKNOWN
+}
+
 // FeatureEvent: do not disturb, forwarding and service state.
 type FeatureEvent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2452,7 +2579,7 @@ type FeatureEvent struct {
 
 func (x *FeatureEvent) Reset() {
 	*x = FeatureEvent{}
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2464,7 +2591,7 @@ func (x *FeatureEvent) String() string {
 func (*FeatureEvent) ProtoMessage() {}
 
 func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2477,7 +2604,7 @@ func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureEvent.ProtoReflect.Descriptor instead.
 func (*FeatureEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{20}
+	return file_fact_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FeatureEvent) GetType() EventType {
@@ -2533,7 +2660,7 @@ type Forward struct {
 
 func (x *Forward) Reset() {
 	*x = Forward{}
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2545,7 +2672,7 @@ func (x *Forward) String() string {
 func (*Forward) ProtoMessage() {}
 
 func (x *Forward) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2558,7 +2685,7 @@ func (x *Forward) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forward.ProtoReflect.Descriptor instead.
 func (*Forward) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{21}
+	return file_fact_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Forward) GetType() string {
@@ -2593,7 +2720,7 @@ type PrivateEvent struct {
 
 func (x *PrivateEvent) Reset() {
 	*x = PrivateEvent{}
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2605,7 +2732,7 @@ func (x *PrivateEvent) String() string {
 func (*PrivateEvent) ProtoMessage() {}
 
 func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2618,7 +2745,7 @@ func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivateEvent.ProtoReflect.Descriptor instead.
 func (*PrivateEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{22}
+	return file_fact_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PrivateEvent) GetVia() string {
@@ -2658,14 +2785,15 @@ type DeviceSnapshot struct {
 	Forwarding      []*Forward             `protobuf:"bytes,10,rep,name=forwarding,proto3" json:"forwarding,omitempty"`
 	Error           string                 `protobuf:"bytes,11,opt,name=error,proto3" json:"error,omitempty"` // category/value of the refusal; the device stays unverified unless it is unknown to the switch
 	UnknownDevice   bool                   `protobuf:"varint,12,opt,name=unknown_device,json=unknownDevice,proto3" json:"unknown_device,omitempty"`
-	Queues          *Memberships           `protobuf:"bytes,60,opt,name=queues,proto3" json:"queues,omitempty"` // level 13: absent if not known
+	Queues          *Memberships           `protobuf:"bytes,60,opt,name=queues,proto3" json:"queues,omitempty"`   // level 13: absent if not known
+	Members         []*QueueMember         `protobuf:"bytes,82,rep,name=members,proto3" json:"members,omitempty"` // level 14, of a queue: known if queues is
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DeviceSnapshot) Reset() {
 	*x = DeviceSnapshot{}
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +2805,7 @@ func (x *DeviceSnapshot) String() string {
 func (*DeviceSnapshot) ProtoMessage() {}
 
 func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +2818,7 @@ func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSnapshot.ProtoReflect.Descriptor instead.
 func (*DeviceSnapshot) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{23}
+	return file_fact_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeviceSnapshot) GetDevice() string {
@@ -2784,6 +2912,13 @@ func (x *DeviceSnapshot) GetQueues() *Memberships {
 	return nil
 }
 
+func (x *DeviceSnapshot) GetMembers() []*QueueMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
 type SnapshotCall struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Call            string                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`                                         // the switch's call ID
@@ -2807,7 +2942,7 @@ type SnapshotCall struct {
 
 func (x *SnapshotCall) Reset() {
 	*x = SnapshotCall{}
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2819,7 +2954,7 @@ func (x *SnapshotCall) String() string {
 func (*SnapshotCall) ProtoMessage() {}
 
 func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2832,7 +2967,7 @@ func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotCall.ProtoReflect.Descriptor instead.
 func (*SnapshotCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{24}
+	return file_fact_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SnapshotCall) GetCall() string {
@@ -2952,7 +3087,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2964,7 +3099,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2977,7 +3112,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{25}
+	return file_fact_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Recording) GetDevice() string {
@@ -3012,7 +3147,7 @@ type SnapshotParty struct {
 
 func (x *SnapshotParty) Reset() {
 	*x = SnapshotParty{}
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3159,7 @@ func (x *SnapshotParty) String() string {
 func (*SnapshotParty) ProtoMessage() {}
 
 func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3172,7 @@ func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotParty.ProtoReflect.Descriptor instead.
 func (*SnapshotParty) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{26}
+	return file_fact_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SnapshotParty) GetDevice() string {
@@ -3083,7 +3218,7 @@ type UpstreamMonitor struct {
 
 func (x *UpstreamMonitor) Reset() {
 	*x = UpstreamMonitor{}
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3230,7 @@ func (x *UpstreamMonitor) String() string {
 func (*UpstreamMonitor) ProtoMessage() {}
 
 func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3243,7 @@ func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpstreamMonitor.ProtoReflect.Descriptor instead.
 func (*UpstreamMonitor) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{27}
+	return file_fact_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UpstreamMonitor) GetDevice() string {
@@ -3205,7 +3340,7 @@ type KnownCall struct {
 
 func (x *KnownCall) Reset() {
 	*x = KnownCall{}
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3217,7 +3352,7 @@ func (x *KnownCall) String() string {
 func (*KnownCall) ProtoMessage() {}
 
 func (x *KnownCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3230,7 +3365,7 @@ func (x *KnownCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownCall.ProtoReflect.Descriptor instead.
 func (*KnownCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{28}
+	return file_fact_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *KnownCall) GetCall() uint64 {
@@ -3263,7 +3398,7 @@ type Inheritance struct {
 
 func (x *Inheritance) Reset() {
 	*x = Inheritance{}
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3275,7 +3410,7 @@ func (x *Inheritance) String() string {
 func (*Inheritance) ProtoMessage() {}
 
 func (x *Inheritance) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3288,7 +3423,7 @@ func (x *Inheritance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inheritance.ProtoReflect.Descriptor instead.
 func (*Inheritance) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{29}
+	return file_fact_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Inheritance) GetMonitorEpoch() uint64 {
@@ -3335,7 +3470,7 @@ type LinkStatus struct {
 
 func (x *LinkStatus) Reset() {
 	*x = LinkStatus{}
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3347,7 +3482,7 @@ func (x *LinkStatus) String() string {
 func (*LinkStatus) ProtoMessage() {}
 
 func (x *LinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3360,7 +3495,7 @@ func (x *LinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkStatus.ProtoReflect.Descriptor instead.
 func (*LinkStatus) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{30}
+	return file_fact_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LinkStatus) GetStatus() string {
@@ -3383,7 +3518,7 @@ type EventsLost struct {
 
 func (x *EventsLost) Reset() {
 	*x = EventsLost{}
-	mi := &file_fact_proto_msgTypes[31]
+	mi := &file_fact_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3530,7 @@ func (x *EventsLost) String() string {
 func (*EventsLost) ProtoMessage() {}
 
 func (x *EventsLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[31]
+	mi := &file_fact_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3543,7 @@ func (x *EventsLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsLost.ProtoReflect.Descriptor instead.
 func (*EventsLost) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{31}
+	return file_fact_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EventsLost) GetReason() string {
@@ -3450,7 +3585,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_fact_proto_msgTypes[32]
+	mi := &file_fact_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3462,7 +3597,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[32]
+	mi := &file_fact_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3475,7 +3610,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{32}
+	return file_fact_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Probe) GetRound() uint64 {
@@ -3504,7 +3639,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fact_proto_msgTypes[33]
+	mi := &file_fact_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3516,7 +3651,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[33]
+	mi := &file_fact_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3529,7 +3664,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{33}
+	return file_fact_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Outcome) GetIntent() uint64 {
@@ -3619,7 +3754,7 @@ type RouteRequested struct {
 
 func (x *RouteRequested) Reset() {
 	*x = RouteRequested{}
-	mi := &file_fact_proto_msgTypes[34]
+	mi := &file_fact_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3631,7 +3766,7 @@ func (x *RouteRequested) String() string {
 func (*RouteRequested) ProtoMessage() {}
 
 func (x *RouteRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[34]
+	mi := &file_fact_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3644,7 +3779,7 @@ func (x *RouteRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRequested.ProtoReflect.Descriptor instead.
 func (*RouteRequested) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{34}
+	return file_fact_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RouteRequested) GetSwitchRoute() string {
@@ -3720,7 +3855,7 @@ type RouteEnded struct {
 
 func (x *RouteEnded) Reset() {
 	*x = RouteEnded{}
-	mi := &file_fact_proto_msgTypes[35]
+	mi := &file_fact_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3732,7 +3867,7 @@ func (x *RouteEnded) String() string {
 func (*RouteEnded) ProtoMessage() {}
 
 func (x *RouteEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[35]
+	mi := &file_fact_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3745,7 +3880,7 @@ func (x *RouteEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteEnded.ProtoReflect.Descriptor instead.
 func (*RouteEnded) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{35}
+	return file_fact_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RouteEnded) GetSwitchRoute() string {
@@ -3810,7 +3945,7 @@ type RouterUp struct {
 
 func (x *RouterUp) Reset() {
 	*x = RouterUp{}
-	mi := &file_fact_proto_msgTypes[36]
+	mi := &file_fact_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3822,7 +3957,7 @@ func (x *RouterUp) String() string {
 func (*RouterUp) ProtoMessage() {}
 
 func (x *RouterUp) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[36]
+	mi := &file_fact_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3835,7 +3970,7 @@ func (x *RouterUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterUp.ProtoReflect.Descriptor instead.
 func (*RouterUp) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{36}
+	return file_fact_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RouterUp) GetDevice() string {
@@ -3894,7 +4029,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_fact_proto_msgTypes[37]
+	mi := &file_fact_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3906,7 +4041,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[37]
+	mi := &file_fact_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3919,7 +4054,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{37}
+	return file_fact_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Agent) GetAgentId() string {
@@ -4135,14 +4270,15 @@ const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExitB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
-	"\x0f_calls_in_front\"\x9d\x02\n" +
+	"\x0f_calls_in_front\"\xb3\x02\n" +
 	"\x06Course\x121\n" +
 	"\aparties\x18\x01 \x03(\v2\x17.holdline.fsm.v1.HearerR\aparties\x12\x16\n" +
 	"\x06silent\x18\x02 \x01(\bR\x06silent\x12?\n" +
 	"\tdirection\x18\x03 \x01(\x0e2!.holdline.fsm.v1.Course.DirectionR\tdirection\x12\x15\n" +
 	"\x06age_ms\x18\x04 \x01(\x03R\x05ageMs\x12#\n" +
 	"\rformer_caller\x18\x05 \x01(\tR\fformerCaller\x12\x12\n" +
-	"\x04into\x18\x06 \x01(\tR\x04into\"7\n" +
+	"\x04into\x18\x06 \x01(\tR\x04into\x12\x14\n" +
+	"\x05agent\x18R \x01(\tR\x05agent\"7\n" +
 	"\tDirection\x12\x0e\n" +
 	"\n" +
 	"BY_PARTIES\x10\x00\x12\f\n" +
@@ -4163,7 +4299,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x0eold_connection\x18\x02 \x01(\v2\x1b.holdline.fsm.v1.SwitchConnR\roldConnection\x122\n" +
 	"\bendpoint\x18\x03 \x01(\v2\x16.holdline.fsm.v1.PartyR\bendpoint\x126\n" +
 	"\x05state\x18\x04 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12\x1b\n" +
-	"\thas_state\x18\x05 \x01(\bR\bhasState\"\xcc\x02\n" +
+	"\thas_state\x18\x05 \x01(\bR\bhasState\"\x82\x03\n" +
 	"\n" +
 	"AgentEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
@@ -4176,14 +4312,23 @@ const file_fact_proto_rawDesc = "" +
 	"\aprivate\x18\b \x01(\fR\aprivate\x12\x16\n" +
 	"\x06reason\x18\t \x01(\tR\x06reason\x124\n" +
 	"\x06queues\x18\n" +
-	" \x01(\v2\x1c.holdline.fsm.v1.MembershipsR\x06queues\"@\n" +
+	" \x01(\v2\x1c.holdline.fsm.v1.MembershipsR\x06queues\x124\n" +
+	"\x06member\x18R \x01(\v2\x1c.holdline.fsm.v1.QueueMemberR\x06member\"@\n" +
 	"\vMemberships\x121\n" +
-	"\x05items\x18\x01 \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x05items\"R\n" +
+	"\x05items\x18\x01 \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x05items\"\xc2\x01\n" +
 	"\n" +
 	"Membership\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xc2\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x127\n" +
+	"\x05reach\x18\x04 \x01(\x0e2!.holdline.fsm.v1.Membership.ReachR\x05reach\"5\n" +
+	"\x05Reach\x12\f\n" +
+	"\bBY_PHONE\x10\x00\x12\r\n" +
+	"\tREACHABLE\x10\x01\x12\x0f\n" +
+	"\vUNREACHABLE\x10\x02\"T\n" +
+	"\vQueueMember\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x121\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x1b.holdline.fsm.v1.AgentStateR\x05state\"\xc2\x01\n" +
 	"\fFeatureEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\tR\x03via\x12\x16\n" +
@@ -4198,7 +4343,7 @@ const file_fact_proto_rawDesc = "" +
 	"\fPrivateEvent\x12\x10\n" +
 	"\x03via\x18\x01 \x01(\tR\x03via\x12\x18\n" +
 	"\aprivate\x18\x02 \x01(\fR\aprivate\x12\x12\n" +
-	"\x04site\x18\x03 \x01(\tR\x04site\"\xee\x03\n" +
+	"\x04site\x18\x03 \x01(\tR\x04site\"\xa6\x04\n" +
 	"\x0eDeviceSnapshot\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x14\n" +
 	"\x05began\x18\x02 \x01(\x04R\x05began\x123\n" +
@@ -4216,7 +4361,8 @@ const file_fact_proto_rawDesc = "" +
 	"forwarding\x12\x14\n" +
 	"\x05error\x18\v \x01(\tR\x05error\x12%\n" +
 	"\x0eunknown_device\x18\f \x01(\bR\runknownDevice\x124\n" +
-	"\x06queues\x18< \x01(\v2\x1c.holdline.fsm.v1.MembershipsR\x06queues\"\xdf\x04\n" +
+	"\x06queues\x18< \x01(\v2\x1c.holdline.fsm.v1.MembershipsR\x06queues\x126\n" +
+	"\amembers\x18R \x03(\v2\x1c.holdline.fsm.v1.QueueMemberR\amembers\"\xdf\x04\n" +
 	"\fSnapshotCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12(\n" +
@@ -4427,8 +4573,8 @@ func file_fact_proto_rawDescGZIP() []byte {
 	return file_fact_proto_rawDescData
 }
 
-var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
@@ -4437,136 +4583,142 @@ var file_fact_proto_goTypes = []any{
 	(OutcomeResult)(0),      // 4: holdline.fsm.v1.OutcomeResult
 	(Party_Kind)(0),         // 5: holdline.fsm.v1.Party.Kind
 	(Course_Direction)(0),   // 6: holdline.fsm.v1.Course.Direction
-	(*Fact)(nil),            // 7: holdline.fsm.v1.Fact
-	(*Note)(nil),            // 8: holdline.fsm.v1.Note
-	(*Verbatim)(nil),        // 9: holdline.fsm.v1.Verbatim
-	(*SecretRef)(nil),       // 10: holdline.fsm.v1.SecretRef
-	(*OtherEvent)(nil),      // 11: holdline.fsm.v1.OtherEvent
-	(*SwitchMessage)(nil),   // 12: holdline.fsm.v1.SwitchMessage
-	(*Party)(nil),           // 13: holdline.fsm.v1.Party
-	(*SwitchConn)(nil),      // 14: holdline.fsm.v1.SwitchConn
-	(*CallData)(nil),        // 15: holdline.fsm.v1.CallData
-	(*Variable)(nil),        // 16: holdline.fsm.v1.Variable
-	(*VariableSet)(nil),     // 17: holdline.fsm.v1.VariableSet
-	(*CallEvent)(nil),       // 18: holdline.fsm.v1.CallEvent
-	(*Course)(nil),          // 19: holdline.fsm.v1.Course
-	(*Hearer)(nil),          // 20: holdline.fsm.v1.Hearer
-	(*FollowedCalls)(nil),   // 21: holdline.fsm.v1.FollowedCalls
-	(*Characteristics)(nil), // 22: holdline.fsm.v1.Characteristics
-	(*ListItem)(nil),        // 23: holdline.fsm.v1.ListItem
-	(*AgentEvent)(nil),      // 24: holdline.fsm.v1.AgentEvent
-	(*Memberships)(nil),     // 25: holdline.fsm.v1.Memberships
-	(*Membership)(nil),      // 26: holdline.fsm.v1.Membership
-	(*FeatureEvent)(nil),    // 27: holdline.fsm.v1.FeatureEvent
-	(*Forward)(nil),         // 28: holdline.fsm.v1.Forward
-	(*PrivateEvent)(nil),    // 29: holdline.fsm.v1.PrivateEvent
-	(*DeviceSnapshot)(nil),  // 30: holdline.fsm.v1.DeviceSnapshot
-	(*SnapshotCall)(nil),    // 31: holdline.fsm.v1.SnapshotCall
-	(*Recording)(nil),       // 32: holdline.fsm.v1.Recording
-	(*SnapshotParty)(nil),   // 33: holdline.fsm.v1.SnapshotParty
-	(*UpstreamMonitor)(nil), // 34: holdline.fsm.v1.UpstreamMonitor
-	(*KnownCall)(nil),       // 35: holdline.fsm.v1.KnownCall
-	(*Inheritance)(nil),     // 36: holdline.fsm.v1.Inheritance
-	(*LinkStatus)(nil),      // 37: holdline.fsm.v1.LinkStatus
-	(*EventsLost)(nil),      // 38: holdline.fsm.v1.EventsLost
-	(*Probe)(nil),           // 39: holdline.fsm.v1.Probe
-	(*Outcome)(nil),         // 40: holdline.fsm.v1.Outcome
-	(*RouteRequested)(nil),  // 41: holdline.fsm.v1.RouteRequested
-	(*RouteEnded)(nil),      // 42: holdline.fsm.v1.RouteEnded
-	(*RouterUp)(nil),        // 43: holdline.fsm.v1.RouterUp
-	(*Agent)(nil),           // 44: holdline.fsm.v1.Agent
+	(Membership_Reach)(0),   // 7: holdline.fsm.v1.Membership.Reach
+	(*Fact)(nil),            // 8: holdline.fsm.v1.Fact
+	(*Note)(nil),            // 9: holdline.fsm.v1.Note
+	(*Verbatim)(nil),        // 10: holdline.fsm.v1.Verbatim
+	(*SecretRef)(nil),       // 11: holdline.fsm.v1.SecretRef
+	(*OtherEvent)(nil),      // 12: holdline.fsm.v1.OtherEvent
+	(*SwitchMessage)(nil),   // 13: holdline.fsm.v1.SwitchMessage
+	(*Party)(nil),           // 14: holdline.fsm.v1.Party
+	(*SwitchConn)(nil),      // 15: holdline.fsm.v1.SwitchConn
+	(*CallData)(nil),        // 16: holdline.fsm.v1.CallData
+	(*Variable)(nil),        // 17: holdline.fsm.v1.Variable
+	(*VariableSet)(nil),     // 18: holdline.fsm.v1.VariableSet
+	(*CallEvent)(nil),       // 19: holdline.fsm.v1.CallEvent
+	(*Course)(nil),          // 20: holdline.fsm.v1.Course
+	(*Hearer)(nil),          // 21: holdline.fsm.v1.Hearer
+	(*FollowedCalls)(nil),   // 22: holdline.fsm.v1.FollowedCalls
+	(*Characteristics)(nil), // 23: holdline.fsm.v1.Characteristics
+	(*ListItem)(nil),        // 24: holdline.fsm.v1.ListItem
+	(*AgentEvent)(nil),      // 25: holdline.fsm.v1.AgentEvent
+	(*Memberships)(nil),     // 26: holdline.fsm.v1.Memberships
+	(*Membership)(nil),      // 27: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),     // 28: holdline.fsm.v1.QueueMember
+	(*FeatureEvent)(nil),    // 29: holdline.fsm.v1.FeatureEvent
+	(*Forward)(nil),         // 30: holdline.fsm.v1.Forward
+	(*PrivateEvent)(nil),    // 31: holdline.fsm.v1.PrivateEvent
+	(*DeviceSnapshot)(nil),  // 32: holdline.fsm.v1.DeviceSnapshot
+	(*SnapshotCall)(nil),    // 33: holdline.fsm.v1.SnapshotCall
+	(*Recording)(nil),       // 34: holdline.fsm.v1.Recording
+	(*SnapshotParty)(nil),   // 35: holdline.fsm.v1.SnapshotParty
+	(*UpstreamMonitor)(nil), // 36: holdline.fsm.v1.UpstreamMonitor
+	(*KnownCall)(nil),       // 37: holdline.fsm.v1.KnownCall
+	(*Inheritance)(nil),     // 38: holdline.fsm.v1.Inheritance
+	(*LinkStatus)(nil),      // 39: holdline.fsm.v1.LinkStatus
+	(*EventsLost)(nil),      // 40: holdline.fsm.v1.EventsLost
+	(*Probe)(nil),           // 41: holdline.fsm.v1.Probe
+	(*Outcome)(nil),         // 42: holdline.fsm.v1.Outcome
+	(*RouteRequested)(nil),  // 43: holdline.fsm.v1.RouteRequested
+	(*RouteEnded)(nil),      // 44: holdline.fsm.v1.RouteEnded
+	(*RouterUp)(nil),        // 45: holdline.fsm.v1.RouterUp
+	(*Agent)(nil),           // 46: holdline.fsm.v1.Agent
 }
 var file_fact_proto_depIdxs = []int32{
-	18, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
-	24, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
-	27, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
-	29, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
-	30, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
-	34, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
-	37, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
-	40, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
-	41, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
-	42, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
-	43, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
-	38, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
-	11, // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
-	12, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
-	36, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
-	39, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
-	21, // 16: holdline.fsm.v1.Fact.followed:type_name -> holdline.fsm.v1.FollowedCalls
-	9,  // 17: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	8,  // 18: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
-	10, // 19: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
+	19, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
+	25, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
+	29, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
+	31, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
+	32, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
+	36, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
+	39, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
+	42, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
+	43, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
+	44, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
+	45, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
+	40, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
+	12, // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
+	13, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
+	38, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
+	41, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
+	22, // 16: holdline.fsm.v1.Fact.followed:type_name -> holdline.fsm.v1.FollowedCalls
+	10, // 17: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	9,  // 18: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
+	11, // 19: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
 	5,  // 20: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
-	16, // 21: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
-	13, // 22: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
-	17, // 23: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
-	16, // 24: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
+	17, // 21: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
+	14, // 22: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
+	18, // 23: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
+	17, // 24: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
 	0,  // 25: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
-	14, // 26: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
-	13, // 27: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
+	15, // 26: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
+	14, // 27: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
 	1,  // 28: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
-	13, // 29: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
-	13, // 30: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
-	13, // 31: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
-	13, // 32: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
-	14, // 33: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
-	13, // 34: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
-	23, // 35: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
-	15, // 36: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
-	13, // 37: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
-	13, // 38: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
-	13, // 39: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
-	22, // 40: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	15, // 41: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
-	10, // 42: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
-	19, // 43: holdline.fsm.v1.CallEvent.course:type_name -> holdline.fsm.v1.Course
+	14, // 29: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
+	14, // 30: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
+	14, // 31: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
+	14, // 32: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
+	15, // 33: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
+	14, // 34: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
+	24, // 35: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
+	16, // 36: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
+	14, // 37: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
+	14, // 38: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
+	14, // 39: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
+	23, // 40: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	16, // 41: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
+	11, // 42: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
+	20, // 43: holdline.fsm.v1.CallEvent.course:type_name -> holdline.fsm.v1.Course
 	2,  // 44: holdline.fsm.v1.CallEvent.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	20, // 45: holdline.fsm.v1.Course.parties:type_name -> holdline.fsm.v1.Hearer
+	21, // 45: holdline.fsm.v1.Course.parties:type_name -> holdline.fsm.v1.Hearer
 	6,  // 46: holdline.fsm.v1.Course.direction:type_name -> holdline.fsm.v1.Course.Direction
 	1,  // 47: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	14, // 48: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	14, // 49: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	13, // 50: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	15, // 48: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	15, // 49: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	14, // 50: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
 	1,  // 51: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
 	0,  // 52: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
 	3,  // 53: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	25, // 54: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
-	26, // 55: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
-	0,  // 56: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	28, // 57: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	31, // 58: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	44, // 59: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	28, // 60: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	25, // 61: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
-	1,  // 62: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	13, // 63: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	33, // 64: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	13, // 65: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	13, // 66: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	15, // 67: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	32, // 68: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
-	1,  // 69: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	35, // 70: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	35, // 71: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	35, // 72: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	4,  // 73: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	14, // 74: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	23, // 75: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	30, // 76: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	14, // 77: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	13, // 78: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	13, // 79: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	15, // 80: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	13, // 81: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	3,  // 82: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	3,  // 83: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	26, // 84: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
-	85, // [85:85] is the sub-list for method output_type
-	85, // [85:85] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	26, // 54: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
+	28, // 55: holdline.fsm.v1.AgentEvent.member:type_name -> holdline.fsm.v1.QueueMember
+	27, // 56: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
+	7,  // 57: holdline.fsm.v1.Membership.reach:type_name -> holdline.fsm.v1.Membership.Reach
+	3,  // 58: holdline.fsm.v1.QueueMember.state:type_name -> holdline.fsm.v1.AgentState
+	0,  // 59: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	30, // 60: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	33, // 61: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	46, // 62: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	30, // 63: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	26, // 64: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
+	28, // 65: holdline.fsm.v1.DeviceSnapshot.members:type_name -> holdline.fsm.v1.QueueMember
+	1,  // 66: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	14, // 67: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	35, // 68: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	14, // 69: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	14, // 70: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	16, // 71: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	34, // 72: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
+	1,  // 73: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	37, // 74: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	37, // 75: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	37, // 76: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	4,  // 77: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	15, // 78: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	24, // 79: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	32, // 80: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	15, // 81: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	14, // 82: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	14, // 83: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	16, // 84: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	14, // 85: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	3,  // 86: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	3,  // 87: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	27, // 88: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
+	89, // [89:89] is the sub-list for method output_type
+	89, // [89:89] is the sub-list for method input_type
+	89, // [89:89] is the sub-list for extension type_name
+	89, // [89:89] is the sub-list for extension extendee
+	0,  // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -4599,8 +4751,8 @@ func file_fact_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
-			NumEnums:      7,
-			NumMessages:   38,
+			NumEnums:      8,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

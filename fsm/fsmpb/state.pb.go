@@ -2254,6 +2254,7 @@ type Device struct {
 	Spellings       []string       `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                       // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
 	MonitorDataAdds bool           `protobuf:"varint,81,opt,name=monitor_data_adds,json=monitorDataAdds,proto3" json:"monitor_data_adds,omitempty"` // level 12: monitor_data only adds events, so clients without private data share the monitor
 	Queues          []*Membership  `protobuf:"bytes,90,rep,name=queues,proto3" json:"queues,omitempty"`                                             // level 13: of its agent, sorted by queue
+	Members         []*QueueMember `protobuf:"bytes,82,rep,name=members,proto3" json:"members,omitempty"`                                           // level 14: of a queue, sorted by name
 	JournalAgents   []*Agent       `protobuf:"bytes,91,rep,name=journal_agents,json=journalAgents,proto3" json:"journal_agents,omitempty"`          // level 13: its agents as applications see them, sorted like agents
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -2642,6 +2643,13 @@ func (x *Device) GetMonitorDataAdds() bool {
 func (x *Device) GetQueues() []*Membership {
 	if x != nil {
 		return x.Queues
+	}
+	return nil
+}
+
+func (x *Device) GetMembers() []*QueueMember {
+	if x != nil {
+		return x.Members
 	}
 	return nil
 }
@@ -9659,7 +9667,7 @@ const file_state_proto_rawDesc = "" +
 	"\fdestinations\x18\b \x03(\tR\fdestinations\x12\x16\n" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
-	" \x03(\tR\bswitches\"\x8e\x0f\n" +
+	" \x03(\tR\bswitches\"\xc6\x0f\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -9719,7 +9727,8 @@ const file_state_proto_rawDesc = "" +
 	"\rjournal_start\x18I \x01(\x04R\fjournalStart\x12\x1c\n" +
 	"\tspellings\x18P \x03(\tR\tspellings\x12*\n" +
 	"\x11monitor_data_adds\x18Q \x01(\bR\x0fmonitorDataAdds\x123\n" +
-	"\x06queues\x18Z \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues\x12=\n" +
+	"\x06queues\x18Z \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues\x126\n" +
+	"\amembers\x18R \x03(\v2\x1c.holdline.fsm.v1.QueueMemberR\amembers\x12=\n" +
 	"\x0ejournal_agents\x18[ \x03(\v2\x16.holdline.fsm.v1.AgentR\rjournalAgents\":\n" +
 	"\x05Doubt\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
@@ -10599,27 +10608,28 @@ var file_state_proto_goTypes = []any{
 	(*Forward)(nil),           // 81: holdline.fsm.v1.Forward
 	(*Fact)(nil),              // 82: holdline.fsm.v1.Fact
 	(*Membership)(nil),        // 83: holdline.fsm.v1.Membership
-	(*Party)(nil),             // 84: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 85: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 86: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 87: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 88: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 89: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 90: holdline.fsm.v1.Verbatim
-	(*Subscriptions)(nil),     // 91: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 92: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 93: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 94: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 95: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 96: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 97: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 98: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 99: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 100: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 101: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 102: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 103: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 104: holdline.fsm.v1.OutcomeResult
+	(*QueueMember)(nil),       // 84: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 85: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 86: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 87: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 88: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 89: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 90: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 91: holdline.fsm.v1.Verbatim
+	(*Subscriptions)(nil),     // 92: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 93: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 94: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 95: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 96: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 97: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 98: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 99: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 100: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 101: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 102: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 103: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 104: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 105: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -10649,166 +10659,167 @@ var file_state_proto_depIdxs = []int32{
 	61,  // 24: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	24,  // 25: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
 	83,  // 26: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	80,  // 27: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
-	32,  // 28: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	33,  // 29: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	84,  // 30: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	84,  // 31: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	84,  // 32: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	85,  // 33: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	34,  // 34: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	33,  // 35: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	58,  // 36: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	86,  // 37: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	32,  // 38: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	29,  // 39: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	58,  // 40: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	87,  // 41: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	88,  // 42: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	87,  // 43: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	89,  // 44: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	82,  // 45: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	88,  // 46: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	89,  // 47: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	32,  // 48: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	33,  // 49: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	85,  // 50: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 51: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 52: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 53: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 54: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 55: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 56: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 57: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 58: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	39,  // 59: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	39,  // 60: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	85,  // 61: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	41,  // 62: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	40,  // 63: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	84,  // 64: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	84,  // 65: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	85,  // 66: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	90,  // 67: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	40,  // 68: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 69: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 70: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	48,  // 71: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 72: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	50,  // 73: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 74: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	52,  // 75: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	51,  // 76: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 77: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 78: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 79: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	23,  // 80: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	27,  // 81: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	35,  // 82: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	36,  // 83: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	37,  // 84: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	42,  // 85: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	43,  // 86: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	44,  // 87: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	46,  // 88: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	55,  // 89: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	54,  // 90: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	45,  // 91: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 92: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 93: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 94: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 95: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	22,  // 96: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	47,  // 97: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	25,  // 98: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 99: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	28,  // 100: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	38,  // 101: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	78,  // 102: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	31,  // 103: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	30,  // 104: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	91,  // 105: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	92,  // 106: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	93,  // 107: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	79,  // 108: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	94,  // 109: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	95,  // 110: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	77,  // 111: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 112: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	58,  // 113: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	61,  // 114: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	62,  // 115: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	96,  // 116: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	63,  // 117: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	65,  // 118: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	70,  // 119: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	71,  // 120: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	72,  // 121: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	73,  // 122: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	74,  // 123: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	76,  // 124: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	64,  // 125: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	56,  // 126: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	57,  // 127: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	97,  // 128: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	58,  // 129: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	75,  // 130: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	89,  // 131: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	90,  // 132: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	58,  // 133: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	61,  // 134: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	98,  // 135: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	90,  // 136: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	89,  // 137: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	88,  // 138: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	87,  // 139: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	84,  // 140: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	84,  // 141: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	84,  // 142: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	84,  // 143: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	84,  // 144: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	84,  // 145: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	60,  // 146: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	85,  // 147: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	84,  // 148: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	84,  // 149: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	84,  // 150: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	99,  // 151: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	32,  // 152: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	100, // 153: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	101, // 154: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	59,  // 155: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	102, // 156: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	84,  // 157: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	84,  // 158: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	84,  // 159: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	88,  // 160: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	89,  // 161: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	103, // 162: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	89,  // 163: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	81,  // 164: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	66,  // 165: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	68,  // 166: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	69,  // 167: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	67,  // 168: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 169: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	37,  // 170: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	40,  // 171: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	104, // 172: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	39,  // 173: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	60,  // 174: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	90,  // 175: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 176: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	44,  // 177: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	84,  // 178: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	90,  // 179: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	88,  // 180: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	88,  // 181: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	182, // [182:182] is the sub-list for method output_type
-	182, // [182:182] is the sub-list for method input_type
-	182, // [182:182] is the sub-list for extension type_name
-	182, // [182:182] is the sub-list for extension extendee
-	0,   // [0:182] is the sub-list for field type_name
+	84,  // 27: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	80,  // 28: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	32,  // 29: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	33,  // 30: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	85,  // 31: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	85,  // 32: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	85,  // 33: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	86,  // 34: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	34,  // 35: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	33,  // 36: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	58,  // 37: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	87,  // 38: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	32,  // 39: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	29,  // 40: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	58,  // 41: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	88,  // 42: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	89,  // 43: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	88,  // 44: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	90,  // 45: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	82,  // 46: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	89,  // 47: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	90,  // 48: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	32,  // 49: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	33,  // 50: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	86,  // 51: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 52: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 53: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 54: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 55: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 56: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 57: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 58: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 59: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	39,  // 60: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	39,  // 61: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	86,  // 62: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	41,  // 63: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	40,  // 64: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	85,  // 65: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	85,  // 66: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	86,  // 67: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	91,  // 68: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	40,  // 69: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 70: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 71: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	48,  // 72: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 73: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	50,  // 74: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 75: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	52,  // 76: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	51,  // 77: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 78: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 79: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 80: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	23,  // 81: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	27,  // 82: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	35,  // 83: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	36,  // 84: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	37,  // 85: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	42,  // 86: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	43,  // 87: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	44,  // 88: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	46,  // 89: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	55,  // 90: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	54,  // 91: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	45,  // 92: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 93: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 94: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 95: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 96: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	22,  // 97: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	47,  // 98: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	25,  // 99: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 100: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	28,  // 101: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	38,  // 102: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	78,  // 103: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	31,  // 104: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	30,  // 105: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	92,  // 106: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	93,  // 107: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	94,  // 108: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	79,  // 109: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	95,  // 110: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	96,  // 111: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	77,  // 112: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 113: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	58,  // 114: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	61,  // 115: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	62,  // 116: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	97,  // 117: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	63,  // 118: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	65,  // 119: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	70,  // 120: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	71,  // 121: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	72,  // 122: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	73,  // 123: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	74,  // 124: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	76,  // 125: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	64,  // 126: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	56,  // 127: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	57,  // 128: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	98,  // 129: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	58,  // 130: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	75,  // 131: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	90,  // 132: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	91,  // 133: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	58,  // 134: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	61,  // 135: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	99,  // 136: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	91,  // 137: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	90,  // 138: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	89,  // 139: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	88,  // 140: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	85,  // 141: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	85,  // 142: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	85,  // 143: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	85,  // 144: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	85,  // 145: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	85,  // 146: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	60,  // 147: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	86,  // 148: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	85,  // 149: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	85,  // 150: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	85,  // 151: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	100, // 152: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	32,  // 153: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	101, // 154: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	102, // 155: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	59,  // 156: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	103, // 157: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	85,  // 158: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	85,  // 159: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	85,  // 160: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	89,  // 161: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	90,  // 162: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	104, // 163: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	90,  // 164: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	81,  // 165: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	66,  // 166: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	68,  // 167: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	69,  // 168: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	67,  // 169: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 170: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	37,  // 171: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	40,  // 172: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	105, // 173: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	39,  // 174: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	60,  // 175: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	91,  // 176: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 177: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	44,  // 178: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	85,  // 179: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	91,  // 180: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	89,  // 181: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	89,  // 182: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	183, // [183:183] is the sub-list for method output_type
+	183, // [183:183] is the sub-list for method input_type
+	183, // [183:183] is the sub-list for extension type_name
+	183, // [183:183] is the sub-list for extension extendee
+	0,   // [0:183] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }

@@ -1568,6 +1568,20 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0xd2
 		}
 	}
+	if len(m.Members) > 0 {
+		for iNdEx := len(m.Members) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Members[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x5
+			i--
+			dAtA[i] = 0x92
+		}
+	}
 	if m.MonitorDataAdds {
 		i--
 		if m.MonitorDataAdds {
@@ -9607,6 +9621,12 @@ func (m *Device) SizeVT() (n int) {
 	}
 	if m.MonitorDataAdds {
 		n += 3
+	}
+	if len(m.Members) > 0 {
+		for _, e := range m.Members {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	if len(m.Queues) > 0 {
 		for _, e := range m.Queues {

@@ -41,6 +41,10 @@ func matchesAgent(a *fsmpb.Agent, id, group string) bool {
 
 // AgentEvent applies an agent event. One that changes nothing is a copy, and is not emitted.
 func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
+	if e.Member != nil && src.Level >= state.LevelQueueMembers {
+		src.reportMember(e.Device, e.Member)
+		return
+	}
 	if e.Queues != nil && src.Level >= state.LevelJournalAgents {
 		if src.reportQueues(cmp.Or(e.Device, e.Via), e.Queues); e.Type == fsmpb.EventType_EVENT_UNKNOWN {
 			return

@@ -85,6 +85,7 @@ func (r *resync) features(s *fsmpb.DeviceSnapshot) {
 		r.agents(s.Agents)
 	}
 	r.queues(s.Queues)
+	r.members(s)
 	if s.DndKnown {
 		r.dnd(s.Dnd)
 	}

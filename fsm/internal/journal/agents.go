@@ -115,7 +115,7 @@ func (t *Journals) deriveAgents(d *fsmpb.Device) (all []*fsmpb.Agent) {
 	if len(d.GetAgents()) == 0 {
 		return nil
 	}
-	onCall, unavailable := t.onCall(d), d.Service == fsmpb.ServiceState_SERVICE_OUT || d.WasOut
+	onCall, unavailable := t.onCall(d), isUnavailable(d)
 	for _, a := range d.Agents {
 		x := &fsmpb.Agent{
 			AgentId: a.AgentId, Group: a.Group, State: a.State, Pending: a.Pending, LoggedOn: true, Reason: a.Reason,

@@ -28,6 +28,7 @@ func (r record) apply(ch *fsmpb.CallChange) (event fsmpb.JournalEvent_Type, ok b
 	event, ok = r.applyToOutcome(ch)
 	r.applyCourse(ch, before)
 	r.applyToVisits(ch, before, ok && event == fsmpb.JournalEvent_ANSWERED)
+	r.creditMember(ch.Device, ch.Course.GetAgent())
 	return event, ok
 }
 

@@ -33,7 +33,7 @@ func CopyDevice(d *fsmpb.Device) *fsmpb.Device {
 		Subscription: d.Subscription, Sequence: d.Sequence, Silent: d.Silent, Compared: d.Compared,
 		Gap: d.Gap, HeldEvents: d.HeldEvents, MonitorData: d.MonitorData, MonitorPrivate: d.MonitorPrivate, Owed: d.Owed,
 		EventsLost: d.EventsLost, Doubts: d.Doubts, WasOut: d.WasOut, Spellings: d.Spellings, MonitorDataAdds: d.MonitorDataAdds,
-		JournalStart: d.JournalStart, Queues: d.Queues, JournalAgents: d.JournalAgents,
+		JournalStart: d.JournalStart, Queues: d.Queues, Members: d.Members, JournalAgents: d.JournalAgents,
 	}
 }
 

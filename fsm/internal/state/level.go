@@ -271,6 +271,9 @@ const (
 	// LevelLastingJournals: a journal lasts as long as its switch, and a webhook's queue outlasts its subscriptions.
 	LevelLastingJournals = 14
 
+	// LevelQueueMembers: a softswitch's agent follows its queues' state, whichever phone it uses.
+	LevelQueueMembers = 14
+
 	// LevelRestore: a backup's tokens and call records can be restored.
 	LevelRestore = 14
 

@@ -7,5 +7,7 @@ var remedies = map[string]string{
 	"invalidAgentGroup":   `: name a queue of the switch; on an Asterisk with tenants, provision it with kind = "acd"; on FreeSWITCH, the agent needs a tier in it`,
 
 	"invalidAgentIdentifier": ": check the agent's ID; on FreeSWITCH, an agent of mod_callcenter must have the DN as its contact",
+	"invalidObjectState":     ": the call's or agent's state forbids it; on Asterisk and FreeSWITCH, an agent cannot be ready until the queue's wrap-up time has passed",
+	"invalidDeviceState":     ": the phone's state forbids it; an agent cannot be ready with do not disturb, or on FreeSWITCH start wrap-up while the queue rings it",
 	"invalidCallingDeviceID": ": check that the DN has a phone, and that it is registered",
 }

@@ -50,6 +50,16 @@ func (s *Staff) add(state fsmpb.AgentState, paused bool) {
 	}
 }
 
+// addUnmonitored counts the members of a queue that are not counted at a device of their own.
+func (s *Staff) addUnmonitored(v *fsm.State, queue *fsmpb.Device) {
+	for _, m := range queue.Members {
+		d, _ := v.Device(queue.Switch, m.Name) // it may have become a DN since it was reported
+		if !v.Wanted(d) && len(d.GetJournalAgents()) == 0 {
+			s.add(m.State, false)
+		}
+	}
+}
+
 // liveVisits yields the visits of a switch's live calls.
 func liveVisits(v *fsm.State, sw string) iter.Seq2[*fsmpb.CallRecord, *fsmpb.Visit] {
 	return func(yield func(*fsmpb.CallRecord, *fsmpb.Visit) bool) {
@@ -88,10 +98,13 @@ func (b board) queue(name string) *Queue {
 // countAgents counts the agents of the board's queues.
 func (b board) countAgents(v *fsm.State, sw string) {
 	for d := range v.Devices(sw) {
+		if q := b[d.Id]; q != nil {
+			q.Agents.addUnmonitored(v, d)
+		}
 		for _, a := range d.JournalAgents {
 			for _, m := range a.Queues {
 				if q := b[m.Queue]; q != nil {
-					q.Agents.add(a.State, m.Paused)
+					q.Agents.add(a.State, m.Paused || m.Reach == fsmpb.Membership_UNREACHABLE)
 				}
 			}
 		}

@@ -1,0 +1,48 @@
+package journal
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// A queue member need not use its DN's phone: it can answer on a mobile or at another desk.
+
+// isUnavailable reports whether no queue can call the agent at a device. Queues in which it is paused
+// count only if it is paused in all.
+func isUnavailable(d *fsmpb.Device) bool {
+	phoneIsOut := d.Service == fsmpb.ServiceState_SERVICE_OUT || d.WasOut
+	if len(d.Queues) == 0 {
+		return phoneIsOut
+	}
+	pausedInAll := !slices.ContainsFunc(d.Queues, func(m *fsmpb.Membership) bool { return !m.Paused })
+	for _, m := range d.Queues {
+		reaches := m.Reach == fsmpb.Membership_REACHABLE || m.Reach == fsmpb.Membership_BY_PHONE && !phoneIsOut
+		if reaches && (pausedInAll || !m.Paused) {
+			return false
+		}
+	}
+	return true
+}
+
+// creditMember names the agent for which a device has answered its visit. agent may be empty.
+func (r record) creditMember(device, agent string) {
+	if r.s.Level < state.LevelQueueMembers || !state.ValidName(agent) {
+		return
+	}
+	answered := func(v *fsmpb.Visit) bool { return v.Talking && v.AnsweredBy == device }
+	old := r.party(device)
+	if old == nil || !slices.ContainsFunc(r.Visits, answered) {
+		return
+	}
+	r.editVisits(answered, func(v *fsmpb.Visit) { v.Agent = agent })
+	if r.Agent == old.Agent { // otherwise it is an earlier agent of the call
+		r.Agent = agent
+	}
+	p := proto.CloneOf(old)
+	p.Agent = agent
+	r.Parties = slices.Clone(r.Parties)
+	r.Parties[slices.Index(r.Parties, old)] = p
+}
