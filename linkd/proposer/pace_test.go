@@ -44,17 +44,19 @@ func TestPace(t *testing.T) {
 			} {
 				time.Sleep(time.Second)
 				r.slower = c.commit - time.Millisecond
-				flow(t, s, 1000, time.Millisecond) // for the average
+				// One event per commit time would look like a sender that awaits each commit.
+				const every = 500 * time.Microsecond
+				flow(t, s, 2000, every) // for the average
 				before := s.Applied()
 				r.mu.Lock()
 				r.entries = nil
 				r.mu.Unlock()
-				flow(t, s, 1000, time.Millisecond)
+				flow(t, s, 2000, every)
 				r.mu.Lock()
 				n, want := len(r.entries), int(time.Second/c.gap)
 				r.mu.Unlock()
-				if events := s.Applied() - before; n < want-2 || n > want+2 || events < 980 {
-					t.Errorf("with commits of %v, a second had %d entries of %d events; want %d of 1,000", c.commit, n, events, want)
+				if events := s.Applied() - before; n < want-2 || n > want+2 || events < 1950 {
+					t.Errorf("with commits of %v, a second had %d entries of %d events; want %d of 2,000", c.commit, n, events, want)
 				}
 			}
 		},
