@@ -99,12 +99,25 @@ func (j *merger) overtookController() bool {
 func (j *merger) findCopied() (*fsmpb.Call, int) {
 	for _, id := range []string{j.e.Subject.Call, j.e.GetSecondaryOld().GetCall(), ResultCallID(j.e)} {
 		if c, ok := j.Calls.Get(j.calls.Resolve(j.Link.Name, id)); ok {
-			if i := j.findTransition(c, j.e.Type, j.controller, j.e.Via); i >= 0 {
+			if i := j.findTransition(c, j.e.Type, j.controller, j.e.Via); i >= 0 && !j.joinsAfter(c, c.Recent[i]) {
 				return c, i
 			}
 		}
 	}
 	return nil, 0
+}
+
+// joinsAfter reports whether the event is a single-step conference that adds its own monitor's device to c,
+// and that device had no part in an earlier conference. Its monitor cannot send a copy of that one.
+func (j *merger) joinsAfter(c *fsmpb.Call, earlier *fsmpb.Transition) bool {
+	if j.Level < state.LevelRepeatedConferences || j.e.Type != fsmpb.EventType_CONFERENCED {
+		return false
+	}
+	singleStep := j.e.GetSecondaryOld().GetCall() == "" && j.CallFor(j.Link.Name, j.e.Subject.Call) == c.Id
+	joins := state.IsParty(j.e.Other, j.e.Via) && state.ConnOf(c, j.e.Via) == nil
+	gone := state.ConnIn(c.Gone, j.e.Via)
+	tookPart := gone != nil && gone.SinceMs >= earlier.TimeMs
+	return singleStep && joins && !tookPart
 }
 
 // withoutLiveCall counts a merger of calls that have ended or are unknown. Unless it can be a late

@@ -289,3 +289,18 @@ func TestTransferOfUnknownCalls(t *testing.T) {
 	r.Want(`1 transferred A +0=1 | B=connected A=null C=stateunknown`)
 	r.WantVerified("C", false)
 }
+
+// The monitor of a joining party has no copy of the conference before its own.
+func TestSecondSingleStepConferenceIsNoCopyOfTheFirst(t *testing.T) {
+	const (
+		addC = ": Conferenced x/A other=C list=x/A<x/A,x/B<x/B,x/C"
+		addD = ": Conferenced x/A other=D list=x/A<x/A,x/B<x/B,x/C<x/C,x/D"
+	)
+	r := fsmtest.Connected(t, "C", "D")
+	r.Raise(state.LevelRepeatedConferences)
+	r.Say("A" + addC + "\nC" + addC).Seen()
+	r.Say("D" + addD).Want(`1 conferenced A +0=1 | A=connected B=connected C=connected D=connected`)
+	r.Say("A" + addD + "\nC" + addD + "\nC: ConnectionCleared x/C")
+	r.Want(`1 connectioncleared C | A=connected B=connected C=null D=connected`)
+	r.Say("B" + addC + "\nB" + addD).Want("")
+}

@@ -256,6 +256,9 @@ const (
 	// LevelStaleConnections: a connection from before a gap does not keep its call's ID valid.
 	LevelStaleConnections = 14
 
+	// LevelRepeatedConferences: a conference that adds another party is no copy of the one before.
+	LevelRepeatedConferences = 14
+
 	// LevelUnmonitoredQueues: a call that waits at an unmonitored queue stays live until it returns.
 	LevelUnmonitoredQueues = 14
 
