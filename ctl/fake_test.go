@@ -228,7 +228,7 @@ func (f *fake) Devices(_ context.Context, q *connect.Request[apipb.DevicesReques
 // configuration is the part of a device that PutDevices sets.
 func configuration(d *apipb.DeviceInfo) *apipb.DeviceInfo {
 	return &apipb.DeviceInfo{Switch: d.Switch, Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, ServiceFrom: d.ServiceFrom, Site: d.Site,
-		DefaultRoute: d.DefaultRoute, OwnerClients: d.OwnerClients, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, UserId: d.UserId, Provisioned: d.Provisioned}
+		DefaultRoute: d.DefaultRoute, OwnerClients: d.OwnerClients, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName, UserId: d.UserId, Provisioned: d.Provisioned}
 }
 
 func (f *fake) PutDevices(_ context.Context, q *connect.Request[apipb.PutDevicesRequest]) (*connect.Response[apipb.PutDevicesResponse], error) {

@@ -25,6 +25,8 @@ const (
 	LevelContinuity   = state.LevelContinuity   // a device's events have a gap unless a new connection proves that they continued
 	LevelOfferedCalls = state.LevelOfferedCalls // a routing dialogue is suspended while its call rings at an agent
 	LevelTokenSecrets = state.LevelTokenSecrets // a token is bound to the cluster secret under which it was created
+	LevelTokenRenewal = state.LevelTokenRenewal // a token can be renewed
+	LevelDisplayNames = state.LevelDisplayNames // a device can have a display name
 	LevelLoginRetries = state.LevelLoginRetries // links count the logins that the switch rejects without a reason
 	LevelNotes        = state.LevelNotes        // a link driver can replicate notes
 	LevelUserViews    = state.LevelUserViews    // the BroadWorks driver replicates each user's calls and event order
@@ -74,6 +76,12 @@ func Needs(c *fsmpb.Command) uint32 {
 			return state.LevelApplicationRights
 		}
 		return state.LevelOperators
+	case *fsmpb.Command_RenewToken:
+		return state.LevelTokenRenewal
+	case *fsmpb.Command_PutDevices:
+		if slices.ContainsFunc(k.PutDevices.GetDevices(), func(d *fsmpb.DeviceSetup) bool { return d.GetDisplayName() != "" }) {
+			return state.LevelDisplayNames
+		}
 	case *fsmpb.Command_DeleteClient:
 		return state.LevelOperators
 	case *fsmpb.Command_WebhookProgress:

@@ -183,6 +183,7 @@ type Command struct {
 	//	*Command_DraftPlan
 	//	*Command_AcceptPlan
 	//	*Command_TakeStep
+	//	*Command_RenewToken
 	//	*Command_SignOns
 	//	*Command_NodesReached
 	//	*Command_AgentReport
@@ -571,6 +572,15 @@ func (x *Command) GetTakeStep() *TakeStep {
 	return nil
 }
 
+func (x *Command) GetRenewToken() *RenewToken {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RenewToken); ok {
+			return x.RenewToken
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetSignOns() *SignOns {
 	if x != nil {
 		if x, ok := x.Kind.(*Command_SignOns); ok {
@@ -846,6 +856,10 @@ type Command_TakeStep struct {
 	TakeStep *TakeStep `protobuf:"bytes,65,opt,name=take_step,json=takeStep,proto3,oneof"`
 }
 
+type Command_RenewToken struct {
+	RenewToken *RenewToken `protobuf:"bytes,69,opt,name=renew_token,json=renewToken,proto3,oneof"` // since feature level 14
+}
+
 type Command_SignOns struct {
 	// Where DNs are in service. Since feature level 7.
 	SignOns *SignOns `protobuf:"bytes,70,opt,name=sign_ons,json=signOns,proto3,oneof"`
@@ -975,6 +989,8 @@ func (*Command_DraftPlan) isCommand_Kind() {}
 func (*Command_AcceptPlan) isCommand_Kind() {}
 
 func (*Command_TakeStep) isCommand_Kind() {}
+
+func (*Command_RenewToken) isCommand_Kind() {}
 
 func (*Command_SignOns) isCommand_Kind() {}
 
@@ -3839,6 +3855,67 @@ func (x *RevokeToken) GetName() string {
 	return ""
 }
 
+// RenewToken postpones the expiry of the token that has this name and hash. Level 14.
+type RenewToken struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Hash          []byte                 `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"`
+	EndsMs        int64                  `protobuf:"varint,3,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewToken) Reset() {
+	*x = RenewToken{}
+	mi := &file_command_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewToken) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewToken) ProtoMessage() {}
+
+func (x *RenewToken) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewToken.ProtoReflect.Descriptor instead.
+func (*RenewToken) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *RenewToken) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RenewToken) GetHash() []byte {
+	if x != nil {
+		return x.Hash
+	}
+	return nil
+}
+
+func (x *RenewToken) GetEndsMs() int64 {
+	if x != nil {
+		return x.EndsMs
+	}
+	return 0
+}
+
 // A plan is drafted, then accepted whole or not at all, then carried out step by step.
 type DraftPlan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3850,7 +3927,7 @@ type DraftPlan struct {
 
 func (x *DraftPlan) Reset() {
 	*x = DraftPlan{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3862,7 +3939,7 @@ func (x *DraftPlan) String() string {
 func (*DraftPlan) ProtoMessage() {}
 
 func (x *DraftPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3875,7 +3952,7 @@ func (x *DraftPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DraftPlan.ProtoReflect.Descriptor instead.
 func (*DraftPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DraftPlan) GetPlan() uint64 {
@@ -3904,7 +3981,7 @@ type AcceptPlan struct {
 
 func (x *AcceptPlan) Reset() {
 	*x = AcceptPlan{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3916,7 +3993,7 @@ func (x *AcceptPlan) String() string {
 func (*AcceptPlan) ProtoMessage() {}
 
 func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3929,7 +4006,7 @@ func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptPlan.ProtoReflect.Descriptor instead.
 func (*AcceptPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *AcceptPlan) GetPlan() uint64 {
@@ -3970,7 +4047,7 @@ type TakeStep struct {
 
 func (x *TakeStep) Reset() {
 	*x = TakeStep{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3982,7 +4059,7 @@ func (x *TakeStep) String() string {
 func (*TakeStep) ProtoMessage() {}
 
 func (x *TakeStep) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3995,7 +4072,7 @@ func (x *TakeStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeStep.ProtoReflect.Descriptor instead.
 func (*TakeStep) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *TakeStep) GetPlan() uint64 {
@@ -4021,7 +4098,7 @@ type NoteAction struct {
 
 func (x *NoteAction) Reset() {
 	*x = NoteAction{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4033,7 +4110,7 @@ func (x *NoteAction) String() string {
 func (*NoteAction) ProtoMessage() {}
 
 func (x *NoteAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4046,7 +4123,7 @@ func (x *NoteAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAction.ProtoReflect.Descriptor instead.
 func (*NoteAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NoteAction) GetAction() *Action {
@@ -4069,7 +4146,7 @@ type ChangeAlarms struct {
 
 func (x *ChangeAlarms) Reset() {
 	*x = ChangeAlarms{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4081,7 +4158,7 @@ func (x *ChangeAlarms) String() string {
 func (*ChangeAlarms) ProtoMessage() {}
 
 func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4094,7 +4171,7 @@ func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlarms.ProtoReflect.Descriptor instead.
 func (*ChangeAlarms) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ChangeAlarms) GetTerm() uint64 {
@@ -4135,7 +4212,7 @@ type SignOns struct {
 
 func (x *SignOns) Reset() {
 	*x = SignOns{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4147,7 +4224,7 @@ func (x *SignOns) String() string {
 func (*SignOns) ProtoMessage() {}
 
 func (x *SignOns) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4160,7 +4237,7 @@ func (x *SignOns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns.ProtoReflect.Descriptor instead.
 func (*SignOns) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SignOns) GetItems() []*SignOns_Item {
@@ -4182,7 +4259,7 @@ type NodesReached struct {
 
 func (x *NodesReached) Reset() {
 	*x = NodesReached{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4194,7 +4271,7 @@ func (x *NodesReached) String() string {
 func (*NodesReached) ProtoMessage() {}
 
 func (x *NodesReached) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4207,7 +4284,7 @@ func (x *NodesReached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesReached.ProtoReflect.Descriptor instead.
 func (*NodesReached) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *NodesReached) GetTerm() uint64 {
@@ -4244,7 +4321,7 @@ type AgentReport struct {
 
 func (x *AgentReport) Reset() {
 	*x = AgentReport{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4256,7 +4333,7 @@ func (x *AgentReport) String() string {
 func (*AgentReport) ProtoMessage() {}
 
 func (x *AgentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4269,7 +4346,7 @@ func (x *AgentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentReport.ProtoReflect.Descriptor instead.
 func (*AgentReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *AgentReport) GetSwitch() string {
@@ -4311,7 +4388,7 @@ type BeginIsland struct {
 
 func (x *BeginIsland) Reset() {
 	*x = BeginIsland{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4323,7 +4400,7 @@ func (x *BeginIsland) String() string {
 func (*BeginIsland) ProtoMessage() {}
 
 func (x *BeginIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4336,7 +4413,7 @@ func (x *BeginIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginIsland.ProtoReflect.Descriptor instead.
 func (*BeginIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BeginIsland) GetNode() string {
@@ -4365,7 +4442,7 @@ type EndIsland struct {
 
 func (x *EndIsland) Reset() {
 	*x = EndIsland{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4377,7 +4454,7 @@ func (x *EndIsland) String() string {
 func (*EndIsland) ProtoMessage() {}
 
 func (x *EndIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4390,7 +4467,7 @@ func (x *EndIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIsland.ProtoReflect.Descriptor instead.
 func (*EndIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *EndIsland) GetNode() string {
@@ -4426,13 +4503,14 @@ type DeviceSetup struct {
 	DefaultRoute  string                 `protobuf:"bytes,7,opt,name=default_route,json=defaultRoute,proto3" json:"default_route,omitempty"`    // route points: where calls go if no router answers
 	FurtherRoutes []string               `protobuf:"bytes,8,rep,name=further_routes,json=furtherRoutes,proto3" json:"further_routes,omitempty"` // and if that is out of service. Level 7, as dialled_as
 	DialledAs     []string               `protobuf:"bytes,9,rep,name=dialled_as,json=dialledAs,proto3" json:"dialled_as,omitempty"`
+	DisplayName   string                 `protobuf:"bytes,10,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"` // level 14
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeviceSetup) Reset() {
 	*x = DeviceSetup{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4444,7 +4522,7 @@ func (x *DeviceSetup) String() string {
 func (*DeviceSetup) ProtoMessage() {}
 
 func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4457,7 +4535,7 @@ func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSetup.ProtoReflect.Descriptor instead.
 func (*DeviceSetup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DeviceSetup) GetId() string {
@@ -4523,6 +4601,13 @@ func (x *DeviceSetup) GetDialledAs() []string {
 	return nil
 }
 
+func (x *DeviceSetup) GetDisplayName() string {
+	if x != nil {
+		return x.DisplayName
+	}
+	return ""
+}
+
 type SessionProgress_Item struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Session           uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -4538,7 +4623,7 @@ type SessionProgress_Item struct {
 
 func (x *SessionProgress_Item) Reset() {
 	*x = SessionProgress_Item{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4550,7 +4635,7 @@ func (x *SessionProgress_Item) String() string {
 func (*SessionProgress_Item) ProtoMessage() {}
 
 func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4630,7 +4715,7 @@ type SignOns_Item struct {
 
 func (x *SignOns_Item) Reset() {
 	*x = SignOns_Item{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4642,7 +4727,7 @@ func (x *SignOns_Item) String() string {
 func (*SignOns_Item) ProtoMessage() {}
 
 func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4655,7 +4740,7 @@ func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns_Item.ProtoReflect.Descriptor instead.
 func (*SignOns_Item) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50, 0}
+	return file_command_proto_rawDescGZIP(), []int{51, 0}
 }
 
 func (x *SignOns_Item) GetSwitch() string {
@@ -4717,7 +4802,7 @@ const file_command_proto_rawDesc = "" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x124\n" +
 	"\bcommands\x18\x03 \x03(\v2\x18.holdline.fsm.v1.CommandR\bcommands\x12\x17\n" +
-	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\x92\x19\n" +
+	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\xd2\x19\n" +
 	"\aCommand\x12+\n" +
 	"\x04fact\x18\x01 \x01(\v2\x15.holdline.fsm.v1.FactH\x00R\x04fact\x128\n" +
 	"\x06client\x18\x02 \x01(\v2\x1e.holdline.fsm.v1.ClientCommandH\x00R\x06client\x12;\n" +
@@ -4771,7 +4856,9 @@ const file_command_proto_rawDesc = "" +
 	"draft_plan\x18? \x01(\v2\x1a.holdline.fsm.v1.DraftPlanH\x00R\tdraftPlan\x12>\n" +
 	"\vaccept_plan\x18@ \x01(\v2\x1b.holdline.fsm.v1.AcceptPlanH\x00R\n" +
 	"acceptPlan\x128\n" +
-	"\ttake_step\x18A \x01(\v2\x19.holdline.fsm.v1.TakeStepH\x00R\btakeStep\x125\n" +
+	"\ttake_step\x18A \x01(\v2\x19.holdline.fsm.v1.TakeStepH\x00R\btakeStep\x12>\n" +
+	"\vrenew_token\x18E \x01(\v2\x1b.holdline.fsm.v1.RenewTokenH\x00R\n" +
+	"renewToken\x125\n" +
 	"\bsign_ons\x18F \x01(\v2\x18.holdline.fsm.v1.SignOnsH\x00R\asignOns\x12D\n" +
 	"\rnodes_reached\x18G \x01(\v2\x1d.holdline.fsm.v1.NodesReachedH\x00R\fnodesReached\x12A\n" +
 	"\fagent_report\x18H \x01(\v2\x1c.holdline.fsm.v1.AgentReportH\x00R\vagentReport\x12A\n" +
@@ -5015,7 +5102,12 @@ const file_command_proto_rawDesc = "" +
 	"\bPutToken\x12,\n" +
 	"\x05token\x18\x01 \x01(\v2\x16.holdline.fsm.v1.TokenR\x05token\"!\n" +
 	"\vRevokeToken\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"L\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"M\n" +
+	"\n" +
+	"RenewToken\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04hash\x18\x02 \x01(\fR\x04hash\x12\x17\n" +
+	"\aends_ms\x18\x03 \x01(\x03R\x06endsMs\"L\n" +
 	"\tDraftPlan\x12\x12\n" +
 	"\x04plan\x18\x01 \x01(\x04R\x04plan\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.holdline.fsm.v1.StepR\x05steps\"i\n" +
@@ -5061,7 +5153,7 @@ const file_command_proto_rawDesc = "" +
 	"\tEndIsland\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06island\x18\x02 \x01(\x04R\x06island\x12\x14\n" +
-	"\x05parts\x18\x03 \x01(\rR\x05parts\"\xcd\x02\n" +
+	"\x05parts\x18\x03 \x01(\rR\x05parts\"\xf0\x02\n" +
 	"\vDeviceSetup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1b.holdline.fsm.v1.DeviceKindR\x04kind\x12\x18\n" +
@@ -5072,7 +5164,9 @@ const file_command_proto_rawDesc = "" +
 	"\rdefault_route\x18\a \x01(\tR\fdefaultRoute\x12%\n" +
 	"\x0efurther_routes\x18\b \x03(\tR\rfurtherRoutes\x12\x1d\n" +
 	"\n" +
-	"dialled_as\x18\t \x03(\tR\tdialledAsB(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
+	"dialled_as\x18\t \x03(\tR\tdialledAs\x12!\n" +
+	"\fdisplay_name\x18\n" +
+	" \x01(\tR\vdisplayNameB(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
 
 var (
 	file_command_proto_rawDescOnce sync.Once
@@ -5087,7 +5181,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_command_proto_goTypes = []any{
 	(RouteAnswer_Kind)(0),        // 0: holdline.fsm.v1.RouteAnswer.Kind
 	(*Entry)(nil),                // 1: holdline.fsm.v1.Entry
@@ -5135,52 +5229,53 @@ var file_command_proto_goTypes = []any{
 	(*Recover)(nil),              // 43: holdline.fsm.v1.Recover
 	(*PutToken)(nil),             // 44: holdline.fsm.v1.PutToken
 	(*RevokeToken)(nil),          // 45: holdline.fsm.v1.RevokeToken
-	(*DraftPlan)(nil),            // 46: holdline.fsm.v1.DraftPlan
-	(*AcceptPlan)(nil),           // 47: holdline.fsm.v1.AcceptPlan
-	(*TakeStep)(nil),             // 48: holdline.fsm.v1.TakeStep
-	(*NoteAction)(nil),           // 49: holdline.fsm.v1.NoteAction
-	(*ChangeAlarms)(nil),         // 50: holdline.fsm.v1.ChangeAlarms
-	(*SignOns)(nil),              // 51: holdline.fsm.v1.SignOns
-	(*NodesReached)(nil),         // 52: holdline.fsm.v1.NodesReached
-	(*AgentReport)(nil),          // 53: holdline.fsm.v1.AgentReport
-	(*BeginIsland)(nil),          // 54: holdline.fsm.v1.BeginIsland
-	(*EndIsland)(nil),            // 55: holdline.fsm.v1.EndIsland
-	(*DeviceSetup)(nil),          // 56: holdline.fsm.v1.DeviceSetup
-	(*SessionProgress_Item)(nil), // 57: holdline.fsm.v1.SessionProgress.Item
-	(*SignOns_Item)(nil),         // 58: holdline.fsm.v1.SignOns.Item
-	(*Fact)(nil),                 // 59: holdline.fsm.v1.Fact
-	(*IslandPart)(nil),           // 60: holdline.fsm.v1.IslandPart
-	(*Subscriptions)(nil),        // 61: holdline.fsm.v1.Subscriptions
-	(*Webhook)(nil),              // 62: holdline.fsm.v1.Webhook
-	(*ArchiveProgress)(nil),      // 63: holdline.fsm.v1.ArchiveProgress
-	(*Token)(nil),                // 64: holdline.fsm.v1.Token
-	(*CallRecord)(nil),           // 65: holdline.fsm.v1.CallRecord
-	(*Outage)(nil),               // 66: holdline.fsm.v1.Outage
-	(*Record)(nil),               // 67: holdline.fsm.v1.Record
-	(*Request)(nil),              // 68: holdline.fsm.v1.Request
-	(MonitorType)(0),             // 69: holdline.fsm.v1.MonitorType
-	(*Conn)(nil),                 // 70: holdline.fsm.v1.Conn
-	(*CallData)(nil),             // 71: holdline.fsm.v1.CallData
-	(*Relay)(nil),                // 72: holdline.fsm.v1.Relay
-	(*VariableSet)(nil),          // 73: holdline.fsm.v1.VariableSet
-	(OutcomeResult)(0),           // 74: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 75: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 76: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 77: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 78: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 79: holdline.fsm.v1.Node
-	(*Client)(nil),               // 80: holdline.fsm.v1.Client
-	(*Step)(nil),                 // 81: holdline.fsm.v1.Step
-	(*Action)(nil),               // 82: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 83: holdline.fsm.v1.Alarm
-	(AgentState)(0),              // 84: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 85: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 86: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 87: holdline.fsm.v1.Position
+	(*RenewToken)(nil),           // 46: holdline.fsm.v1.RenewToken
+	(*DraftPlan)(nil),            // 47: holdline.fsm.v1.DraftPlan
+	(*AcceptPlan)(nil),           // 48: holdline.fsm.v1.AcceptPlan
+	(*TakeStep)(nil),             // 49: holdline.fsm.v1.TakeStep
+	(*NoteAction)(nil),           // 50: holdline.fsm.v1.NoteAction
+	(*ChangeAlarms)(nil),         // 51: holdline.fsm.v1.ChangeAlarms
+	(*SignOns)(nil),              // 52: holdline.fsm.v1.SignOns
+	(*NodesReached)(nil),         // 53: holdline.fsm.v1.NodesReached
+	(*AgentReport)(nil),          // 54: holdline.fsm.v1.AgentReport
+	(*BeginIsland)(nil),          // 55: holdline.fsm.v1.BeginIsland
+	(*EndIsland)(nil),            // 56: holdline.fsm.v1.EndIsland
+	(*DeviceSetup)(nil),          // 57: holdline.fsm.v1.DeviceSetup
+	(*SessionProgress_Item)(nil), // 58: holdline.fsm.v1.SessionProgress.Item
+	(*SignOns_Item)(nil),         // 59: holdline.fsm.v1.SignOns.Item
+	(*Fact)(nil),                 // 60: holdline.fsm.v1.Fact
+	(*IslandPart)(nil),           // 61: holdline.fsm.v1.IslandPart
+	(*Subscriptions)(nil),        // 62: holdline.fsm.v1.Subscriptions
+	(*Webhook)(nil),              // 63: holdline.fsm.v1.Webhook
+	(*ArchiveProgress)(nil),      // 64: holdline.fsm.v1.ArchiveProgress
+	(*Token)(nil),                // 65: holdline.fsm.v1.Token
+	(*CallRecord)(nil),           // 66: holdline.fsm.v1.CallRecord
+	(*Outage)(nil),               // 67: holdline.fsm.v1.Outage
+	(*Record)(nil),               // 68: holdline.fsm.v1.Record
+	(*Request)(nil),              // 69: holdline.fsm.v1.Request
+	(MonitorType)(0),             // 70: holdline.fsm.v1.MonitorType
+	(*Conn)(nil),                 // 71: holdline.fsm.v1.Conn
+	(*CallData)(nil),             // 72: holdline.fsm.v1.CallData
+	(*Relay)(nil),                // 73: holdline.fsm.v1.Relay
+	(*VariableSet)(nil),          // 74: holdline.fsm.v1.VariableSet
+	(OutcomeResult)(0),           // 75: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 76: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 77: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 78: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 79: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 80: holdline.fsm.v1.Node
+	(*Client)(nil),               // 81: holdline.fsm.v1.Client
+	(*Step)(nil),                 // 82: holdline.fsm.v1.Step
+	(*Action)(nil),               // 83: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 84: holdline.fsm.v1.Alarm
+	(AgentState)(0),              // 85: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 86: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 87: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 88: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
-	59, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
+	60, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
 	7,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
 	15, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
 	16, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
@@ -5213,73 +5308,74 @@ var file_command_proto_depIdxs = []int32{
 	42, // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
 	44, // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
 	45, // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
-	49, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
-	46, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
-	47, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
-	48, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
-	51, // 38: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
-	52, // 39: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
-	53, // 40: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
-	54, // 41: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
-	60, // 42: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
-	55, // 43: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
-	50, // 44: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
-	61, // 45: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
-	62, // 46: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
-	6,  // 47: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
-	5,  // 48: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
-	3,  // 49: holdline.fsm.v1.Command.restore:type_name -> holdline.fsm.v1.Restore
-	63, // 50: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
-	64, // 51: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
-	63, // 52: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
-	65, // 53: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
-	4,  // 54: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
-	66, // 55: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
-	67, // 56: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
-	68, // 57: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
-	11, // 58: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	8,  // 59: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
-	9,  // 60: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
-	10, // 61: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
-	68, // 62: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
-	12, // 63: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
-	13, // 64: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
-	14, // 65: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
-	11, // 66: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	69, // 67: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
-	70, // 68: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
-	71, // 69: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
-	0,  // 70: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	72, // 71: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
-	73, // 72: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
-	74, // 73: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	22, // 74: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	57, // 75: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	75, // 76: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	76, // 77: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	77, // 78: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	78, // 79: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	56, // 80: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	79, // 81: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	76, // 82: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	80, // 83: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	64, // 84: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	81, // 85: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	82, // 86: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	83, // 87: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	83, // 88: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	58, // 89: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	84, // 90: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	85, // 91: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	86, // 92: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	87, // 93: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	87, // 94: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
-	86, // 95: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	96, // [96:96] is the sub-list for method output_type
-	96, // [96:96] is the sub-list for method input_type
-	96, // [96:96] is the sub-list for extension type_name
-	96, // [96:96] is the sub-list for extension extendee
-	0,  // [0:96] is the sub-list for field type_name
+	50, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
+	47, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
+	48, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
+	49, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
+	46, // 38: holdline.fsm.v1.Command.renew_token:type_name -> holdline.fsm.v1.RenewToken
+	52, // 39: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
+	53, // 40: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
+	54, // 41: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
+	55, // 42: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
+	61, // 43: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
+	56, // 44: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
+	51, // 45: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
+	62, // 46: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
+	63, // 47: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
+	6,  // 48: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
+	5,  // 49: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
+	3,  // 50: holdline.fsm.v1.Command.restore:type_name -> holdline.fsm.v1.Restore
+	64, // 51: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
+	65, // 52: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
+	64, // 53: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
+	66, // 54: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
+	4,  // 55: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
+	67, // 56: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
+	68, // 57: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
+	69, // 58: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
+	11, // 59: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	8,  // 60: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
+	9,  // 61: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
+	10, // 62: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
+	69, // 63: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
+	12, // 64: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
+	13, // 65: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
+	14, // 66: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
+	11, // 67: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	70, // 68: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
+	71, // 69: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
+	72, // 70: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
+	0,  // 71: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
+	73, // 72: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
+	74, // 73: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
+	75, // 74: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	22, // 75: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	58, // 76: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	76, // 77: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	77, // 78: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	78, // 79: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	79, // 80: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	57, // 81: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	80, // 82: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	77, // 83: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	81, // 84: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	65, // 85: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	82, // 86: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	83, // 87: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	84, // 88: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	84, // 89: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	59, // 90: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	85, // 91: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	86, // 92: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	87, // 93: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	88, // 94: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	88, // 95: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	87, // 96: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	97, // [97:97] is the sub-list for method output_type
+	97, // [97:97] is the sub-list for method input_type
+	97, // [97:97] is the sub-list for extension type_name
+	97, // [97:97] is the sub-list for extension extendee
+	0,  // [0:97] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -5328,6 +5424,7 @@ func file_command_proto_init() {
 		(*Command_DraftPlan)(nil),
 		(*Command_AcceptPlan)(nil),
 		(*Command_TakeStep)(nil),
+		(*Command_RenewToken)(nil),
 		(*Command_SignOns)(nil),
 		(*Command_NodesReached)(nil),
 		(*Command_AgentReport)(nil),
@@ -5362,7 +5459,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   58,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -834,6 +834,7 @@ type Token struct {
 	Secrets       []string               `protobuf:"bytes,7,rep,name=secrets,proto3" json:"secrets,omitempty"`                         // level 12: fingerprints of the cluster secrets that a node must have to accept it
 	Application   bool                   `protobuf:"varint,8,opt,name=application,proto3" json:"application,omitempty"`                // level 12: it has no role, and identifies the client that names it
 	SigningKey    *SigningKey            `protobuf:"bytes,9,opt,name=signing_key,json=signingKey,proto3" json:"signing_key,omitempty"` // level 13: set once, when it first creates a short-lived token
+	RenewedMs     int64                  `protobuf:"varint,10,opt,name=renewed_ms,json=renewedMs,proto3" json:"renewed_ms,omitempty"`  // level 14: when ends_ms was last postponed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -929,6 +930,13 @@ func (x *Token) GetSigningKey() *SigningKey {
 		return x.SigningKey
 	}
 	return nil
+}
+
+func (x *Token) GetRenewedMs() int64 {
+	if x != nil {
+		return x.RenewedMs
+	}
+	return 0
 }
 
 // SigningKey verifies the short-lived tokens that an application token has created. The private key is
@@ -2212,6 +2220,7 @@ type Device struct {
 	Provisioned   bool                   `protobuf:"varint,9,opt,name=provisioned,proto3" json:"provisioned,omitempty"`                          // else it came with a monitor and goes with it
 	FurtherRoutes []string               `protobuf:"bytes,10,rep,name=further_routes,json=furtherRoutes,proto3" json:"further_routes,omitempty"` // level 7: after default_route, in this order; "switch/device" for one of another switch
 	DialledAs     []string               `protobuf:"bytes,11,rep,name=dialled_as,json=dialledAs,proto3" json:"dialled_as,omitempty"`             // level 7: "site:number" where a site dials another number for it, sorted
+	DisplayName   string                 `protobuf:"bytes,12,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`       // level 14
 	// State.
 	Service         ServiceState `protobuf:"varint,20,opt,name=service,proto3,enum=holdline.fsm.v1.ServiceState" json:"service,omitempty"`
 	SignedOnAt      string       `protobuf:"bytes,21,opt,name=signed_on_at,json=signedOnAt,proto3" json:"signed_on_at,omitempty"` // level 7: the site of its newest sign-on
@@ -2365,6 +2374,13 @@ func (x *Device) GetDialledAs() []string {
 		return x.DialledAs
 	}
 	return nil
+}
+
+func (x *Device) GetDisplayName() string {
+	if x != nil {
+		return x.DisplayName
+	}
+	return ""
 }
 
 func (x *Device) GetService() ServiceState {
@@ -9523,7 +9539,7 @@ const file_state_proto_rawDesc = "" +
 	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\x12\x14\n" +
 	"\x05fixed\x18\x14 \x03(\tR\x05fixed\x12*\n" +
 	"\x11call_retention_ms\x18\x15 \x01(\x03R\x0fcallRetentionMs\x12!\n" +
-	"\fcall_records\x18\x16 \x01(\rR\vcallRecords\"\xa0\x02\n" +
+	"\fcall_records\x18\x16 \x01(\rR\vcallRecords\"\xbf\x02\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x15.holdline.fsm.v1.RoleR\x04role\x12\x12\n" +
@@ -9534,7 +9550,10 @@ const file_state_proto_rawDesc = "" +
 	"\asecrets\x18\a \x03(\tR\asecrets\x12 \n" +
 	"\vapplication\x18\b \x01(\bR\vapplication\x12<\n" +
 	"\vsigning_key\x18\t \x01(\v2\x1b.holdline.fsm.v1.SigningKeyR\n" +
-	"signingKey\"?\n" +
+	"signingKey\x12\x1d\n" +
+	"\n" +
+	"renewed_ms\x18\n" +
+	" \x01(\x03R\trenewedMs\"?\n" +
 	"\n" +
 	"SigningKey\x12\x12\n" +
 	"\x04salt\x18\x01 \x01(\fR\x04salt\x12\x1d\n" +
@@ -9667,7 +9686,7 @@ const file_state_proto_rawDesc = "" +
 	"\fdestinations\x18\b \x03(\tR\fdestinations\x12\x16\n" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
-	" \x03(\tR\bswitches\"\xc6\x0f\n" +
+	" \x03(\tR\bswitches\"\xe9\x0f\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -9681,7 +9700,8 @@ const file_state_proto_rawDesc = "" +
 	"\x0efurther_routes\x18\n" +
 	" \x03(\tR\rfurtherRoutes\x12\x1d\n" +
 	"\n" +
-	"dialled_as\x18\v \x03(\tR\tdialledAs\x127\n" +
+	"dialled_as\x18\v \x03(\tR\tdialledAs\x12!\n" +
+	"\fdisplay_name\x18\f \x01(\tR\vdisplayName\x127\n" +
 	"\aservice\x18\x14 \x01(\x0e2\x1d.holdline.fsm.v1.ServiceStateR\aservice\x12 \n" +
 	"\fsigned_on_at\x18\x15 \x01(\tR\n" +
 	"signedOnAt\x12.\n" +

@@ -236,6 +236,11 @@ func (m *Token) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.RenewedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RenewedMs))
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.SigningKey != nil {
 		size, err := m.SigningKey.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -1976,6 +1981,13 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x1
 		i--
 		dAtA[i] = 0xa0
+	}
+	if len(m.DisplayName) > 0 {
+		i -= len(m.DisplayName)
+		copy(dAtA[i:], m.DisplayName)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.DisplayName)))
+		i--
+		dAtA[i] = 0x62
 	}
 	if len(m.DialledAs) > 0 {
 		for iNdEx := len(m.DialledAs) - 1; iNdEx >= 0; iNdEx-- {
@@ -8886,6 +8898,9 @@ func (m *Token) SizeVT() (n int) {
 		l = m.SigningKey.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.RenewedMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.RenewedMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -9474,6 +9489,10 @@ func (m *Device) SizeVT() (n int) {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	l = len(m.DisplayName)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Service != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Service))

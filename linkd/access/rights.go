@@ -38,6 +38,7 @@ var rights = map[string]right{
 	"Intents":  {reader, false},
 	"Watch":    {reader, false},
 
+	"ListClients": {reader, false},
 	"Trace":       {reader, false}, // but see mayAskFor
 	"CallHistory": {reader, false},
 
@@ -56,6 +57,8 @@ var rights = map[string]right{
 	"Apply":        {admin, true},
 	"Tokens":       {admin, false},
 	"CreateToken":  {admin, true},
+	"RenewToken":   {admin, true},
+	"RemoveClient": {admin, true},
 	"RevokeToken":  {admin, true},
 	"RemoveMember": {admin, true},
 	"Backup":       {admin, true},

@@ -99,7 +99,7 @@ func (s *Switch) SetNumbers(all map[string]DN) {
 	}
 	for _, number := range slices.SortedFunc(maps.Keys(all), byNumber) {
 		d := all[number]
-		plain := len(d.Aliases)+len(d.FurtherRoutes)+len(d.DialledAs) == 0 && d.DefaultRoute == "" && d.UserID == ""
+		plain := len(d.Aliases)+len(d.FurtherRoutes)+len(d.DialledAs) == 0 && d.DefaultRoute == "" && d.UserID == "" && d.DisplayName == ""
 		if n := len(run); n == 0 || n == maxRange || !plain || !alike(run[n-1], d) || !follows(run[n-1].Number, number) {
 			flush()
 		}
@@ -117,8 +117,11 @@ func alike(a, b DN) bool {
 
 // sameSettings compares two DNs apart from their numbers.
 func sameSettings(a, b DN) bool {
-	return alike(a, b) && a.DefaultRoute == b.DefaultRoute && a.UserID == b.UserID && slices.Equal(a.Aliases, b.Aliases) &&
-		slices.Equal(a.FurtherRoutes, b.FurtherRoutes) && slices.Equal(a.DialledAs, b.DialledAs)
+	return alike(a, b) && sameNames(a, b) && a.DefaultRoute == b.DefaultRoute && slices.Equal(a.FurtherRoutes, b.FurtherRoutes)
+}
+
+func sameNames(a, b DN) bool {
+	return a.UserID == b.UserID && a.DisplayName == b.DisplayName && slices.Equal(a.Aliases, b.Aliases) && slices.Equal(a.DialledAs, b.DialledAs)
 }
 
 // byNumber orders DNs as people count: 99 before 100.

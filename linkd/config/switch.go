@@ -91,6 +91,7 @@ type DN struct {
 	// FurtherRoutes are tried in this order if the one before can't take the call.
 	FurtherRoutes []string `hcl:"further_routes" form:"dn"`
 	DialledAs     []string `hcl:"dialled_as" form:"dialled"` // at other sites
+	DisplayName   string   `hcl:"display_name" form:"text"`
 }
 
 // Range is a run of numbers of equal length, which need no DN block of their

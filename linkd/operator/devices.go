@@ -83,7 +83,7 @@ func deviceInfo(v *fsm.State, d *fsm.Device) *apipb.DeviceInfo {
 	i := &apipb.DeviceInfo{
 		Switch: d.Switch, Id: d.Id, Kind: word(deviceKinds, d.Kind), Aliases: aliases, UserId: user, ServiceFrom: word(serviceFroms, d.ServiceFrom), Site: d.Site,
 		DefaultRoute: d.DefaultRoute, Provisioned: d.Provisioned, Service: word(services, d.Service), Owner: v.SiteOf(d), Dnd: d.Dnd, Calls: d.Calls, OutBecause: outBecause(v, d),
-		Monitors: d.Monitors, OwnerClients: d.OwnerClients, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
+		Monitors: d.Monitors, OwnerClients: d.OwnerClients, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName,
 	}
 	for o := range v.SignOns(d) {
 		i.SignedOn = append(i.SignedOn, &apipb.SignOnInfo{By: o.By, Site: o.Site, EndsMs: v.WallMS(o.DueMs)})
@@ -118,7 +118,7 @@ func setup(i *apipb.DeviceInfo) (*fsmpb.DeviceSetup, error) {
 	}
 	return &fsmpb.DeviceSetup{
 		Id: i.Id, Kind: fsmpb.DeviceKind(kind), Aliases: userid.Join(i.Aliases, i.UserId), ServiceFrom: fsmpb.ServiceFrom(from), OwnerClients: i.OwnerClients, Site: i.Site, DefaultRoute: i.DefaultRoute,
-		FurtherRoutes: i.FurtherRoutes, DialledAs: i.DialledAs,
+		FurtherRoutes: i.FurtherRoutes, DialledAs: i.DialledAs, DisplayName: i.DisplayName,
 	}, nil
 }
 
@@ -153,6 +153,9 @@ func (s *Service) PutDevices(ctx context.Context, req *connect.Request[apipb.Put
 			return nil, err
 		}
 		d, err := setup(i)
+		if i.DisplayName != "" && v.Level() < fsm.LevelDisplayNames {
+			err = fmt.Errorf("display_name needs version 0.%d on every node: upgrade them first, or import with --column display_name=", fsm.LevelDisplayNames)
+		}
 		if err == nil {
 			res.Warnings, err = provision.CheckDevice(d)
 		}

@@ -110,17 +110,23 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 	return to, nil
 }
 
-// newestSetting returns the limit, timer or right in use that needs the highest feature level, if one needs any.
+// newestSetting returns the setting in use that needs the highest feature level, if one needs any.
 func newestSetting(s *config.Shared) (name string, level uint32) {
 	switch {
 	case s.Limits.CallRecords != fsm.DefaultCallRecords:
 		return "call_records", fsm.LevelRecordLimit
 	case len(archiveClients(s)) > 0:
 		return "the right archive", fsm.LevelArchives
+	case slices.ContainsFunc(s.Switches, hasDisplayNames):
+		return "display_name", fsm.LevelDisplayNames
 	case s.Timers.CallRetention != 0:
 		return "call_retention", fsm.LevelRetention
 	}
 	return "", 0
+}
+
+func hasDisplayNames(sw config.Switch) bool {
+	return slices.ContainsFunc(sw.DNs, func(d config.DN) bool { return d.DisplayName != "" })
 }
 
 // deletedRecords warns of the changes that delete call records. linkctl restore refuses a backup by the

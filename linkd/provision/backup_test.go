@@ -78,6 +78,7 @@ func randomSwitch(t *testing.T, r *rand.Rand) *fsm.Machine {
 		}
 		if r.IntN(2) == 0 {
 			d.Aliases, d.DefaultRoute, d.FurtherRoutes, d.DialledAs = texts(), text(), texts(), texts()
+			d.DisplayName = text()
 			d.Aliases = userid.Join(d.Aliases, []string{"", "Desk_" + d.Id}[len(d.Aliases)%2])
 		}
 		store(t, m, storing("pbx", []*fsmpb.DeviceSetup{d})[0]...) // conflicting names are rejected

@@ -18,7 +18,7 @@ func dnOf(d *fsmpb.DeviceSetup) config.DN {
 	aliases, user := userid.Split(d.Aliases)
 	return config.DN{
 		Number: d.Id, Kind: strings.ToLower(d.Kind.String()), Aliases: aliases, UserID: user, ServiceFrom: strings.ToLower(strings.TrimPrefix(d.ServiceFrom.String(), "FROM_")),
-		OwnerClients: d.OwnerClients, Site: d.Site, DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
+		OwnerClients: d.OwnerClients, Site: d.Site, DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName,
 	}
 }
 

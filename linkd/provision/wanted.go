@@ -60,7 +60,7 @@ func wanted(s *config.Shared) setup {
 		for _, d := range sw.InOrder() {
 			w.devices[sw.Name] = append(w.devices[sw.Name], &fsmpb.DeviceSetup{
 				Id: d.Number, Kind: deviceKind(d.Kind), Aliases: userid.Join(d.Aliases, d.UserID), ServiceFrom: serviceFrom(d.ServiceFrom), OwnerClients: d.OwnerClients, Site: d.Site,
-				DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
+				DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName,
 			})
 		}
 	}

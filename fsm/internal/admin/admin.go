@@ -66,7 +66,7 @@ func NewProvisioning(txn *state.Txn, w Tables, d Deps) *Provisioning {
 func needsQuorum(c *fsmpb.Command) bool {
 	switch c.Kind.(type) {
 	case *fsmpb.Command_DrainNode, *fsmpb.Command_DeleteNode, *fsmpb.Command_PutToken, *fsmpb.Command_RevokeToken, *fsmpb.Command_DraftPlan, *fsmpb.Command_Erase,
-		*fsmpb.Command_Restore, *fsmpb.Command_ArchiveProgress:
+		*fsmpb.Command_RenewToken, *fsmpb.Command_Restore, *fsmpb.Command_ArchiveProgress:
 		return true
 	}
 	return IsConfiguration(c)

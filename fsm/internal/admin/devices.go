@@ -7,6 +7,8 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
+const maxDisplayName = 255 // bytes
+
 // CheckDevices validates a command, and returns the devices to store.
 func CheckDevices(s *state.Data, c *fsmpb.PutDevices) (put []*fsmpb.DeviceSetup, r state.Result) {
 	if _, ok := s.Switches.Get(c.Switch); !ok {
@@ -16,6 +18,9 @@ func CheckDevices(s *state.Data, c *fsmpb.PutDevices) (put []*fsmpb.DeviceSetup,
 	for _, in := range c.Devices {
 		if !state.ValidName(in.GetId()) {
 			return nil, state.BadName("device", in.GetId())
+		}
+		if s.Level >= state.LevelDisplayNames && len(in.DisplayName) > maxDisplayName {
+			return nil, state.Refuse("operation", "invalidParameterValue", "the display_name of device %s has %d bytes: shorten it to %d", in.Id, len(in.DisplayName), maxDisplayName)
 		}
 		if batch[in.Id] {
 			return nil, state.Refuse("operation", "invalidParameterValue", "device %s is given twice", in.Id)
@@ -90,7 +95,7 @@ func (t *Provisioning) deleteDevices(c *fsmpb.DeleteDevices) state.Result {
 func SetupOf(d *fsmpb.Device) *fsmpb.DeviceSetup {
 	return &fsmpb.DeviceSetup{
 		Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, ServiceFrom: d.ServiceFrom, OwnerClients: d.OwnerClients, Site: d.Site,
-		DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
+		DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName,
 	}
 }
 
@@ -102,6 +107,9 @@ func (t *Provisioning) setUpDevice(d *fsmpb.Device, provisioned bool, as *fsmpb.
 		d.Aliases, d.OwnerClients = slices.Clone(as.Aliases), slices.Clone(as.OwnerClients)
 		if t.Level >= state.LevelSites {
 			d.FurtherRoutes, d.DialledAs = slices.Clone(as.FurtherRoutes), slices.Clone(as.DialledAs)
+		}
+		if t.Level >= state.LevelDisplayNames {
+			d.DisplayName = as.DisplayName
 		}
 	})
 	if t.Level >= state.LevelSites {

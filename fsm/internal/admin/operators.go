@@ -34,7 +34,7 @@ const (
 // Counts reports whether a token is neither revoked nor expired.
 func Counts(t *fsmpb.Token, nowMS int64) bool { return !t.Revoked && nowMS < t.EndsMs }
 
-// PutToken stores a new token and removes the expired ones, or binds a token that has no secrets or
+// PutToken stores a new token and removes expired ones, or binds a token that has no secrets or
 // no signing key yet.
 func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
 	if t.Level >= state.LevelDelegation && in.GetSigningKey() != nil {
@@ -61,11 +61,7 @@ func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
 	case ok && Counts(old, t.TimeMS):
 		return state.Refuse("operation", "requestIncompatibleWithObject", "there is a token %s already: revoke it first, or choose another name", in.Name)
 	}
-	for _, old := range slices.Collect(t.Tokens.Values()) {
-		if old.EndsMs <= t.TimeMS {
-			t.tokenTable.Delete(old.Name)
-		}
-	}
+	t.removeExpiredTokens()
 	if t.Tokens.Len() >= maxTokens {
 		return state.Refuse("operation", "resourceLimitExceeded", "there are %d tokens: no more are kept", maxTokens)
 	}

@@ -116,6 +116,8 @@ func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 		return t.Provisioning.TakeStep(k.TakeStep), nil
 	case *fsmpb.Command_PutToken:
 		return t.Operators.PutToken(k.PutToken.Token), nil
+	case *fsmpb.Command_RenewToken:
+		return t.Operators.RenewToken(k.RenewToken), nil
 	case *fsmpb.Command_RevokeToken:
 		return t.Operators.RevokeToken(k.RevokeToken.Name), nil
 	case *fsmpb.Command_NoteAction:

@@ -280,6 +280,12 @@ const (
 	// LevelRestore: a backup's tokens and call records can be restored.
 	LevelRestore = 14
 
+	// LevelTokenRenewal: a token can be renewed, and a client's token is kept for that after its expiry.
+	LevelTokenRenewal = 14
+
+	// LevelDisplayNames: a device can have a display name.
+	LevelDisplayNames = 14
+
 	// LevelOutages: a journal lists the periods in which it may have missed calls.
 	LevelOutages = 14
 

@@ -365,6 +365,7 @@ type StatusResponse struct {
 	Links         []*LinkInfo `protobuf:"bytes,17,rep,name=links,proto3" json:"links,omitempty"`                             // on every node
 	EdgeHealth    string      `protobuf:"bytes,30,opt,name=edge_health,json=edgeHealth,proto3" json:"edge_health,omitempty"` // ok, degraded or unhealthy, from the findings about edges, which health leaves out; empty: there is no edge
 	Survival      *Survival   `protobuf:"bytes,31,opt,name=survival,proto3" json:"survival,omitempty"`
+	Streams       uint64      `protobuf:"varint,40,opt,name=streams,proto3" json:"streams,omitempty"` // open event streams of applications; in a local answer, those of this node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -530,6 +531,13 @@ func (x *StatusResponse) GetSurvival() *Survival {
 		return x.Survival
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetStreams() uint64 {
+	if x != nil {
+		return x.Streams
+	}
+	return 0
 }
 
 // Survival says which single failures the cluster would survive now without losing events.
@@ -3515,6 +3523,7 @@ type DeviceInfo struct {
 	SignedOn      []*SignOnInfo          `protobuf:"bytes,23,rep,name=signed_on,json=signedOn,proto3" json:"signed_on,omitempty"`       // what keeps it in service, if that isn't the switch's word
 	OutBecause    string                 `protobuf:"bytes,24,opt,name=out_because,json=outBecause,proto3" json:"out_because,omitempty"` // why it is out of service
 	UserId        string                 `protobuf:"bytes,65,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`             // its BroadWorks user, if that is not ID@domain
+	DisplayName   string                 `protobuf:"bytes,66,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3720,6 +3729,13 @@ func (x *DeviceInfo) GetOutBecause() string {
 func (x *DeviceInfo) GetUserId() string {
 	if x != nil {
 		return x.UserId
+	}
+	return ""
+}
+
+func (x *DeviceInfo) GetDisplayName() string {
+	if x != nil {
+		return x.DisplayName
 	}
 	return ""
 }
@@ -4614,6 +4630,355 @@ func (x *ExportResponse) GetText() string {
 	return ""
 }
 
+type ListClientsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Local         bool                   `protobuf:"varint,1,opt,name=local,proto3" json:"local,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListClientsRequest) Reset() {
+	*x = ListClientsRequest{}
+	mi := &file_api_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListClientsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListClientsRequest) ProtoMessage() {}
+
+func (x *ListClientsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListClientsRequest.ProtoReflect.Descriptor instead.
+func (*ListClientsRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *ListClientsRequest) GetLocal() bool {
+	if x != nil {
+		return x.Local
+	}
+	return false
+}
+
+type ListClientsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Applied       *Applied               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`
+	Clients       []*ClientInfo          `protobuf:"bytes,2,rep,name=clients,proto3" json:"clients,omitempty"`
+	Unreachable   []string               `protobuf:"bytes,3,rep,name=unreachable,proto3" json:"unreachable,omitempty"` // nodes whose observations are missing
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListClientsResponse) Reset() {
+	*x = ListClientsResponse{}
+	mi := &file_api_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListClientsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListClientsResponse) ProtoMessage() {}
+
+func (x *ListClientsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListClientsResponse.ProtoReflect.Descriptor instead.
+func (*ListClientsResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *ListClientsResponse) GetApplied() *Applied {
+	if x != nil {
+		return x.Applied
+	}
+	return nil
+}
+
+func (x *ListClientsResponse) GetClients() []*ClientInfo {
+	if x != nil {
+		return x.Clients
+	}
+	return nil
+}
+
+func (x *ListClientsResponse) GetUnreachable() []string {
+	if x != nil {
+		return x.Unreachable
+	}
+	return nil
+}
+
+// ClientInfo is one client's use of one protocol on one node.
+type ClientInfo struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`              // of its client or webhook block; without one, its address or application ID
+	Configured    bool                   `protobuf:"varint,2,opt,name=configured,proto3" json:"configured,omitempty"` // it has such a block
+	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`              // csta, cisco, application, ivr, webhook or archive; empty: not known yet
+	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`            // connected, active, rejected, failing, away, idle or unknown
+	Node          string                 `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
+	Peer          string                 `protobuf:"bytes,6,opt,name=peer,proto3" json:"peer,omitempty"`                    // its last address
+	Connections   uint32                 `protobuf:"varint,7,opt,name=connections,proto3" json:"connections,omitempty"`     // open connections or event streams
+	Lag           uint64                 `protobuf:"varint,8,opt,name=lag,proto3" json:"lag,omitempty"`                     // events that its slowest connection has not received; for an archive, calls
+	SeenMs        int64                  `protobuf:"varint,9,opt,name=seen_ms,json=seenMs,proto3" json:"seen_ms,omitempty"` // its last contact
+	RejectedMs    int64                  `protobuf:"varint,10,opt,name=rejected_ms,json=rejectedMs,proto3" json:"rejected_ms,omitempty"`
+	Rejection     string                 `protobuf:"bytes,11,opt,name=rejection,proto3" json:"rejection,omitempty"` // the last one
+	Tokens        []*TokenInfo           `protobuf:"bytes,12,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClientInfo) Reset() {
+	*x = ClientInfo{}
+	mi := &file_api_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClientInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClientInfo) ProtoMessage() {}
+
+func (x *ClientInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClientInfo.ProtoReflect.Descriptor instead.
+func (*ClientInfo) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *ClientInfo) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ClientInfo) GetConfigured() bool {
+	if x != nil {
+		return x.Configured
+	}
+	return false
+}
+
+func (x *ClientInfo) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ClientInfo) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *ClientInfo) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ClientInfo) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *ClientInfo) GetConnections() uint32 {
+	if x != nil {
+		return x.Connections
+	}
+	return 0
+}
+
+func (x *ClientInfo) GetLag() uint64 {
+	if x != nil {
+		return x.Lag
+	}
+	return 0
+}
+
+func (x *ClientInfo) GetSeenMs() int64 {
+	if x != nil {
+		return x.SeenMs
+	}
+	return 0
+}
+
+func (x *ClientInfo) GetRejectedMs() int64 {
+	if x != nil {
+		return x.RejectedMs
+	}
+	return 0
+}
+
+func (x *ClientInfo) GetRejection() string {
+	if x != nil {
+		return x.Rejection
+	}
+	return ""
+}
+
+func (x *ClientInfo) GetTokens() []*TokenInfo {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+type RemoveClientRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	DryRun        bool                   `protobuf:"varint,2,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveClientRequest) Reset() {
+	*x = RemoveClientRequest{}
+	mi := &file_api_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveClientRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveClientRequest) ProtoMessage() {}
+
+func (x *RemoveClientRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveClientRequest.ProtoReflect.Descriptor instead.
+func (*RemoveClientRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *RemoveClientRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RemoveClientRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+type RemoveClientResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	RevokedTokens []string               `protobuf:"bytes,2,rep,name=revoked_tokens,json=revokedTokens,proto3" json:"revoked_tokens,omitempty"`
+	Warnings      []string               `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveClientResponse) Reset() {
+	*x = RemoveClientResponse{}
+	mi := &file_api_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveClientResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveClientResponse) ProtoMessage() {}
+
+func (x *RemoveClientResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveClientResponse.ProtoReflect.Descriptor instead.
+func (*RemoveClientResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *RemoveClientResponse) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RemoveClientResponse) GetRevokedTokens() []string {
+	if x != nil {
+		return x.RevokedTokens
+	}
+	return nil
+}
+
+func (x *RemoveClientResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 type SessionsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Read          *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`
@@ -4624,7 +4989,7 @@ type SessionsRequest struct {
 
 func (x *SessionsRequest) Reset() {
 	*x = SessionsRequest{}
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4636,7 +5001,7 @@ func (x *SessionsRequest) String() string {
 func (*SessionsRequest) ProtoMessage() {}
 
 func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4649,7 +5014,7 @@ func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
 func (*SessionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{58}
+	return file_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SessionsRequest) GetRead() *Read {
@@ -4676,7 +5041,7 @@ type SessionsResponse struct {
 
 func (x *SessionsResponse) Reset() {
 	*x = SessionsResponse{}
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4688,7 +5053,7 @@ func (x *SessionsResponse) String() string {
 func (*SessionsResponse) ProtoMessage() {}
 
 func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4701,7 +5066,7 @@ func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsResponse.ProtoReflect.Descriptor instead.
 func (*SessionsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{59}
+	return file_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SessionsResponse) GetApplied() *Applied {
@@ -4742,7 +5107,7 @@ type SessionInfo struct {
 
 func (x *SessionInfo) Reset() {
 	*x = SessionInfo{}
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4754,7 +5119,7 @@ func (x *SessionInfo) String() string {
 func (*SessionInfo) ProtoMessage() {}
 
 func (x *SessionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4767,7 +5132,7 @@ func (x *SessionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionInfo.ProtoReflect.Descriptor instead.
 func (*SessionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{60}
+	return file_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SessionInfo) GetId() uint64 {
@@ -4891,7 +5256,7 @@ type SitesRequest struct {
 
 func (x *SitesRequest) Reset() {
 	*x = SitesRequest{}
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4903,7 +5268,7 @@ func (x *SitesRequest) String() string {
 func (*SitesRequest) ProtoMessage() {}
 
 func (x *SitesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4916,7 +5281,7 @@ func (x *SitesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesRequest.ProtoReflect.Descriptor instead.
 func (*SitesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{61}
+	return file_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SitesRequest) GetRead() *Read {
@@ -4936,7 +5301,7 @@ type SitesResponse struct {
 
 func (x *SitesResponse) Reset() {
 	*x = SitesResponse{}
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4948,7 +5313,7 @@ func (x *SitesResponse) String() string {
 func (*SitesResponse) ProtoMessage() {}
 
 func (x *SitesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4961,7 +5326,7 @@ func (x *SitesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesResponse.ProtoReflect.Descriptor instead.
 func (*SitesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{62}
+	return file_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SitesResponse) GetApplied() *Applied {
@@ -4993,7 +5358,7 @@ type SiteInfo struct {
 
 func (x *SiteInfo) Reset() {
 	*x = SiteInfo{}
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5005,7 +5370,7 @@ func (x *SiteInfo) String() string {
 func (*SiteInfo) ProtoMessage() {}
 
 func (x *SiteInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5018,7 +5383,7 @@ func (x *SiteInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SiteInfo.ProtoReflect.Descriptor instead.
 func (*SiteInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{63}
+	return file_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SiteInfo) GetName() string {
@@ -5084,7 +5449,7 @@ type MonitorsRequest struct {
 
 func (x *MonitorsRequest) Reset() {
 	*x = MonitorsRequest{}
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5096,7 +5461,7 @@ func (x *MonitorsRequest) String() string {
 func (*MonitorsRequest) ProtoMessage() {}
 
 func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5109,7 +5474,7 @@ func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsRequest.ProtoReflect.Descriptor instead.
 func (*MonitorsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{64}
+	return file_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MonitorsRequest) GetRead() *Read {
@@ -5165,7 +5530,7 @@ type MonitorsResponse struct {
 
 func (x *MonitorsResponse) Reset() {
 	*x = MonitorsResponse{}
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5177,7 +5542,7 @@ func (x *MonitorsResponse) String() string {
 func (*MonitorsResponse) ProtoMessage() {}
 
 func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5190,7 +5555,7 @@ func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsResponse.ProtoReflect.Descriptor instead.
 func (*MonitorsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{65}
+	return file_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *MonitorsResponse) GetApplied() *Applied {
@@ -5233,7 +5598,7 @@ type MonitorInfo struct {
 
 func (x *MonitorInfo) Reset() {
 	*x = MonitorInfo{}
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5245,7 +5610,7 @@ func (x *MonitorInfo) String() string {
 func (*MonitorInfo) ProtoMessage() {}
 
 func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5258,7 +5623,7 @@ func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorInfo.ProtoReflect.Descriptor instead.
 func (*MonitorInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{66}
+	return file_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MonitorInfo) GetXref() uint64 {
@@ -5347,7 +5712,7 @@ type IntentsRequest struct {
 
 func (x *IntentsRequest) Reset() {
 	*x = IntentsRequest{}
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5359,7 +5724,7 @@ func (x *IntentsRequest) String() string {
 func (*IntentsRequest) ProtoMessage() {}
 
 func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5372,7 +5737,7 @@ func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsRequest.ProtoReflect.Descriptor instead.
 func (*IntentsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{67}
+	return file_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *IntentsRequest) GetRead() *Read {
@@ -5392,7 +5757,7 @@ type IntentsResponse struct {
 
 func (x *IntentsResponse) Reset() {
 	*x = IntentsResponse{}
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5404,7 +5769,7 @@ func (x *IntentsResponse) String() string {
 func (*IntentsResponse) ProtoMessage() {}
 
 func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5417,7 +5782,7 @@ func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsResponse.ProtoReflect.Descriptor instead.
 func (*IntentsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{68}
+	return file_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *IntentsResponse) GetApplied() *Applied {
@@ -5451,7 +5816,7 @@ type IntentInfo struct {
 
 func (x *IntentInfo) Reset() {
 	*x = IntentInfo{}
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5463,7 +5828,7 @@ func (x *IntentInfo) String() string {
 func (*IntentInfo) ProtoMessage() {}
 
 func (x *IntentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5476,7 +5841,7 @@ func (x *IntentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentInfo.ProtoReflect.Descriptor instead.
 func (*IntentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{69}
+	return file_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *IntentInfo) GetId() uint64 {
@@ -5557,7 +5922,7 @@ type ResyncRequest struct {
 
 func (x *ResyncRequest) Reset() {
 	*x = ResyncRequest{}
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5569,7 +5934,7 @@ func (x *ResyncRequest) String() string {
 func (*ResyncRequest) ProtoMessage() {}
 
 func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5582,7 +5947,7 @@ func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncRequest.ProtoReflect.Descriptor instead.
 func (*ResyncRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{70}
+	return file_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ResyncRequest) GetSwitch() string {
@@ -5623,7 +5988,7 @@ type ResyncProgress struct {
 
 func (x *ResyncProgress) Reset() {
 	*x = ResyncProgress{}
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5635,7 +6000,7 @@ func (x *ResyncProgress) String() string {
 func (*ResyncProgress) ProtoMessage() {}
 
 func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5648,7 +6013,7 @@ func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncProgress.ProtoReflect.Descriptor instead.
 func (*ResyncProgress) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{71}
+	return file_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ResyncProgress) GetSwitch() string {
@@ -5731,7 +6096,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5743,7 +6108,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5756,7 +6121,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{72}
+	return file_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *WatchRequest) GetSwitch() string {
@@ -5848,7 +6213,7 @@ type WatchEvent struct {
 
 func (x *WatchEvent) Reset() {
 	*x = WatchEvent{}
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5860,7 +6225,7 @@ func (x *WatchEvent) String() string {
 func (*WatchEvent) ProtoMessage() {}
 
 func (x *WatchEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5873,7 +6238,7 @@ func (x *WatchEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvent.ProtoReflect.Descriptor instead.
 func (*WatchEvent) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{73}
+	return file_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WatchEvent) GetPosition() string {
@@ -6019,7 +6384,7 @@ type EventParty struct {
 
 func (x *EventParty) Reset() {
 	*x = EventParty{}
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6031,7 +6396,7 @@ func (x *EventParty) String() string {
 func (*EventParty) ProtoMessage() {}
 
 func (x *EventParty) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6044,7 +6409,7 @@ func (x *EventParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventParty.ProtoReflect.Descriptor instead.
 func (*EventParty) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{74}
+	return file_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *EventParty) GetDevice() string {
@@ -6073,7 +6438,7 @@ type ActionsRequest struct {
 
 func (x *ActionsRequest) Reset() {
 	*x = ActionsRequest{}
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6085,7 +6450,7 @@ func (x *ActionsRequest) String() string {
 func (*ActionsRequest) ProtoMessage() {}
 
 func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6098,7 +6463,7 @@ func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionsRequest.ProtoReflect.Descriptor instead.
 func (*ActionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{75}
+	return file_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ActionsRequest) GetAfter() uint64 {
@@ -6137,7 +6502,7 @@ type ActionInfo struct {
 
 func (x *ActionInfo) Reset() {
 	*x = ActionInfo{}
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6149,7 +6514,7 @@ func (x *ActionInfo) String() string {
 func (*ActionInfo) ProtoMessage() {}
 
 func (x *ActionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6162,7 +6527,7 @@ func (x *ActionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionInfo.ProtoReflect.Descriptor instead.
 func (*ActionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{76}
+	return file_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ActionInfo) GetId() uint64 {
@@ -6224,7 +6589,7 @@ type TokensRequest struct {
 
 func (x *TokensRequest) Reset() {
 	*x = TokensRequest{}
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6236,7 +6601,7 @@ func (x *TokensRequest) String() string {
 func (*TokensRequest) ProtoMessage() {}
 
 func (x *TokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6249,7 +6614,7 @@ func (x *TokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensRequest.ProtoReflect.Descriptor instead.
 func (*TokensRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{77}
+	return file_api_proto_rawDescGZIP(), []int{82}
 }
 
 type TokensResponse struct {
@@ -6262,7 +6627,7 @@ type TokensResponse struct {
 
 func (x *TokensResponse) Reset() {
 	*x = TokensResponse{}
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6274,7 +6639,7 @@ func (x *TokensResponse) String() string {
 func (*TokensResponse) ProtoMessage() {}
 
 func (x *TokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6287,7 +6652,7 @@ func (x *TokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensResponse.ProtoReflect.Descriptor instead.
 func (*TokensResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{78}
+	return file_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *TokensResponse) GetApplied() *Applied {
@@ -6317,7 +6682,7 @@ type TokenInfo struct {
 
 func (x *TokenInfo) Reset() {
 	*x = TokenInfo{}
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6329,7 +6694,7 @@ func (x *TokenInfo) String() string {
 func (*TokenInfo) ProtoMessage() {}
 
 func (x *TokenInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6342,7 +6707,7 @@ func (x *TokenInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenInfo.ProtoReflect.Descriptor instead.
 func (*TokenInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{79}
+	return file_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *TokenInfo) GetName() string {
@@ -6391,7 +6756,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6403,7 +6768,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6416,7 +6781,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{80}
+	return file_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -6450,7 +6815,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6462,7 +6827,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6475,7 +6840,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{81}
+	return file_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -6492,6 +6857,110 @@ func (x *CreateTokenResponse) GetInfo() *TokenInfo {
 	return nil
 }
 
+type RenewTokenRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Days          uint32                 `protobuf:"varint,2,opt,name=days,proto3" json:"days,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewTokenRequest) Reset() {
+	*x = RenewTokenRequest{}
+	mi := &file_api_proto_msgTypes[87]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewTokenRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewTokenRequest) ProtoMessage() {}
+
+func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[87]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewTokenRequest.ProtoReflect.Descriptor instead.
+func (*RenewTokenRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{87}
+}
+
+func (x *RenewTokenRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RenewTokenRequest) GetDays() uint32 {
+	if x != nil {
+		return x.Days
+	}
+	return 0
+}
+
+type RenewTokenResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Info          *TokenInfo             `protobuf:"bytes,1,opt,name=info,proto3" json:"info,omitempty"`
+	Already       bool                   `protobuf:"varint,2,opt,name=already,proto3" json:"already,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewTokenResponse) Reset() {
+	*x = RenewTokenResponse{}
+	mi := &file_api_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewTokenResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewTokenResponse) ProtoMessage() {}
+
+func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewTokenResponse.ProtoReflect.Descriptor instead.
+func (*RenewTokenResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *RenewTokenResponse) GetInfo() *TokenInfo {
+	if x != nil {
+		return x.Info
+	}
+	return nil
+}
+
+func (x *RenewTokenResponse) GetAlready() bool {
+	if x != nil {
+		return x.Already
+	}
+	return false
+}
+
 type RevokeTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -6501,7 +6970,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6513,7 +6982,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6526,7 +6995,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{82}
+	return file_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -6545,7 +7014,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6557,7 +7026,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6570,7 +7039,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{83}
+	return file_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RevokeTokenResponse) GetName() string {
@@ -6605,7 +7074,7 @@ type TraceRequest struct {
 
 func (x *TraceRequest) Reset() {
 	*x = TraceRequest{}
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6617,7 +7086,7 @@ func (x *TraceRequest) String() string {
 func (*TraceRequest) ProtoMessage() {}
 
 func (x *TraceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6630,7 +7099,7 @@ func (x *TraceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRequest.ProtoReflect.Descriptor instead.
 func (*TraceRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{84}
+	return file_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *TraceRequest) GetSwitch() string {
@@ -6736,7 +7205,7 @@ type TraceResponse struct {
 
 func (x *TraceResponse) Reset() {
 	*x = TraceResponse{}
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6748,7 +7217,7 @@ func (x *TraceResponse) String() string {
 func (*TraceResponse) ProtoMessage() {}
 
 func (x *TraceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6761,7 +7230,7 @@ func (x *TraceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceResponse.ProtoReflect.Descriptor instead.
 func (*TraceResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{85}
+	return file_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TraceResponse) GetNodes() []*TraceNode {
@@ -6796,7 +7265,7 @@ type TraceNode struct {
 
 func (x *TraceNode) Reset() {
 	*x = TraceNode{}
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6808,7 +7277,7 @@ func (x *TraceNode) String() string {
 func (*TraceNode) ProtoMessage() {}
 
 func (x *TraceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6821,7 +7290,7 @@ func (x *TraceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceNode.ProtoReflect.Descriptor instead.
 func (*TraceNode) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{86}
+	return file_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *TraceNode) GetNode() string {
@@ -6869,7 +7338,7 @@ type TraceMessage struct {
 
 func (x *TraceMessage) Reset() {
 	*x = TraceMessage{}
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6881,7 +7350,7 @@ func (x *TraceMessage) String() string {
 func (*TraceMessage) ProtoMessage() {}
 
 func (x *TraceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6894,7 +7363,7 @@ func (x *TraceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceMessage.ProtoReflect.Descriptor instead.
 func (*TraceMessage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{87}
+	return file_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *TraceMessage) GetTimeMs() int64 {
@@ -7019,7 +7488,7 @@ type TraceField struct {
 
 func (x *TraceField) Reset() {
 	*x = TraceField{}
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7031,7 +7500,7 @@ func (x *TraceField) String() string {
 func (*TraceField) ProtoMessage() {}
 
 func (x *TraceField) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7044,7 +7513,7 @@ func (x *TraceField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceField.ProtoReflect.Descriptor instead.
 func (*TraceField) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{88}
+	return file_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *TraceField) GetName() string {
@@ -7079,7 +7548,7 @@ type CallHistoryRequest struct {
 
 func (x *CallHistoryRequest) Reset() {
 	*x = CallHistoryRequest{}
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7091,7 +7560,7 @@ func (x *CallHistoryRequest) String() string {
 func (*CallHistoryRequest) ProtoMessage() {}
 
 func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7104,7 +7573,7 @@ func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryRequest.ProtoReflect.Descriptor instead.
 func (*CallHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{89}
+	return file_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *CallHistoryRequest) GetRead() *Read {
@@ -7188,7 +7657,7 @@ type CallHistoryResponse struct {
 
 func (x *CallHistoryResponse) Reset() {
 	*x = CallHistoryResponse{}
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7200,7 +7669,7 @@ func (x *CallHistoryResponse) String() string {
 func (*CallHistoryResponse) ProtoMessage() {}
 
 func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7213,7 +7682,7 @@ func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryResponse.ProtoReflect.Descriptor instead.
 func (*CallHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{90}
+	return file_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *CallHistoryResponse) GetApplied() *Applied {
@@ -7298,7 +7767,7 @@ type HistoryCoverage struct {
 
 func (x *HistoryCoverage) Reset() {
 	*x = HistoryCoverage{}
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7310,7 +7779,7 @@ func (x *HistoryCoverage) String() string {
 func (*HistoryCoverage) ProtoMessage() {}
 
 func (x *HistoryCoverage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7323,7 +7792,7 @@ func (x *HistoryCoverage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryCoverage.ProtoReflect.Descriptor instead.
 func (*HistoryCoverage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{91}
+	return file_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *HistoryCoverage) GetCountedFromMs() int64 {
@@ -7359,7 +7828,7 @@ type HistoryGap struct {
 
 func (x *HistoryGap) Reset() {
 	*x = HistoryGap{}
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7371,7 +7840,7 @@ func (x *HistoryGap) String() string {
 func (*HistoryGap) ProtoMessage() {}
 
 func (x *HistoryGap) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7384,7 +7853,7 @@ func (x *HistoryGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryGap.ProtoReflect.Descriptor instead.
 func (*HistoryGap) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{92}
+	return file_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *HistoryGap) GetSwitch() string {
@@ -7446,7 +7915,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7458,7 +7927,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7471,7 +7940,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{93}
+	return file_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *EndedCall) GetId() uint64 {
@@ -7648,7 +8117,7 @@ type EraseCallsRequest struct {
 
 func (x *EraseCallsRequest) Reset() {
 	*x = EraseCallsRequest{}
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7660,7 +8129,7 @@ func (x *EraseCallsRequest) String() string {
 func (*EraseCallsRequest) ProtoMessage() {}
 
 func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7673,7 +8142,7 @@ func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsRequest.ProtoReflect.Descriptor instead.
 func (*EraseCallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{94}
+	return file_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *EraseCallsRequest) GetNumber() string {
@@ -7716,7 +8185,7 @@ type EraseCallsResponse struct {
 
 func (x *EraseCallsResponse) Reset() {
 	*x = EraseCallsResponse{}
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7728,7 +8197,7 @@ func (x *EraseCallsResponse) String() string {
 func (*EraseCallsResponse) ProtoMessage() {}
 
 func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7741,7 +8210,7 @@ func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsResponse.ProtoReflect.Descriptor instead.
 func (*EraseCallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{95}
+	return file_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *EraseCallsResponse) GetCalls() uint32 {
@@ -7781,7 +8250,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7793,7 +8262,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7806,7 +8275,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{96}
+	return file_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -7829,7 +8298,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7841,7 +8310,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7854,7 +8323,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{97}
+	return file_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *BackupPart) GetHeader() *BackupHeader {
@@ -7892,7 +8361,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7904,7 +8373,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7917,7 +8386,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{98}
+	return file_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *BackupHeader) GetLevel() uint32 {
@@ -7976,7 +8445,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_api_proto_msgTypes[99]
+	mi := &file_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7988,7 +8457,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[99]
+	mi := &file_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8001,7 +8470,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{99}
+	return file_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RestoreRequest) GetLevel() uint32 {
@@ -8049,7 +8518,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_api_proto_msgTypes[100]
+	mi := &file_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8061,7 +8530,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[100]
+	mi := &file_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8074,7 +8543,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{100}
+	return file_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *RestoreResponse) GetCalls() uint32 {
@@ -8102,7 +8571,7 @@ type RestoredToken struct {
 
 func (x *RestoredToken) Reset() {
 	*x = RestoredToken{}
-	mi := &file_api_proto_msgTypes[101]
+	mi := &file_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8114,7 +8583,7 @@ func (x *RestoredToken) String() string {
 func (*RestoredToken) ProtoMessage() {}
 
 func (x *RestoredToken) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[101]
+	mi := &file_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8127,7 +8596,7 @@ func (x *RestoredToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoredToken.ProtoReflect.Descriptor instead.
 func (*RestoredToken) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{101}
+	return file_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RestoredToken) GetName() string {
@@ -8164,7 +8633,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[102]
+	mi := &file_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8176,7 +8645,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[102]
+	mi := &file_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8189,7 +8658,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{102}
+	return file_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -8229,7 +8698,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[103]
+	mi := &file_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8241,7 +8710,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[103]
+	mi := &file_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8254,7 +8723,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{103}
+	return file_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -8277,7 +8746,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[104]
+	mi := &file_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8289,7 +8758,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[104]
+	mi := &file_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8302,7 +8771,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{104}
+	return file_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -8351,7 +8820,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[105]
+	mi := &file_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8363,7 +8832,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[105]
+	mi := &file_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8376,7 +8845,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{105}
+	return file_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -8405,7 +8874,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[106]
+	mi := &file_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8417,7 +8886,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[106]
+	mi := &file_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8430,7 +8899,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{106}
+	return file_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -8484,7 +8953,7 @@ const file_api_proto_rawDesc = "" +
 	"\x06island\x18\t \x01(\bR\x06island\";\n" +
 	"\rStatusRequest\x12\x14\n" +
 	"\x05local\x18\x01 \x01(\bR\x05local\x12\x14\n" +
-	"\x05probe\x18\x02 \x01(\bR\x05probe\"\xc9\x05\n" +
+	"\x05probe\x18\x02 \x01(\bR\x05probe\"\xe3\x05\n" +
 	"\x0eStatusResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12%\n" +
@@ -8506,7 +8975,8 @@ const file_api_proto_rawDesc = "" +
 	"\x05links\x18\x11 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\x12\x1f\n" +
 	"\vedge_health\x18\x1e \x01(\tR\n" +
 	"edgeHealth\x125\n" +
-	"\bsurvival\x18\x1f \x01(\v2\x19.holdline.api.v1.SurvivalR\bsurvival\"i\n" +
+	"\bsurvival\x18\x1f \x01(\v2\x19.holdline.api.v1.SurvivalR\bsurvival\x12\x18\n" +
+	"\astreams\x18( \x01(\x04R\astreams\"i\n" +
 	"\bSurvival\x12\x1a\n" +
 	"\bsurvives\x18\x01 \x01(\bR\bsurvives\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12-\n" +
@@ -8766,7 +9236,7 @@ const file_api_proto_rawDesc = "" +
 	"\x0fDevicesResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x125\n" +
 	"\adevices\x18\x02 \x03(\v2\x1b.holdline.api.v1.DeviceInfoR\adevices\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\tR\x04next\"\x91\x06\n" +
+	"\x04next\x18\x03 \x01(\tR\x04next\"\xb4\x06\n" +
 	"\n" +
 	"DeviceInfo\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
@@ -8798,7 +9268,8 @@ const file_api_proto_rawDesc = "" +
 	"\tsigned_on\x18\x17 \x03(\v2\x1b.holdline.api.v1.SignOnInfoR\bsignedOn\x12\x1f\n" +
 	"\vout_because\x18\x18 \x01(\tR\n" +
 	"outBecause\x12\x17\n" +
-	"\auser_id\x18A \x01(\tR\x06userId\"I\n" +
+	"\auser_id\x18A \x01(\tR\x06userId\x12!\n" +
+	"\fdisplay_name\x18B \x01(\tR\vdisplayName\"I\n" +
 	"\n" +
 	"SignOnInfo\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x12\n" +
@@ -8860,7 +9331,38 @@ const file_api_proto_rawDesc = "" +
 	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\"X\n" +
 	"\x0eExportResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"T\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"*\n" +
+	"\x12ListClientsRequest\x12\x14\n" +
+	"\x05local\x18\x01 \x01(\bR\x05local\"\xa2\x01\n" +
+	"\x13ListClientsResponse\x122\n" +
+	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x125\n" +
+	"\aclients\x18\x02 \x03(\v2\x1b.holdline.api.v1.ClientInfoR\aclients\x12 \n" +
+	"\vunreachable\x18\x03 \x03(\tR\vunreachable\"\xd2\x02\n" +
+	"\n" +
+	"ClientInfo\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"configured\x18\x02 \x01(\bR\n" +
+	"configured\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\x12\x12\n" +
+	"\x04peer\x18\x06 \x01(\tR\x04peer\x12 \n" +
+	"\vconnections\x18\a \x01(\rR\vconnections\x12\x10\n" +
+	"\x03lag\x18\b \x01(\x04R\x03lag\x12\x17\n" +
+	"\aseen_ms\x18\t \x01(\x03R\x06seenMs\x12\x1f\n" +
+	"\vrejected_ms\x18\n" +
+	" \x01(\x03R\n" +
+	"rejectedMs\x12\x1c\n" +
+	"\trejection\x18\v \x01(\tR\trejection\x122\n" +
+	"\x06tokens\x18\f \x03(\v2\x1a.holdline.api.v1.TokenInfoR\x06tokens\"B\n" +
+	"\x13RemoveClientRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
+	"\adry_run\x18\x02 \x01(\bR\x06dryRun\"m\n" +
+	"\x14RemoveClientResponse\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
+	"\x0erevoked_tokens\x18\x02 \x03(\tR\rrevokedTokens\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"T\n" +
 	"\x0fSessionsRequest\x12)\n" +
 	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\"\x80\x01\n" +
@@ -9018,7 +9520,13 @@ const file_api_proto_rawDesc = "" +
 	"\x04days\x18\x03 \x01(\rR\x04days\"[\n" +
 	"\x13CreateTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12.\n" +
-	"\x04info\x18\x02 \x01(\v2\x1a.holdline.api.v1.TokenInfoR\x04info\"(\n" +
+	"\x04info\x18\x02 \x01(\v2\x1a.holdline.api.v1.TokenInfoR\x04info\";\n" +
+	"\x11RenewTokenRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04days\x18\x02 \x01(\rR\x04days\"^\n" +
+	"\x12RenewTokenResponse\x12.\n" +
+	"\x04info\x18\x01 \x01(\v2\x1a.holdline.api.v1.TokenInfoR\x04info\x12\x18\n" +
+	"\aalready\x18\x02 \x01(\bR\aalready\"(\n" +
 	"\x12RevokeTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\")\n" +
 	"\x13RevokeTokenResponse\x12\x12\n" +
@@ -9222,7 +9730,12 @@ const file_api_proto_rawDesc = "" +
 	"\x05Debug\x12\x1d.holdline.api.v1.DebugRequest\x1a\x1a.holdline.api.v1.DebugFile0\x012`\n" +
 	"\aRecords\x12U\n" +
 	"\n" +
-	"EraseCalls\x12\".holdline.api.v1.EraseCallsRequest\x1a#.holdline.api.v1.EraseCallsResponse2\xa0\x01\n" +
+	"EraseCalls\x12\".holdline.api.v1.EraseCallsRequest\x1a#.holdline.api.v1.EraseCallsResponse2\x97\x02\n" +
+	"\aClients\x12X\n" +
+	"\vListClients\x12#.holdline.api.v1.ListClientsRequest\x1a$.holdline.api.v1.ListClientsResponse\x12[\n" +
+	"\fRemoveClient\x12$.holdline.api.v1.RemoveClientRequest\x1a%.holdline.api.v1.RemoveClientResponse\x12U\n" +
+	"\n" +
+	"RenewToken\x12\".holdline.api.v1.RenewTokenRequest\x1a#.holdline.api.v1.RenewTokenResponse2\xa0\x01\n" +
 	"\aBackups\x12G\n" +
 	"\x06Backup\x12\x1e.holdline.api.v1.BackupRequest\x1a\x1b.holdline.api.v1.BackupPart0\x01\x12L\n" +
 	"\aRestore\x12\x1f.holdline.api.v1.RestoreRequest\x1a .holdline.api.v1.RestoreResponseB2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
@@ -9240,7 +9753,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 107)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 114)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -9301,55 +9814,62 @@ var file_api_proto_goTypes = []any{
 	(*SetupChange)(nil),            // 56: holdline.api.v1.SetupChange
 	(*ExportRequest)(nil),          // 57: holdline.api.v1.ExportRequest
 	(*ExportResponse)(nil),         // 58: holdline.api.v1.ExportResponse
-	(*SessionsRequest)(nil),        // 59: holdline.api.v1.SessionsRequest
-	(*SessionsResponse)(nil),       // 60: holdline.api.v1.SessionsResponse
-	(*SessionInfo)(nil),            // 61: holdline.api.v1.SessionInfo
-	(*SitesRequest)(nil),           // 62: holdline.api.v1.SitesRequest
-	(*SitesResponse)(nil),          // 63: holdline.api.v1.SitesResponse
-	(*SiteInfo)(nil),               // 64: holdline.api.v1.SiteInfo
-	(*MonitorsRequest)(nil),        // 65: holdline.api.v1.MonitorsRequest
-	(*MonitorsResponse)(nil),       // 66: holdline.api.v1.MonitorsResponse
-	(*MonitorInfo)(nil),            // 67: holdline.api.v1.MonitorInfo
-	(*IntentsRequest)(nil),         // 68: holdline.api.v1.IntentsRequest
-	(*IntentsResponse)(nil),        // 69: holdline.api.v1.IntentsResponse
-	(*IntentInfo)(nil),             // 70: holdline.api.v1.IntentInfo
-	(*ResyncRequest)(nil),          // 71: holdline.api.v1.ResyncRequest
-	(*ResyncProgress)(nil),         // 72: holdline.api.v1.ResyncProgress
-	(*WatchRequest)(nil),           // 73: holdline.api.v1.WatchRequest
-	(*WatchEvent)(nil),             // 74: holdline.api.v1.WatchEvent
-	(*EventParty)(nil),             // 75: holdline.api.v1.EventParty
-	(*ActionsRequest)(nil),         // 76: holdline.api.v1.ActionsRequest
-	(*ActionInfo)(nil),             // 77: holdline.api.v1.ActionInfo
-	(*TokensRequest)(nil),          // 78: holdline.api.v1.TokensRequest
-	(*TokensResponse)(nil),         // 79: holdline.api.v1.TokensResponse
-	(*TokenInfo)(nil),              // 80: holdline.api.v1.TokenInfo
-	(*CreateTokenRequest)(nil),     // 81: holdline.api.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),    // 82: holdline.api.v1.CreateTokenResponse
-	(*RevokeTokenRequest)(nil),     // 83: holdline.api.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),    // 84: holdline.api.v1.RevokeTokenResponse
-	(*TraceRequest)(nil),           // 85: holdline.api.v1.TraceRequest
-	(*TraceResponse)(nil),          // 86: holdline.api.v1.TraceResponse
-	(*TraceNode)(nil),              // 87: holdline.api.v1.TraceNode
-	(*TraceMessage)(nil),           // 88: holdline.api.v1.TraceMessage
-	(*TraceField)(nil),             // 89: holdline.api.v1.TraceField
-	(*CallHistoryRequest)(nil),     // 90: holdline.api.v1.CallHistoryRequest
-	(*CallHistoryResponse)(nil),    // 91: holdline.api.v1.CallHistoryResponse
-	(*HistoryCoverage)(nil),        // 92: holdline.api.v1.HistoryCoverage
-	(*HistoryGap)(nil),             // 93: holdline.api.v1.HistoryGap
-	(*EndedCall)(nil),              // 94: holdline.api.v1.EndedCall
-	(*EraseCallsRequest)(nil),      // 95: holdline.api.v1.EraseCallsRequest
-	(*EraseCallsResponse)(nil),     // 96: holdline.api.v1.EraseCallsResponse
-	(*BackupRequest)(nil),          // 97: holdline.api.v1.BackupRequest
-	(*BackupPart)(nil),             // 98: holdline.api.v1.BackupPart
-	(*BackupHeader)(nil),           // 99: holdline.api.v1.BackupHeader
-	(*RestoreRequest)(nil),         // 100: holdline.api.v1.RestoreRequest
-	(*RestoreResponse)(nil),        // 101: holdline.api.v1.RestoreResponse
-	(*RestoredToken)(nil),          // 102: holdline.api.v1.RestoredToken
-	(*LogLevelRequest)(nil),        // 103: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 104: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 105: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 106: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 107: holdline.api.v1.DebugFile
+	(*ListClientsRequest)(nil),     // 59: holdline.api.v1.ListClientsRequest
+	(*ListClientsResponse)(nil),    // 60: holdline.api.v1.ListClientsResponse
+	(*ClientInfo)(nil),             // 61: holdline.api.v1.ClientInfo
+	(*RemoveClientRequest)(nil),    // 62: holdline.api.v1.RemoveClientRequest
+	(*RemoveClientResponse)(nil),   // 63: holdline.api.v1.RemoveClientResponse
+	(*SessionsRequest)(nil),        // 64: holdline.api.v1.SessionsRequest
+	(*SessionsResponse)(nil),       // 65: holdline.api.v1.SessionsResponse
+	(*SessionInfo)(nil),            // 66: holdline.api.v1.SessionInfo
+	(*SitesRequest)(nil),           // 67: holdline.api.v1.SitesRequest
+	(*SitesResponse)(nil),          // 68: holdline.api.v1.SitesResponse
+	(*SiteInfo)(nil),               // 69: holdline.api.v1.SiteInfo
+	(*MonitorsRequest)(nil),        // 70: holdline.api.v1.MonitorsRequest
+	(*MonitorsResponse)(nil),       // 71: holdline.api.v1.MonitorsResponse
+	(*MonitorInfo)(nil),            // 72: holdline.api.v1.MonitorInfo
+	(*IntentsRequest)(nil),         // 73: holdline.api.v1.IntentsRequest
+	(*IntentsResponse)(nil),        // 74: holdline.api.v1.IntentsResponse
+	(*IntentInfo)(nil),             // 75: holdline.api.v1.IntentInfo
+	(*ResyncRequest)(nil),          // 76: holdline.api.v1.ResyncRequest
+	(*ResyncProgress)(nil),         // 77: holdline.api.v1.ResyncProgress
+	(*WatchRequest)(nil),           // 78: holdline.api.v1.WatchRequest
+	(*WatchEvent)(nil),             // 79: holdline.api.v1.WatchEvent
+	(*EventParty)(nil),             // 80: holdline.api.v1.EventParty
+	(*ActionsRequest)(nil),         // 81: holdline.api.v1.ActionsRequest
+	(*ActionInfo)(nil),             // 82: holdline.api.v1.ActionInfo
+	(*TokensRequest)(nil),          // 83: holdline.api.v1.TokensRequest
+	(*TokensResponse)(nil),         // 84: holdline.api.v1.TokensResponse
+	(*TokenInfo)(nil),              // 85: holdline.api.v1.TokenInfo
+	(*CreateTokenRequest)(nil),     // 86: holdline.api.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),    // 87: holdline.api.v1.CreateTokenResponse
+	(*RenewTokenRequest)(nil),      // 88: holdline.api.v1.RenewTokenRequest
+	(*RenewTokenResponse)(nil),     // 89: holdline.api.v1.RenewTokenResponse
+	(*RevokeTokenRequest)(nil),     // 90: holdline.api.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),    // 91: holdline.api.v1.RevokeTokenResponse
+	(*TraceRequest)(nil),           // 92: holdline.api.v1.TraceRequest
+	(*TraceResponse)(nil),          // 93: holdline.api.v1.TraceResponse
+	(*TraceNode)(nil),              // 94: holdline.api.v1.TraceNode
+	(*TraceMessage)(nil),           // 95: holdline.api.v1.TraceMessage
+	(*TraceField)(nil),             // 96: holdline.api.v1.TraceField
+	(*CallHistoryRequest)(nil),     // 97: holdline.api.v1.CallHistoryRequest
+	(*CallHistoryResponse)(nil),    // 98: holdline.api.v1.CallHistoryResponse
+	(*HistoryCoverage)(nil),        // 99: holdline.api.v1.HistoryCoverage
+	(*HistoryGap)(nil),             // 100: holdline.api.v1.HistoryGap
+	(*EndedCall)(nil),              // 101: holdline.api.v1.EndedCall
+	(*EraseCallsRequest)(nil),      // 102: holdline.api.v1.EraseCallsRequest
+	(*EraseCallsResponse)(nil),     // 103: holdline.api.v1.EraseCallsResponse
+	(*BackupRequest)(nil),          // 104: holdline.api.v1.BackupRequest
+	(*BackupPart)(nil),             // 105: holdline.api.v1.BackupPart
+	(*BackupHeader)(nil),           // 106: holdline.api.v1.BackupHeader
+	(*RestoreRequest)(nil),         // 107: holdline.api.v1.RestoreRequest
+	(*RestoreResponse)(nil),        // 108: holdline.api.v1.RestoreResponse
+	(*RestoredToken)(nil),          // 109: holdline.api.v1.RestoredToken
+	(*LogLevelRequest)(nil),        // 110: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 111: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 112: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 113: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 114: holdline.api.v1.DebugFile
 }
 var file_api_proto_depIdxs = []int32{
 	3,   // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
@@ -9394,104 +9914,114 @@ var file_api_proto_depIdxs = []int32{
 	56,  // 39: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
 	2,   // 40: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
 	3,   // 41: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
-	2,   // 42: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 43: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
-	61,  // 44: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
-	2,   // 45: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 46: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
-	64,  // 47: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
-	2,   // 48: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 49: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
-	67,  // 50: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
-	2,   // 51: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 52: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
-	70,  // 53: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
-	75,  // 54: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
-	3,   // 55: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
-	80,  // 56: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
-	80,  // 57: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	87,  // 58: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
-	88,  // 59: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
-	89,  // 60: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
-	2,   // 61: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 62: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
-	94,  // 63: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
-	74,  // 64: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
-	92,  // 65: holdline.api.v1.CallHistoryResponse.coverage:type_name -> holdline.api.v1.HistoryCoverage
-	93,  // 66: holdline.api.v1.HistoryCoverage.gaps:type_name -> holdline.api.v1.HistoryGap
-	40,  // 67: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	99,  // 68: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
-	102, // 69: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
-	105, // 70: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	4,   // 71: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	13,  // 72: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	16,  // 73: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	18,  // 74: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	20,  // 75: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	22,  // 76: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	27,  // 77: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	30,  // 78: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	34,  // 79: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	36,  // 80: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	42,  // 81: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	48,  // 82: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	52,  // 83: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	59,  // 84: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	62,  // 85: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	65,  // 86: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	68,  // 87: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	54,  // 88: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	57,  // 89: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	71,  // 90: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	73,  // 91: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	76,  // 92: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	78,  // 93: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	81,  // 94: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	83,  // 95: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	85,  // 96: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	90,  // 97: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	103, // 98: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	106, // 99: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	95,  // 100: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
-	97,  // 101: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
-	100, // 102: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
-	5,   // 103: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	14,  // 104: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	17,  // 105: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	19,  // 106: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	21,  // 107: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	23,  // 108: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	28,  // 109: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	31,  // 110: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	35,  // 111: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	37,  // 112: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	43,  // 113: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	50,  // 114: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	53,  // 115: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	60,  // 116: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	63,  // 117: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	66,  // 118: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	69,  // 119: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	55,  // 120: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	58,  // 121: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	72,  // 122: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	74,  // 123: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	77,  // 124: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	79,  // 125: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	82,  // 126: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	84,  // 127: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	86,  // 128: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	91,  // 129: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	104, // 130: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	107, // 131: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	96,  // 132: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	98,  // 133: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
-	101, // 134: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
-	103, // [103:135] is the sub-list for method output_type
-	71,  // [71:103] is the sub-list for method input_type
-	71,  // [71:71] is the sub-list for extension type_name
-	71,  // [71:71] is the sub-list for extension extendee
-	0,   // [0:71] is the sub-list for field type_name
+	3,   // 42: holdline.api.v1.ListClientsResponse.applied:type_name -> holdline.api.v1.Applied
+	61,  // 43: holdline.api.v1.ListClientsResponse.clients:type_name -> holdline.api.v1.ClientInfo
+	85,  // 44: holdline.api.v1.ClientInfo.tokens:type_name -> holdline.api.v1.TokenInfo
+	2,   // 45: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 46: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
+	66,  // 47: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
+	2,   // 48: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 49: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
+	69,  // 50: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
+	2,   // 51: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 52: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
+	72,  // 53: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
+	2,   // 54: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 55: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
+	75,  // 56: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
+	80,  // 57: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
+	3,   // 58: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
+	85,  // 59: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
+	85,  // 60: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	85,  // 61: holdline.api.v1.RenewTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	94,  // 62: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
+	95,  // 63: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
+	96,  // 64: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
+	2,   // 65: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 66: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
+	101, // 67: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
+	79,  // 68: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
+	99,  // 69: holdline.api.v1.CallHistoryResponse.coverage:type_name -> holdline.api.v1.HistoryCoverage
+	100, // 70: holdline.api.v1.HistoryCoverage.gaps:type_name -> holdline.api.v1.HistoryGap
+	40,  // 71: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
+	106, // 72: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
+	109, // 73: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
+	112, // 74: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	4,   // 75: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	13,  // 76: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	16,  // 77: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	18,  // 78: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	20,  // 79: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	22,  // 80: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	27,  // 81: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	30,  // 82: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	34,  // 83: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	36,  // 84: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	42,  // 85: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	48,  // 86: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	52,  // 87: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	64,  // 88: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	67,  // 89: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	70,  // 90: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	73,  // 91: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	54,  // 92: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	57,  // 93: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	76,  // 94: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	78,  // 95: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	81,  // 96: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	83,  // 97: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	86,  // 98: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	90,  // 99: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	92,  // 100: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	97,  // 101: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	110, // 102: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	113, // 103: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	102, // 104: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
+	59,  // 105: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
+	62,  // 106: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
+	88,  // 107: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
+	104, // 108: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
+	107, // 109: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
+	5,   // 110: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	14,  // 111: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	17,  // 112: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	19,  // 113: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	21,  // 114: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	23,  // 115: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	28,  // 116: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	31,  // 117: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	35,  // 118: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	37,  // 119: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	43,  // 120: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	50,  // 121: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	53,  // 122: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	65,  // 123: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	68,  // 124: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	71,  // 125: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	74,  // 126: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	55,  // 127: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	58,  // 128: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	77,  // 129: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	79,  // 130: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	82,  // 131: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	84,  // 132: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	87,  // 133: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	91,  // 134: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	93,  // 135: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	98,  // 136: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	111, // 137: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	114, // 138: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	103, // 139: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	60,  // 140: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
+	63,  // 141: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
+	89,  // 142: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
+	105, // 143: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
+	108, // 144: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
+	110, // [110:145] is the sub-list for method output_type
+	75,  // [75:110] is the sub-list for method input_type
+	75,  // [75:75] is the sub-list for extension type_name
+	75,  // [75:75] is the sub-list for extension extendee
+	0,   // [0:75] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -9505,9 +10035,9 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   107,
+			NumMessages:   114,
 			NumExtensions: 0,
-			NumServices:   3,
+			NumServices:   4,
 		},
 		GoTypes:           file_api_proto_goTypes,
 		DependencyIndexes: file_api_proto_depIdxs,

@@ -25,6 +25,8 @@ const (
 	OperatorName = "holdline.api.v1.Operator"
 	// RecordsName is the fully-qualified name of the Records service.
 	RecordsName = "holdline.api.v1.Records"
+	// ClientsName is the fully-qualified name of the Clients service.
+	ClientsName = "holdline.api.v1.Clients"
 	// BackupsName is the fully-qualified name of the Backups service.
 	BackupsName = "holdline.api.v1.Backups"
 )
@@ -97,6 +99,12 @@ const (
 	OperatorDebugProcedure = "/holdline.api.v1.Operator/Debug"
 	// RecordsEraseCallsProcedure is the fully-qualified name of the Records's EraseCalls RPC.
 	RecordsEraseCallsProcedure = "/holdline.api.v1.Records/EraseCalls"
+	// ClientsListClientsProcedure is the fully-qualified name of the Clients's ListClients RPC.
+	ClientsListClientsProcedure = "/holdline.api.v1.Clients/ListClients"
+	// ClientsRemoveClientProcedure is the fully-qualified name of the Clients's RemoveClient RPC.
+	ClientsRemoveClientProcedure = "/holdline.api.v1.Clients/RemoveClient"
+	// ClientsRenewTokenProcedure is the fully-qualified name of the Clients's RenewToken RPC.
+	ClientsRenewTokenProcedure = "/holdline.api.v1.Clients/RenewToken"
 	// BackupsBackupProcedure is the fully-qualified name of the Backups's Backup RPC.
 	BackupsBackupProcedure = "/holdline.api.v1.Backups/Backup"
 	// BackupsRestoreProcedure is the fully-qualified name of the Backups's Restore RPC.
@@ -969,6 +977,128 @@ type UnimplementedRecordsHandler struct{}
 
 func (UnimplementedRecordsHandler) EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Records.EraseCalls is not implemented"))
+}
+
+// ClientsClient is a client for the holdline.api.v1.Clients service.
+type ClientsClient interface {
+	ListClients(context.Context, *connect.Request[apipb.ListClientsRequest]) (*connect.Response[apipb.ListClientsResponse], error)
+	RemoveClient(context.Context, *connect.Request[apipb.RemoveClientRequest]) (*connect.Response[apipb.RemoveClientResponse], error)
+	RenewToken(context.Context, *connect.Request[apipb.RenewTokenRequest]) (*connect.Response[apipb.RenewTokenResponse], error)
+}
+
+// NewClientsClient constructs a client for the holdline.api.v1.Clients service. By default, it uses
+// the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
+// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
+// connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewClientsClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ClientsClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	clientsMethods := apipb.File_api_proto.Services().ByName("Clients").Methods()
+	return &clientsClient{
+		listClients: connect.NewClient[apipb.ListClientsRequest, apipb.ListClientsResponse](
+			httpClient,
+			baseURL+ClientsListClientsProcedure,
+			connect.WithSchema(clientsMethods.ByName("ListClients")),
+			connect.WithClientOptions(opts...),
+		),
+		removeClient: connect.NewClient[apipb.RemoveClientRequest, apipb.RemoveClientResponse](
+			httpClient,
+			baseURL+ClientsRemoveClientProcedure,
+			connect.WithSchema(clientsMethods.ByName("RemoveClient")),
+			connect.WithClientOptions(opts...),
+		),
+		renewToken: connect.NewClient[apipb.RenewTokenRequest, apipb.RenewTokenResponse](
+			httpClient,
+			baseURL+ClientsRenewTokenProcedure,
+			connect.WithSchema(clientsMethods.ByName("RenewToken")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// clientsClient implements ClientsClient.
+type clientsClient struct {
+	listClients  *connect.Client[apipb.ListClientsRequest, apipb.ListClientsResponse]
+	removeClient *connect.Client[apipb.RemoveClientRequest, apipb.RemoveClientResponse]
+	renewToken   *connect.Client[apipb.RenewTokenRequest, apipb.RenewTokenResponse]
+}
+
+// ListClients calls holdline.api.v1.Clients.ListClients.
+func (c *clientsClient) ListClients(ctx context.Context, req *connect.Request[apipb.ListClientsRequest]) (*connect.Response[apipb.ListClientsResponse], error) {
+	return c.listClients.CallUnary(ctx, req)
+}
+
+// RemoveClient calls holdline.api.v1.Clients.RemoveClient.
+func (c *clientsClient) RemoveClient(ctx context.Context, req *connect.Request[apipb.RemoveClientRequest]) (*connect.Response[apipb.RemoveClientResponse], error) {
+	return c.removeClient.CallUnary(ctx, req)
+}
+
+// RenewToken calls holdline.api.v1.Clients.RenewToken.
+func (c *clientsClient) RenewToken(ctx context.Context, req *connect.Request[apipb.RenewTokenRequest]) (*connect.Response[apipb.RenewTokenResponse], error) {
+	return c.renewToken.CallUnary(ctx, req)
+}
+
+// ClientsHandler is an implementation of the holdline.api.v1.Clients service.
+type ClientsHandler interface {
+	ListClients(context.Context, *connect.Request[apipb.ListClientsRequest]) (*connect.Response[apipb.ListClientsResponse], error)
+	RemoveClient(context.Context, *connect.Request[apipb.RemoveClientRequest]) (*connect.Response[apipb.RemoveClientResponse], error)
+	RenewToken(context.Context, *connect.Request[apipb.RenewTokenRequest]) (*connect.Response[apipb.RenewTokenResponse], error)
+}
+
+// NewClientsHandler builds an HTTP handler from the service implementation. It returns the path on
+// which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewClientsHandler(svc ClientsHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	clientsMethods := apipb.File_api_proto.Services().ByName("Clients").Methods()
+	clientsListClientsHandler := connect.NewUnaryHandler(
+		ClientsListClientsProcedure,
+		svc.ListClients,
+		connect.WithSchema(clientsMethods.ByName("ListClients")),
+		connect.WithHandlerOptions(opts...),
+	)
+	clientsRemoveClientHandler := connect.NewUnaryHandler(
+		ClientsRemoveClientProcedure,
+		svc.RemoveClient,
+		connect.WithSchema(clientsMethods.ByName("RemoveClient")),
+		connect.WithHandlerOptions(opts...),
+	)
+	clientsRenewTokenHandler := connect.NewUnaryHandler(
+		ClientsRenewTokenProcedure,
+		svc.RenewToken,
+		connect.WithSchema(clientsMethods.ByName("RenewToken")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/holdline.api.v1.Clients/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case ClientsListClientsProcedure:
+			clientsListClientsHandler.ServeHTTP(w, r)
+		case ClientsRemoveClientProcedure:
+			clientsRemoveClientHandler.ServeHTTP(w, r)
+		case ClientsRenewTokenProcedure:
+			clientsRenewTokenHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedClientsHandler returns CodeUnimplemented from all methods.
+type UnimplementedClientsHandler struct{}
+
+func (UnimplementedClientsHandler) ListClients(context.Context, *connect.Request[apipb.ListClientsRequest]) (*connect.Response[apipb.ListClientsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Clients.ListClients is not implemented"))
+}
+
+func (UnimplementedClientsHandler) RemoveClient(context.Context, *connect.Request[apipb.RemoveClientRequest]) (*connect.Response[apipb.RemoveClientResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Clients.RemoveClient is not implemented"))
+}
+
+func (UnimplementedClientsHandler) RenewToken(context.Context, *connect.Request[apipb.RenewTokenRequest]) (*connect.Response[apipb.RenewTokenResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Clients.RenewToken is not implemented"))
 }
 
 // BackupsClient is a client for the holdline.api.v1.Backups service.
