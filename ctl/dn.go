@@ -69,14 +69,14 @@ func (c *cmd) devices(ctx context.Context, q *apipb.DevicesRequest, at *applied)
 
 func dnList(ctx context.Context, c *cmd) error {
 	v := &listing[*apipb.DeviceInfo]{
-		name: "devices", titles: "DN SWITCH KIND SERVICE SITE AGENTS DND FORWARD CALLS MONITORS UPSTREAM VERIFIED",
+		name: "devices", titles: "DN SWITCH KIND SERVICE SITE AGENTS DND FORWARD CALLS MONITORS UPSTREAM VERIFIED NAME",
 		row: func(d *apipb.DeviceInfo, _ when) []string {
 			dnd := ""
 			if d.Dnd {
 				dnd = "yes"
 			}
 			return []string{d.Id, d.Switch, d.Kind, d.Service, d.Owner, agentsOf(d), dnd, forwardingOf(d), callsOf(d), number(d.Monitors),
-				upstreamOf(d), yesNo(d.Verified)}
+				upstreamOf(d), yesNo(d.Verified), d.DisplayName}
 		},
 	}
 	return showPages(c, v, c.devices(ctx, &apipb.DevicesRequest{Read: c.read(), Switch: c.String("switch"), Site: c.String("site"), State: c.String("state")}, &v.applied))
@@ -137,6 +137,7 @@ func (c *cmd) theSwitch(ctx context.Context) (string, error) {
 func wholeDevice(s *screen, d *apipb.DeviceInfo, now when) {
 	s.pairs(
 		"dn", d.Id,
+		"display name", d.DisplayName,
 		"switch", d.Switch,
 		"kind", d.Kind,
 		"provisioned", yesNo(d.Provisioned),

@@ -62,6 +62,9 @@ func readCell(column, cell string) ([]string, error) {
 	if cell == "" {
 		return nil, nil
 	}
+	if column == "display_name" && !literal { // free text, which may look like a formula or wrap in its cell
+		return []string{strings.Join(strings.FieldsFunc(cell, unicode.IsControl), " ")}, nil
+	}
 	isNumber := !literal && slices.Contains(numberColumns, column)
 	if !literal {
 		if numberSigned.MatchString(cell) { // a spreadsheet turns a typed +49 into =+49

@@ -15,7 +15,10 @@ import (
 
 // columns are those of the CSV file, in the order that export writes: fields of the
 // API's DeviceInfo, texts or lists of texts.
-var columns = []string{"switch", "id", "kind", "aliases", "service_from", "site", "default_route", "owner_clients", "further_routes", "dialled_as", "user_id"}
+var columns = []string{"switch", "id", "kind", "aliases", "service_from", "site", "default_route", "owner_clients", "further_routes", "dialled_as", "user_id", "display_name"}
+
+// optionalColumns are exported only if a DN uses them, because earlier releases do not know them.
+var optionalColumns = []string{"user_id", "display_name"}
 
 // keywords are the values of the columns that take only some. The first is the default.
 var keywords = map[string][]string{
@@ -50,8 +53,16 @@ func cellOf(d *apipb.DeviceInfo, column string) string {
 	return valuesOf(d, column)[0]
 }
 
+// usedColumns returns some columns without the optional ones that no device uses.
+func usedColumns(columns []string, devices []*apipb.DeviceInfo) []string {
+	return slices.DeleteFunc(slices.Clone(columns), func(column string) bool {
+		uses := func(d *apipb.DeviceInfo) bool { return cellOf(d, column) != "" }
+		return slices.Contains(optionalColumns, column) && !slices.ContainsFunc(devices, uses)
+	})
+}
+
 // cellsOf is a device's row in an export.
-func cellsOf(d *apipb.DeviceInfo, forSpreadsheet bool) []string {
+func cellsOf(d *apipb.DeviceInfo, columns []string, forSpreadsheet bool) []string {
 	return each(columns, func(c string) string { return writeCell(c, valuesOf(d, c), forSpreadsheet) })
 }
 

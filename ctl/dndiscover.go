@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdline/holdline/transport/ami"
 	"github.com/holdline/holdline/transport/ami/inventory"
+	"github.com/holdline/holdline/transport/api/apipb"
 	esl "github.com/holdline/holdline/transport/esl/inventory"
 	"github.com/holdline/holdline/transport/textfile"
 	"github.com/holdline/holdline/transport/tlsfiles"
@@ -139,7 +140,7 @@ func (c *cmd) freeswitchDevices(ctx context.Context, password string) (devices [
 		c.warn([]string{"linkctl: warning: no queues are listed, because FreeSWITCH has not loaded mod_callcenter"})
 	}
 	for _, number := range t.Stations {
-		devices = append(devices, inventory.Device{Number: number, Kind: "station"})
+		devices = append(devices, inventory.Device{Number: number, Kind: "station", DisplayName: t.DisplayNames[number]})
 	}
 	for _, name := range t.Queues {
 		devices = append(devices, inventory.Device{Number: name, Kind: "acd"})
@@ -149,11 +150,13 @@ func (c *cmd) freeswitchDevices(ctx context.Context, password string) (devices [
 
 // deviceTable makes the CSV table of a switch's devices.
 func deviceTable(sw string, devices []inventory.Device) [][]string {
-	table := [][]string{columns[:4]}
-	for _, d := range devices {
-		table = append(table, []string{
-			writeCell("switch", []string{sw}, false), writeCell("id", []string{d.Number}, false), d.Kind, writeCell("aliases", d.Aliases, false),
-		})
+	rows := each(devices, func(d inventory.Device) *apipb.DeviceInfo {
+		return &apipb.DeviceInfo{Switch: sw, Id: d.Number, Kind: d.Kind, Aliases: d.Aliases, DisplayName: d.DisplayName}
+	})
+	written := usedColumns([]string{"switch", "id", "kind", "aliases", "display_name"}, rows)
+	table := [][]string{written}
+	for _, d := range rows {
+		table = append(table, cellsOf(d, written, false))
 	}
 	return table
 }

@@ -99,16 +99,12 @@ func (c *cmd) exportTo(ctx context.Context, w io.Writer) (n int, err error) {
 		// A DN that is not provisioned was only named by the switch.
 		all = append(all, slices.DeleteFunc(page, func(d *apipb.DeviceInfo) bool { return !d.Provisioned })...)
 	}
-	// The last column, user_id, is written only if it is used: earlier releases do not know it.
-	width := len(columns)
-	if !slices.ContainsFunc(all, func(d *apipb.DeviceInfo) bool { return d.UserId != "" }) {
-		width--
-	}
-	if err := out.Write(columns[:width]); err != nil {
+	written := usedColumns(columns, all)
+	if err := out.Write(written); err != nil {
 		return 0, err
 	}
 	for _, d := range all {
-		if err := out.Write(cellsOf(d, forSpreadsheet)[:width]); err != nil {
+		if err := out.Write(cellsOf(d, written, forSpreadsheet)); err != nil {
 			return n, err
 		}
 		n++

@@ -28,6 +28,10 @@ var synonyms = map[string]string{
 	"alias": "aliases", "ownerclient": "owner_clients", "furtherroute": "further_routes", "dialedas": "dialled_as",
 }
 
+// nameTitles may be those of display names, folded. They are no synonyms, because such a column can also
+// hold a login or a device's name.
+var nameTitles = []string{"name", "fullname", "calleridname", "effectivecalleridname"}
+
 // fold makes "Default Route", "defaultRoute" and "default_route" equal.
 func fold(title string) string {
 	return strings.Map(func(r rune) rune {
@@ -189,6 +193,9 @@ func (d *dnReader) noteIgnored() {
 			continue
 		}
 		names = append(names, or(fmt.Sprintf("%.40s", trimCell(title)), fmt.Sprintf("column %d (no title)", i+1)))
+		if slices.Contains(nameTitles, fold(title)) && !slices.Contains(d.order, "display_name") {
+			d.notes = append(d.notes, fmt.Sprintf("to import display names, add --column display_name=%q", trimCell(title)))
+		}
 		for _, c := range columns {
 			_, mapped := d.mapped[c]
 			if !mapped && !slices.Contains(d.order, c) && len(title) < 40 && levenshtein.Distance(fold(title), fold(c), nil) <= 1+len(c)/7 {

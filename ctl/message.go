@@ -33,7 +33,7 @@ var jsonKeys = map[protoreflect.Name]string{
 	"PartyInfo":    "device state since",
 	"CallName":     "link call",
 	"DeviceInfo": "switch id kind provisioned aliases service_from site default_route owner_clients further_routes dialled_as user_id service out_because owner signed_on agents " +
-		"dnd forwarding calls monitors monitored verified refused silent",
+		"dnd forwarding calls monitors monitored verified refused silent display_name",
 	"AgentInfo":    "agent group state pending reason",
 	"ForwardInfo":  "type on destination",
 	"SignOnInfo":   "by site ends",

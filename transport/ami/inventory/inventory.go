@@ -21,6 +21,8 @@ type Device struct {
 	Kind    string   // "station" or "acd"
 	Aliases []string // endpoints that are not named after the number
 	Context string   // of its hint, if it has one
+	// DisplayName is a phone's caller ID name, or else its name as a queue member.
+	DisplayName string
 }
 
 // Read logs in on conn, reads the lists and closes conn. It skips a list whose module is not loaded.
@@ -45,7 +47,8 @@ func Read(ctx context.Context, conn net.Conn, o ami.Options) (rows Lists, err er
 			return nil, fmt.Errorf("%s (the user needs write = reporting): %w", list, err)
 		}
 	}
-	return rows, nil
+	callerIDs, err := readCallerIDs(client, rows)
+	return append(rows, callerIDs...), err
 }
 
 func isExtension(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
@@ -99,8 +102,11 @@ func (rows Lists) Devices() (all []Device) {
 			kinds[queue] = "acd"
 		}
 	}
+	names := rows.names()
 	for _, dn := range slices.Sorted(maps.Keys(kinds)) {
-		all = append(all, Device{dn, kinds[dn], aliases[dn], contexts[dn]})
+		d := Device{Number: dn, Kind: kinds[dn], Aliases: aliases[dn], Context: contexts[dn]}
+		d.DisplayName = names.of(d)
+		all = append(all, d)
 	}
 	return all
 }

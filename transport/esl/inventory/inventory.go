@@ -32,6 +32,8 @@ type Tenant struct {
 	// an agent's contact. All lists are sorted.
 	Stations, Registered, Queues []string
 	Domains                      []string // all that have a station
+	// DisplayNames are the users' effective_caller_id_name, by number.
+	DisplayNames map[string]string
 
 	Version, Core string // of the server
 	FusionPBX     bool   // the server has its scripts
@@ -145,6 +147,7 @@ func (l lists) tenant(o Options) (*Tenant, error) {
 	} else if t.Domain == "" {
 		t.Domain = t.Domains[0]
 	}
+	t.DisplayNames = l.displayNames(t.Domain)
 	t.UserContext = contexts[t.Domain]
 	t.Context = cmp.Or(o.Context, t.UserContext, t.Domain)
 	names := []string{t.Domain}
@@ -159,6 +162,17 @@ func (l lists) tenant(o Options) (*Tenant, error) {
 	}
 	t.Queues = sorted(t.Queues)
 	return t, nil
+}
+
+func (l lists) displayNames(domain string) map[string]string {
+	names := make(map[string]string)
+	for _, row := range l.users {
+		user, name := row["userid"], strings.TrimSpace(row["effective_caller_id_name"])
+		if row["domain"] == domain && name != "" && name != user {
+			names[user] = strings.ToValidUTF8(name, "\uFFFD")
+		}
+	}
+	return names
 }
 
 // Empty returns an error if the lists have nothing of the tenant, as when its domain is misspelt.

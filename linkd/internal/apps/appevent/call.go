@@ -49,10 +49,11 @@ type Call struct {
 
 // Party is a device that is or was in a call.
 type Party struct {
-	Device string `json:"device"`
-	State  string `json:"state"`
-	DN     bool   `json:"dn"`
-	Agent  string `json:"agent,omitempty"`
+	Device      string `json:"device"`
+	State       string `json:"state"`
+	DN          bool   `json:"dn"`
+	Agent       string `json:"agent,omitempty"`
+	DisplayName string `json:"display_name,omitempty"`
 }
 
 // Visit is one stay of a call in a queue.
@@ -136,6 +137,9 @@ func (w Viewer) Call(v *fsm.State, c *fsmpb.CallRecord) *Call {
 		party := Party{Device: name(p.Device), State: partyStates[p.State], DN: p.Dn}
 		if party.Device == p.Device {
 			party.Agent = p.Agent
+		}
+		if p.Dn && party.Device == p.Device { // a pseudonym has no name
+			party.DisplayName = displayName(v, w.Switch, p.Device)
 		}
 		if party.Agent == c.Agent {
 			out.Agent = c.Agent

@@ -69,6 +69,7 @@ func (e *Event) JSON() []byte {
 // Agent is an agent's state at a DN.
 type Agent struct {
 	DN          string       `json:"dn"`
+	DisplayName string       `json:"display_name,omitempty"`
 	Agent       string       `json:"agent,omitempty"`
 	Group       string       `json:"group,omitempty"`
 	State       string       `json:"state"`
@@ -107,7 +108,7 @@ func (w Viewer) Events(v *fsm.State, at Cursor, x *fsmpb.JournalEvent) []*Event 
 		if !w.Has(v, x.Device, x.Agent.AgentId) {
 			return nil
 		}
-		e.Agent = agentOf(w.Switch, x.Device, x.Agent)
+		e.Agent = agentOf(v, w.Switch, x.Device, x.Agent)
 	case e.Type == Reset:
 		e.Reason = ReasonOutage
 	}
@@ -127,8 +128,15 @@ var agentStates = map[fsmpb.AgentState]string{
 	fsmpb.AgentState_AGENT_BUSY: "busy", fsmpb.AgentState_AGENT_WORKING_AFTER_CALL: "wrap_up",
 }
 
-func agentOf(sw, device string, a *fsmpb.Agent) *Agent {
+// displayName is a DN's present name. The journal stores none, so a replayed event has the present one too.
+func displayName(v *fsm.State, sw, dn string) string {
+	d, _ := v.Device(sw, dn)
+	return d.GetDisplayName()
+}
+
+func agentOf(v *fsm.State, sw, device string, a *fsmpb.Agent) *Agent {
 	out := &Agent{Switch: sw, DN: device, Agent: a.AgentId, Group: a.Group, State: "logged_off", Unavailable: a.Unavailable, Since: Time(a.SinceMs), Queues: []Membership{}}
+	out.DisplayName = displayName(v, sw, device)
 	for _, m := range a.Queues {
 		out.Queues = append(out.Queues, Membership{Queue: m.Queue, Paused: m.Paused, Reason: m.Reason})
 	}

@@ -94,7 +94,7 @@ func (w Viewer) loggedOn(v *fsm.State, earlier map[string][]*fsmpb.Agent) []*Age
 		}
 		for _, a := range list {
 			if a.LoggedOn && w.Has(v, d.Id, a.AgentId) {
-				agents = append(agents, agentOf(w.Switch, d.Id, a))
+				agents = append(agents, agentOf(v, w.Switch, d.Id, a))
 			}
 		}
 	}

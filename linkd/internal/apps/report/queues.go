@@ -48,7 +48,8 @@ type Queues struct {
 
 // Queue has the figures of one queue.
 type Queue struct {
-	Name string `json:"queue"`
+	Name        string `json:"queue"`
+	DisplayName string `json:"display_name,omitempty"`
 	Backlog
 	Agents Staff `json:"agents"`
 	Figures
@@ -120,7 +121,7 @@ func (x *Index) Queues(v *fsm.State, nowMS int64, q Question) (*Queues, error) {
 		d, _ := v.Device(x.sw, name)
 		if queue := b[name]; d.GetProvisioned() || len(q.Queues) > 0 || queue.Offered+queue.Waiting > 0 {
 			queue.finish()
-			queue.Switch = x.sw
+			queue.Switch, queue.DisplayName = x.sw, d.GetDisplayName()
 			r.Queues = append(r.Queues, queue)
 		}
 	}

@@ -4,7 +4,7 @@ import {sleep} from "./cluster.js";
 
 const minute = 60000, hour = 60 * minute;
 // Together these stay below one request per second, so that 100 screens can share a token.
-const figuresMS = 2000, missedMS = 6000, plotMS = 15000;
+const figuresMS = 2000, missedMS = 6000, plotMS = 15000, namesMS = 30000;
 const staleMS = 10000; // longer than the move from a frozen node takes
 const maxMissed = 100, maxBars = 48;
 const missedDays = 7; // before today, so that the list outlasts a long weekend
@@ -12,6 +12,7 @@ const missedDays = 7; // before today, so that the list outlasts a long weekend
 const names = new Intl.Collator(undefined, {numeric: true});
 const iso = ms => new Date(ms).toISOString();
 const agentKey = a => JSON.stringify([a.dn, a.agent, a.group]);
+export const agentName = a => a.display_name || a.agent || a.dn;
 
 /** every returns a function that runs a task if it has not succeeded for some time. */
 function every(ms, task) {
@@ -36,7 +37,7 @@ export class Board {
     this.offset = null; // the cluster's time minus performance.now()
     this.updated = 0; // the cluster's time of the last figures
     this.lastEvent = 0; // and of the last event
-    this.tasks = [every(missedMS, get => this.loadMissed(get)), every(plotMS, get => this.loadPlot(get))];
+    this.tasks = [every(missedMS, get => this.loadMissed(get)), every(plotMS, get => this.loadPlot(get)), every(namesMS, get => this.loadNames(get))];
   }
 
   /** now is the cluster's time, because a TV's own clock may be wrong. */
@@ -100,6 +101,14 @@ export class Board {
     }
   }
 
+  /** loadNames updates the agents' display names, because a change of one is no event. */
+  async loadNames(get) {
+    for (const a of (await get("/v1/agents")).agents) {
+      const shown = this.memberships.get(agentKey(a));
+      if (shown) shown.display_name = a.display_name;
+    }
+  }
+
   async loadMissed(get) {
     const {calls, counted_from: since, gaps = []} = await get("/v1/ended-calls", {
       from: iso(this.midnight(missedDays)), direction: "inbound", outcome: "abandoned", called_back: "false", queue: this.filter.queue, limit: maxMissed,
@@ -143,7 +152,7 @@ export class Board {
       agents.set(key, {...(other && rank(other) >= rank(a) ? other : a), queues: [...(other ? other.queues : []), ...a.queues]});
     }
     const away = a => a.state == "not_ready";
-    return [...agents.values()].sort((a, b) => away(b) - away(a) || names.compare(a.agent || a.dn, b.agent || b.dn));
+    return [...agents.values()].sort((a, b) => away(b) - away(a) || names.compare(agentName(a), agentName(b)));
   }
 
   /** missedCallers lists each abandoned number once, the latest first. A caller without a number cannot be called back. */

@@ -1,4 +1,5 @@
 // Draws a Board.
+import {agentName} from "./board.js";
 import {$, duration, el, fill, fitRows, grouped, percent, recentTime, setText, timeOfDay} from "./elements.js";
 
 const agentStates = {ready: "Ready", busy: "On a call", wrap_up: "Wrap-up", not_ready: "Paused", unavailable: "Phone offline", logged_on: "Logged on"};
@@ -6,7 +7,9 @@ const minBars = 12;
 
 /** draw shows a board. options has the queues' names and the target of the service level. */
 export function draw(board, options) {
-  const {figures} = board, now = board.shownTime(), waiting = board.waiting(), name = queue => options.names.get(queue) || queue;
+  const {figures} = board, now = board.shownTime(), waiting = board.waiting();
+  const displayNames = new Map(figures.queues.map(q => [q.queue, q.display_name]));
+  const name = queue => options.names.get(queue) || displayNames.get(queue) || queue;
   const waitLevel = ms => (ms > 3 * figures.threshold_ms ? "bad" : ms > figures.threshold_ms ? "warn" : "");
   const serviceLevel = share => (typeof share != "number" ? "" : Math.round(100 * share) >= options.target ? "good" : "warn");
   const longest = callers => (callers.length ? now - callers[0].since : null);
@@ -74,8 +77,8 @@ function drawAgents(agents, now, name) {
     let label = agentStates[stateOf(a)] || a.state;
     if (stateOf(a) == "not_ready" && reason) label = reason;
     if (a.state == "ready" && paused.length) label = `Ready, not ${paused.map(q => name(q.queue)).join(", ")}`;
-    const item = el("li", stateOf(a), el("bdi", "name", a.agent || a.dn), el("b", "", duration(now - Date.parse(a.since))), el("bdi", "state", label));
-    item.title = `DN ${a.dn}; queues: ${a.queues.map(q => name(q.queue)).join(", ")}`;
+    const item = el("li", stateOf(a), el("bdi", "name", agentName(a)), el("b", "", duration(now - Date.parse(a.since))), el("bdi", "state", label));
+    item.title = `${agentName(a)} at DN ${a.dn}; queues: ${a.queues.map(q => name(q.queue)).join(", ")}`;
     return item;
   }));
 }
