@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -79,16 +78,8 @@ func apply(ctx context.Context, c *cmd) error {
 	if c.Bool("dry-run") || len(r.Changes) == 0 {
 		return c.out.show(answer(false, false))
 	}
-	if !c.Bool("yes") {
-		if c.out.json || name == "-" || !isTerminal(c.std.In) {
-			return usagef("apply needs confirmation: review the changes with --dry-run, then pass --yes")
-		}
-		asked := new(screen)
-		showChanges(asked, r.Changes, false, false)
-		fmt.Fprintf(c.std.Err, "%sApply these changes? [y/N] ", asked.buf.String())
-		if said, _ := bufio.NewReader(c.std.In).ReadString('\n'); !strings.HasPrefix(strings.ToLower(said), "y") {
-			return statusError{exitFailed, "nothing was changed"}
-		}
+	if err := c.confirm("apply", answer(false, false).text, "Apply these changes?"); err != nil {
+		return err
 	}
 	q.DryRun, q.MadeFor = false, r.MadeFor
 	done, err := c.api.Apply(ctx, q)

@@ -16,11 +16,11 @@ import (
 func clientCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "client",
-		Usage: "authorise CTI clients and applications",
-		Subcommands: []*cli.Command{{
+		Usage: "list, authorise and remove CTI clients and applications",
+		Subcommands: []*cli.Command{clientListCommand(), {
 			Name: "add", Usage: "authorise a client by its address, a new token or both", ArgsUsage: "NAME",
 			Description: "Adds a client block to the cluster, and leaves the others unchanged. Lists are separated by commas.\n" +
-				"To change or delete a client, use linkctl export and linkctl apply.\n\n" +
+				"To change a client, use linkctl export and linkctl apply.\n\n" +
 				examples("linkctl client add --addresses 10.0.1.11,10.0.1.12 tserver", "TOKEN=$(linkctl client add --token --may monitor crm)"),
 			Flags: []cli.Flag{
 				&cli.StringSliceFlag{Name: "addresses", Usage: "IP `ADDRESSES` or prefixes from which it connects"},
@@ -33,7 +33,7 @@ func clientCommand() *cli.Command {
 				&cli.StringSliceFlag{Name: "destinations", Usage: "`NUMBERS` to which it may send calls (default: all)"},
 			},
 			Action: do(addClient),
-		}},
+		}, clientRemoveCommand()},
 	}
 }
 
@@ -56,7 +56,7 @@ func addClient(ctx context.Context, c *cmd) error {
 	}
 	token := ""
 	if c.Bool("token") {
-		r, err := c.api.CreateToken(ctx, &apipb.CreateTokenRequest{Name: name, Role: "application", Days: uint32(c.Uint("days"))})
+		r, err := c.api.CreateToken(ctx, &apipb.CreateTokenRequest{Name: name, Role: "application", Days: c.days()})
 		if err != nil {
 			fmt.Fprintf(c.std.Err, "linkctl: client %s is authorised, but no token was created\n", clean(name))
 			return err

@@ -13,7 +13,7 @@ import (
 // jsonKeys are what the API's messages have in JSON, in this order. They are the
 // fields' names; a time is without its _ms.
 var jsonKeys = map[protoreflect.Name]string{
-	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches edge_health",
+	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches edge_health streams",
 	"Member": "id site state state_since voter since error applied last_index behind hash hash_index version boot_id address api_address " +
 		"http_address leader term unreached edge",
 	"Unreached":    "id address error",
@@ -41,6 +41,7 @@ var jsonKeys = map[protoreflect.Name]string{
 	"DeviceResult": "id result error",
 	"SessionInfo": "id switch identity name seat edition explicit attached node peer delivered behind resumed monitors opened " +
 		"ends",
+	"ClientInfo":     "name configured kind state node peer connections lag seen rejected rejection tokens",
 	"MonitorInfo":    "xref session client switch device call type filter state claimed upstream",
 	"IntentInfo":     "id session switch service device term due sent overdue",
 	"ActionInfo":     "id time who from node what outcome",

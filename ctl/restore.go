@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"os"
@@ -66,7 +65,7 @@ func restore(ctx context.Context, c *cmd) error {
 	if c.Bool("dry-run") {
 		return c.out.show(reply{r.result(), r.preview})
 	}
-	if err := r.confirm(); err != nil {
+	if err := r.confirm("restore", r.preview, "Restore this backup?"); err != nil {
 		return err
 	}
 	err := r.configure(ctx)
@@ -120,23 +119,6 @@ func (r *restoration) check(ctx context.Context) error {
 // configuration returns the dry run of the backup's configuration.
 func (r *restoration) configuration() *apipb.ApplyRequest {
 	return &apipb.ApplyRequest{Name: strings.ToValidUTF8(r.name, "?"), Text: r.file.Header.Configuration, DryRun: true}
-}
-
-func (r *restoration) confirm() error {
-	if r.Bool("yes") {
-		return nil
-	}
-	if r.out.json || r.name == "-" || !isTerminal(r.std.In) {
-		return usagef("restore needs confirmation: review the changes with --dry-run, then pass --yes")
-	}
-	asked := new(screen)
-	r.preview(asked)
-	fmt.Fprintf(r.std.Err, "%sRestore this backup? [y/N] ", asked.buf.String())
-	answer, _ := bufio.NewReader(r.std.In).ReadString('\n')
-	if !strings.HasPrefix(strings.ToLower(answer), "y") {
-		return statusError{exitFailed, "nothing was changed"}
-	}
-	return nil
 }
 
 // configure applies the configuration and waits for it, because the records need its switches and limits.

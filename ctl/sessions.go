@@ -12,9 +12,9 @@ import (
 func sessionsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "sessions",
-		Usage: "list client sessions",
+		Usage: "list the sessions of CSTA and Cisco clients",
 		Description: "Lists each client session with its node, last delivered feed position and backlog, and the expiry\n" +
-			"time of a disconnected session.\n\n" +
+			"time of a disconnected session. linkctl client list also has applications and webhooks.\n\n" +
 			examples("linkctl sessions", "linkctl sessions --switch pbx1"),
 		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "filter by switch"}},
 		Action: do(sessions),

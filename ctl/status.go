@@ -151,7 +151,7 @@ func (v *statusView) text(s *screen) {
 	if v.EdgeHealth != "" {
 		s.linef("edges %s", v.EdgeHealth)
 	}
-	s.linef("calls %d  sessions %d  monitors %d  intents %d", v.Calls, v.Sessions, v.Monitors, v.Intents)
+	s.linef("calls %d  sessions %d  monitors %d  intents %d  streams %d", v.Calls, v.Sessions, v.Monitors, v.Intents, v.Streams)
 	at, version := fmt.Sprint(v.applied.Index), v.Version
 	if when := v.applied.Time.local(); when != "" {
 		at += ", " + when

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"math"
 
 	"github.com/urfave/cli/v2"
 
@@ -29,6 +30,14 @@ func tokenCommand() *cli.Command {
 			},
 			{Name: "list", Usage: "list tokens", Description: examples("linkctl token list"), Action: do(listTokens)},
 			{
+				Name: "renew", Usage: "postpone a token's expiry", ArgsUsage: "NAME",
+				Description: "The token itself stays the same, so its application needs no change. An expired token works again at once.\n" +
+					"A revoked token cannot be renewed, and a renewal never shortens a token's life.\n\n" +
+					examples("linkctl token renew crm", "linkctl token renew --days 365 crm"),
+				Flags:  []cli.Flag{&cli.UintFlag{Name: "days", Value: 90, Usage: "days from now until the token expires"}},
+				Action: do(renewToken),
+			},
+			{
 				Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Description: examples("linkctl token revoke ada"),
 				Action: do(func(ctx context.Context, c *cmd) error {
 					r, err := c.api.RevokeToken(ctx, &apipb.RevokeTokenRequest{Name: c.Args().First()})
@@ -43,11 +52,28 @@ func tokenCommand() *cli.Command {
 }
 
 func createToken(ctx context.Context, c *cmd) error {
-	r, err := c.api.CreateToken(ctx, &apipb.CreateTokenRequest{Name: c.Args().First(), Role: c.String("role"), Days: uint32(c.Uint("days"))})
+	r, err := c.api.CreateToken(ctx, &apipb.CreateTokenRequest{Name: c.Args().First(), Role: c.String("role"), Days: c.days()})
 	if err != nil {
 		return err
 	}
 	return c.out.show(reply{append(object{{"token", r.Token}}, objectOf(r.Info)...), func(s *screen) { s.linef("%s", r.Token) }})
+}
+
+// days is the value of --days. The node checks its range.
+func (c *cmd) days() uint32 { return uint32(min(c.Uint("days"), math.MaxUint32)) }
+
+func renewToken(ctx context.Context, c *cmd) error {
+	r, err := c.api.RenewToken(ctx, &apipb.RenewTokenRequest{Name: c.Args().First(), Days: c.days()})
+	if err != nil {
+		return err
+	}
+	outcome := "is renewed"
+	if r.Already {
+		outcome = "is unchanged: it is already valid"
+	}
+	return c.out.show(reply{append(objectOf(r.Info), pair{"already", r.Already}), func(s *screen) {
+		s.linef("token %s %s until %s", r.Info.GetName(), outcome, when(r.Info.GetEndsMs()).local())
+	}})
 }
 
 func listTokens(ctx context.Context, c *cmd) error {

@@ -25,7 +25,7 @@ func (d *Daemon) ownWebhooks() []webhook.Options {
 // openWebhooks makes sending the webhooks a duty of the cluster's leader. An island sends none.
 func (d *Daemon) openWebhooks() (err error) {
 	d.webhooks, err = webhook.New(d.ownWebhooks(), webhook.Deps{
-		Replica: d.node.Replica(), Log: d.node.Log(), Dial: d.host.Connect, Metrics: d.registry, Logger: d.log.Named("webhook"),
+		Replica: d.node.Replica(), Log: d.node.Log(), Dial: d.host.Connect, Activity: &d.activity, Metrics: d.registry, Logger: d.log.Named("webhook"),
 	})
 	if err == nil {
 		d.node.Duty(d.webhooks.Lead)
@@ -66,7 +66,7 @@ func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGrou
 	}
 	deps := appserver.Deps{
 		Node: d.c.Node.ID, Replica: served{d}, Log: served{d}, Live: roleServed{d}.Live, Hold: s.Hold, Known: d.c.Clients,
-		Secrets: d.secrets, Shares: &d.checks.AppShares, Notices: crowd.NewNotices(4096), Metrics: d.registry, Logger: logger,
+		Secrets: d.secrets, Activity: &d.activity, Shares: &d.checks.AppShares, Notices: crowd.NewNotices(4096), Metrics: d.registry, Logger: logger,
 	}
 	for i, l := range d.c.Apps {
 		running.Go(func() {

@@ -23,6 +23,7 @@ import (
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/health"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
@@ -73,6 +74,7 @@ type Daemon struct {
 	faults    Faults
 	probes    probes
 	names     names.Cache
+	activity  activity.Register
 	crossings clients.Crossings
 	monitors  diagnose.MonitorResponses
 	checks    *diagnose.Checks
@@ -486,7 +488,8 @@ func (d *Daemon) advertised(l net.Listener) string {
 // serveIVRs answers IVRs and load balancers, and lets agents sign on.
 func (d *Daemon) serveIVRs(ctx context.Context, p *ports, desk *signon.Desk, running *sync.WaitGroup, failed func(string, error)) {
 	deps := ivr.Deps{
-		Node: d.c.Node.ID, Replica: served{d}, Role: roleServed{d}, Log: served{d}, Desk: desk, Known: d.c.Clients,
+		Activity: &d.activity,
+		Node:     d.c.Node.ID, Replica: served{d}, Role: roleServed{d}, Log: served{d}, Desk: desk, Known: d.c.Clients,
 		Failover: d.failover.Last, Notices: crowd.NewNotices(4096), Metrics: d.registry, Logger: d.log.Named("ivr"),
 	}
 	if o := d.c.SIPCheck; o != nil {

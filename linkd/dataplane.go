@@ -71,7 +71,7 @@ func (d *Daemon) serveClients(ctx context.Context, s *dataPlane, p *ports, runni
 	}
 	deps := clients.Deps{
 		Node: d.c.Node.ID, Site: d.c.Node.Site, Edge: d.c.IsEdge(), Boot: d.node.Port().BootID(), Log: g.Log(), Replica: g.Replica(), Role: g.Role(), Nodes: d.node, Excluded: d.node.Excluded, Offline: d.node.Offline, Crossings: &d.crossings, Known: d.c.Clients,
-		Progress: progress, Pressure: s.pressure, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(), Turns: clients.NewTurns(), Failover: s.failover, Notices: crowd.NewNotices(4096), Metrics: s.metrics, Forgets: protocols.All.Forgets, Vault: d.vault, Trace: d.trace, Logger: logger,
+		Progress: progress, Pressure: s.pressure, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(), Turns: clients.NewTurns(), Failover: s.failover, Notices: crowd.NewNotices(4096), Metrics: s.metrics, Forgets: protocols.All.Forgets, Vault: d.vault, Trace: d.trace, Activity: &d.activity, Logger: logger,
 	}
 	events := new(cstaserver.Events)
 	speak := make([]func() (*clients.Listener, error), 0, len(p.clients))

@@ -39,13 +39,13 @@ func (d *Daemon) operators(others *others) *operator.Service {
 		Links:       d.linkInfos, SwitchLink: func(link string) error { return d.plane.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.plane.Load().links.Restart(link) }, Failover: d.failover.Last,
 		Timing: d.c.Node.Timing, Placement: d.c.Cluster.Placement, PreferredSite: d.c.Cluster.PreferredSite, EntryBytes: d.c.Limits.EntryBytes,
 		Trace: d.trace, Logbook: d.book, Files: d.files, NotApplied: d.c.NotApplied,
-		Dial: others.operator, Pin: d.pin, Secrets: d.secrets, Logger: d.log.Named("api"),
+		Dial: others.operator, Pin: d.pin, Secrets: d.secrets, Activity: &d.activity, Logger: d.log.Named("api"),
 	})
 }
 
 // serveAPI answers operators.
 func (d *Daemon) serveAPI(ctx context.Context, p *ports) error {
-	guard, err := access.New(access.Options{NodeID: d.c.Node.ID, Replica: served{d}, Log: served{d}, Leaderless: func() bool { return !roleServed{d}.LeaderKnown() }, OpenToAll: d.openToAll, Secrets: d.secrets, Metrics: d.registry, Logger: d.log.Named("api")})
+	guard, err := access.New(access.Options{NodeID: d.c.Node.ID, Replica: served{d}, Log: served{d}, Leaderless: func() bool { return !roleServed{d}.LeaderKnown() }, OpenToAll: d.openToAll, Secrets: d.secrets, Activity: &d.activity, Metrics: d.registry, Logger: d.log.Named("api")})
 	if err != nil {
 		return err
 	}

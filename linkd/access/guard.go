@@ -13,6 +13,7 @@ import (
 	lru "github.com/hashicorp/golang-lru"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/crowd"
@@ -23,7 +24,7 @@ import (
 // Replica is the node's copy of the state.
 type Replica interface{ View() *fsm.State }
 
-// Options of a Guard. All but Secrets are required.
+// Options of a Guard. All but Secrets and Activity are required.
 type Options struct {
 	NodeID  string
 	Replica Replica
@@ -34,6 +35,7 @@ type Options struct {
 	// by which it could know anybody.
 	OpenToAll func() bool
 	Secrets   Secrets
+	Activity  *activity.Register
 	Metrics   prometheus.Registerer
 	Logger    hclog.Logger
 }
@@ -136,7 +138,8 @@ func (g *Guard) judge(q api.Question, needs right) (*fsm.Token, error) {
 	case t.Revoked:
 		return nil, g.refuse(q, revoked, t.Name, fmt.Errorf("token %s was revoked", t.Name))
 	case !fsm.Counts(t, now()):
-		return nil, g.refuse(q, ended, t.Name, fmt.Errorf("token %s expired at %s: create a new one with linkctl token create", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.RFC3339)))
+		g.o.Activity.TokenRejected(t, q.Address)
+		return nil, g.refuse(q, ended, t.Name, fmt.Errorf("token %s expired at %s: an admin can renew it with linkctl token renew", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.RFC3339)))
 	case g.o.Secrets.Rotated(t):
 		return nil, g.refuse(q, rotated, t.Name, fmt.Errorf("token %s was invalidated by a secret rotation: create a new one with linkctl token create", t.Name))
 	case t.Application:

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/crowd"
 )
@@ -92,6 +93,9 @@ type Conn struct {
 	repairs  int       // monitors whose corrections after a crossing are still to be sent
 	linkGap  linkGap
 	turn     turn
+
+	listedAs     atomic.Pointer[activity.Client] // nil until its client is recognised
+	closeListing func()                          // nil unless it is recorded as open
 }
 
 // Reasons why a connection ends, which are the labels of the counter too.
@@ -332,7 +336,10 @@ func (c *Conn) View() *fsm.State { return c.l.d.Replica.View() }
 func (c *Conn) WallMS() int64 { return c.View().WallMS(c.l.d.Replica.NowMS()) }
 
 // Bad counts input that is refused, and logs it once per peer and reason.
-func (c *Conn) Bad(reason string, err error) { c.l.bad(c.addr, reason, err) }
+func (c *Conn) Bad(reason string, err error) {
+	c.noteRejection("input refused: " + reason) // err may quote the input
+	c.l.bad(c.addr, reason, err)
+}
 
 // settle does what is due now.
 func (c *Conn) settle(now time.Time) {

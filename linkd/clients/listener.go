@@ -15,6 +15,7 @@ import (
 	lru "github.com/hashicorp/golang-lru"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/vault"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/trace"
@@ -54,10 +55,13 @@ type Deps struct {
 	Offline func(ctx context.Context, node string) bool
 	// Crossings is the same for all listeners of the process. May be nil.
 	Crossings *Crossings
+	// Activity records connections and rejections. May be nil.
+	Activity *activity.Register
 }
 
 // Listener serves the clients of one switch at one address.
 type Listener struct {
+	kind  activity.Kind
 	place Place
 	serve Serve
 	o     Options
@@ -93,7 +97,7 @@ func New(protocol string, at Place, serve Serve, o Options, d Deps, said *trace.
 	l := &Listener{
 		place: at, serve: serve, o: o, d: d, log: d.Logger.With("listener", at.Name, "switch", at.Switch), speak: speak, said: said, count: count,
 		conns: make(map[*Conn]struct{}), vital: make(map[string]vital), refused: make(map[string]refusal), delivered: delivered,
-		dispatcher: newDispatcher(),
+		dispatcher: newDispatcher(), kind: activity.Kind(protocol),
 	}
 	for _, k := range d.Known {
 		l.known = append(l.known, k.Setup())
@@ -150,7 +154,7 @@ func (l *Listener) accept(ctx context.Context, nc net.Conn) {
 	case err != nil:
 		l.mu.Unlock()
 		c.cancel()
-		l.bad(c.addr, "too many clients", err)
+		c.Bad("too many clients", err)
 		_ = nc.Close()
 		return
 	}
@@ -159,6 +163,7 @@ func (l *Listener) accept(ctx context.Context, nc net.Conn) {
 	l.count.open.Inc()
 	l.tasks.Go(func() {
 		c.run()
+		c.unlist()
 		l.mu.Lock()
 		delete(l.conns, c)
 		l.mu.Unlock()
@@ -228,6 +233,7 @@ func (l *Listener) bad(peer, reason string, err error) {
 
 // refuse counts what a client may not do and logs it once per peer and reason.
 func (l *Listener) refuse(c *Conn, reason, why string) {
+	c.noteRejection(why)
 	l.count.refused.WithLabelValues(reason).Inc()
 	if l.d.Notices.Due(c.addr, reason) {
 		l.log.Warn("client refused; repeats are only counted", "peer", c.addr, "client", c.client.Name, "reason", reason, "why", why)

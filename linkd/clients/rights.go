@@ -58,6 +58,10 @@ func (c *Conn) recognise() {
 		was := c.client
 		c.client, c.since = Recognise(v, c.l.known, c.Peer), since
 		c.Trace.Name(c.client.Name)
+		c.listedAs.Store(new(c.l.listedAs(c.client)))
+		if c.admitted {
+			c.list()
+		}
 		if !c.Session.Attached() {
 			c.idle.Store(&c.client.Identity)
 		}
@@ -104,17 +108,19 @@ func (c *Conn) Admit() error {
 	case c.stranger:
 		return errNotServing // whether it is one this node can't tell yet
 	}
+	if !c.admitted {
+		c.list()
+	}
 	c.admitted = true
 	return nil
 }
 
 // HowNamed says how a stranger becomes a client: best by what it alone can show.
 func (p Peer) HowNamed() string {
-	by := fmt.Sprintf("addresses = [%q]", p.Address)
 	if len(p.Certificates) > 0 {
-		by = fmt.Sprintf("certificates = [%q]", p.Certificates[0])
+		return fmt.Sprintf(`to admit it, run linkctl export FILE, add client "NAME" { certificates = [%q] }, and run linkctl apply FILE`, p.Certificates[0])
 	}
-	return fmt.Sprintf(`to admit it, run linkctl export FILE, add client "NAME" { %s }, and run linkctl apply FILE`, by)
+	return fmt.Sprintf("to admit it, run linkctl client add --addresses %s NAME", p.Address)
 }
 
 func (p Peer) String() string {
@@ -162,12 +168,13 @@ func (l *Listener) Name() string { return l.place.Name }
 
 // turnAway ends the connection of a client that nobody knows, or that belongs to other switches.
 func (c *Conn) turnAway() {
+	c.unlist()
 	if refusal := c.client.MayUse(c.l.place.Switch); refusal != nil {
 		c.l.refuse(c, "switches", refusal.Text)
 		c.End(fmt.Errorf("%w: %s", ErrStranger, refusal.Text))
 		return
 	}
-	c.l.refuse(c, "stranger", c.Peer.HowNamed())
+	c.l.refuse(c, "stranger", "unknown client: "+c.Peer.HowNamed())
 	c.l.noteStranger(c.Peer)
 	c.End(ErrStranger)
 }

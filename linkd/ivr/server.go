@@ -16,6 +16,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/signon"
 	"github.com/holdline/holdline/transport/crowd"
 	"github.com/holdline/holdline/transport/tlsfiles"
@@ -65,6 +66,7 @@ type Deps struct {
 	Notices  *crowd.Notices // of peers that were refused
 	Metrics  prometheus.Registerer
 	Logger   hclog.Logger
+	Activity *activity.Register // may be nil
 }
 
 // Server answers at one address about one switch.
@@ -259,8 +261,14 @@ func (s *Server) admit(r *http.Request, may clients.Right) (*asked, *Refused) {
 	}
 	v := s.d.Replica.View()
 	a := &asked{r: r, v: v, who: clients.Recognise(v, s.known, peer)}
+	listed := activity.Client{Kind: activity.IVR, Name: a.who.Name, Configured: a.who.Setup != nil}
+	s.d.Activity.Served(listed, r.RemoteAddr)
+	forbid := func(reason string) *Refused {
+		s.d.Activity.Rejected(listed, r.RemoteAddr, reason)
+		return s.forbid(r, "%s", reason)
+	}
 	if a.who.Stranger && s.o.Strangers != clients.ServeStrangers {
-		return nil, s.forbid(r, "unknown client %s; %s", peer.Address, peer.HowNamed())
+		return nil, forbid(fmt.Sprintf("unknown client %s; %s", peer.Address, peer.HowNamed()))
 	}
 	if c, ok := r.Context().Value(connKey{}).(net.Conn); ok {
 		crowd.Keep(c)
@@ -268,7 +276,7 @@ func (s *Server) admit(r *http.Request, may clients.Right) (*asked, *Refused) {
 	name := r.PathValue("dn")
 	if name == "" {
 		if refusal := a.who.May(v, s.o.Switch, may); refusal != nil {
-			return nil, s.forbid(r, "%s", refusal.Text)
+			return nil, forbid(refusal.Text)
 		}
 		return a, nil
 	}
@@ -279,7 +287,7 @@ func (s *Server) admit(r *http.Request, may clients.Right) (*asked, *Refused) {
 		}
 	}
 	if refusal := a.who.May(v, s.o.Switch, may, clients.Object{Device: name}); refusal != nil {
-		return nil, s.forbid(r, "%s", refusal.Text)
+		return nil, forbid(refusal.Text)
 	}
 	var ok bool
 	if a.dn, ok = v.Device(s.o.Switch, name); !ok {

@@ -434,7 +434,7 @@ func (j *judgement) spares() {
 func (j *judgement) tokens(r Replica, secrets access.Secrets) {
 	now := r.View().WallMS(r.NowMS())
 	for t := range r.View().Tokens() {
-		if left := t.EndsMs - now; fsm.Counts(t, now) && !secrets.Rotated(t) && left < min((t.EndsMs-t.MadeMs)/10, (30*24*time.Hour).Milliseconds()) {
+		if left := t.EndsMs - now; fsm.Counts(t, now) && !secrets.Rotated(t) && left < min((t.EndsMs-max(t.MadeMs, t.RenewedMs))/10, (30*24*time.Hour).Milliseconds()) {
 			j.say("", TokenEnds.Finding(Degraded, t.Name, renewal(t), "token %s expires on %s", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly)))
 		}
 	}

@@ -68,6 +68,7 @@ const (
 	CertificateMismatch
 	recordsShort
 	archiveBehind
+	tokenRejected
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -105,6 +106,7 @@ var kinds = [...]struct{ name, cause string }{
 	CertificateEnds:      {"certificate_ends", "keyExpired"},
 	CertificateMismatch:  {"certificate_mismatch", "configurationOrCustomizationError"},
 	TokenEnds:            {"token_ends", "keyExpired"},
+	tokenRejected:        {"token_rejected", "authenticationFailure"},
 	ListenerUseless:      {"listener_useless", "configurationOrCustomizationError"},
 	ClientRefused:        {"client_refused", "configurationOrCustomizationError"},
 	LimitReached:         {"limit_reached", "resourceAtOrNearingCapacity"},

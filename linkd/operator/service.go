@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/provision"
@@ -102,6 +103,8 @@ type Options struct {
 	// Pin is what new tokens have of the key that the nodes show; nil: they show a
 	// certificate that is trusted elsewhere. It fails where tokens are of no use.
 	Pin func() ([]byte, error)
+	// Activity has this node's contacts with clients. May be nil.
+	Activity *activity.Register
 	// Secrets are those to which tokens are bound.
 	Secrets access.Secrets
 	Logger  hclog.Logger
@@ -141,6 +144,7 @@ func New(o Options) *Service {
 var (
 	_ apipbconnect.OperatorHandler = (*Service)(nil)
 	_ apipbconnect.BackupsHandler  = (*Service)(nil)
+	_ apipbconnect.ClientsHandler  = (*Service)(nil)
 	_ apipbconnect.RecordsHandler  = (*Service)(nil)
 )
 

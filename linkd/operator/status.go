@@ -43,7 +43,9 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 	said, failed := s.everybody(ctx)
 	asked.Wait()
 	r := said[s.o.NodeID]
+	var streams uint64
 	for _, other := range said {
+		streams += other.Streams
 		if worth(other) > worth(r) {
 			r = other
 		}
@@ -81,7 +83,7 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 			m.Behind = foremost - m.Applied
 		}
 	}
-	r.Links = links
+	r.Links, r.Streams = links, streams
 	return r
 }
 
@@ -165,7 +167,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 	_, leader := s.o.Raft().LeaderWithID()
 	r := &apipb.StatusResponse{
 		Applied: s.applied(v), Leader: string(leader), Calls: uint64(v.CallCount()), Level: v.Level(), Version: s.o.Version,
-		Switches: switches(v), Counters: counters(v), NotReady: s.o.Ready(),
+		Switches: switches(v), Counters: counters(v), NotReady: s.o.Ready(), Streams: s.o.Activity.Streams(),
 	}
 	if v.ClusterID() == "" {
 		r.Level = 0 // unknown
@@ -208,7 +210,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 			m.Hash, m.HashIndex, m.Version, m.BootId = fmt.Sprintf("%016x", hash), index, s.o.Version, s.o.BootID
 			m.SinceMs = cmp.Or(m.SinceMs, s.started.UnixMilli()) // the state has none for the node that formed the cluster
 			m.Timing, m.Placement, m.PreferredSite = s.o.Timing, s.o.Placement, s.o.PreferredSite
-			m.Edge, m.Findings = s.o.Edge, s.o.Findings()
+			m.Edge, m.Findings = s.o.Edge, append(s.o.Findings(), s.rejectedTokens(v)...)
 			if probe {
 				m.Unreached = s.unreached(ctx)
 			}

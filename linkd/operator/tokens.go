@@ -3,7 +3,6 @@ package operator
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -45,14 +44,6 @@ func (s *Service) tokenInfo(t *fsm.Token) *apipb.TokenInfo {
 		i.State = "rotated"
 	}
 	return i
-}
-
-// renewal is the remedy for a token that expires.
-func renewal(t *fsm.Token) string {
-	if t.Application {
-		return "create a replacement with linkctl token create --role " + applicationRole + " NAME, and add NAME to its client's tokens with linkctl apply"
-	}
-	return "create a replacement for its users: linkctl token create --role " + word(roles, t.Role) + " NAME"
 }
 
 // atLevel gives the state once the cluster has a feature level: a new one rises when all nodes have
@@ -101,11 +92,8 @@ func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.Cr
 	token := api.NewToken(pin)
 	hash := sha256.Sum256(token.Secret)
 	put := &fsm.Token{Name: q.Name, Role: fsmpb.Role(role), Application: application, Hash: hash[:], Secrets: s.o.Secrets.ForNewToken(v), EndsMs: time.Now().UnixMilli() + int64(q.Days)*(24*time.Hour).Milliseconds()}
-	_, err = s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutToken{PutToken: &fsmpb.PutToken{Token: put}}})
-	if refusal, ok := errors.AsType[*fsm.Refusal](err); ok {
-		return nil, api.Refused("%s", refusal.Text) // its CSTA error code means nothing for a token
-	} else if err != nil {
-		return nil, connect.NewError(connect.CodeFailedPrecondition, err)
+	if err := s.commit(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutToken{PutToken: &fsmpb.PutToken{Token: put}}}); err != nil {
+		return nil, err
 	}
 	put.MadeMs = time.Now().UnixMilli()
 	return connect.NewResponse(&apipb.CreateTokenResponse{Token: token.String(), Info: s.tokenInfo(put)}), nil

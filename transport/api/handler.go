@@ -52,6 +52,9 @@ func NewHandler(svc Service, opts ...connect.HandlerOption) http.Handler {
 	opts = append([]connect.HandlerOption{connect.WithConditionalHandlerOptions(bound), connect.WithCompressMinBytes(1 << 10), quickly}, opts...)
 	mux := http.NewServeMux()
 	mux.Handle(apipbconnect.NewOperatorHandler(svc, opts...))
+	if clients, ok := svc.(apipbconnect.ClientsHandler); ok {
+		mux.Handle(apipbconnect.NewClientsHandler(clients, opts...))
+	}
 	if records, ok := svc.(apipbconnect.RecordsHandler); ok {
 		mux.Handle(apipbconnect.NewRecordsHandler(records, opts...))
 	}

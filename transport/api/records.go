@@ -10,13 +10,14 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
 
-// NewNodeClient returns a client of one node that is also an apipbconnect.RecordsClient and BackupsClient.
+// NewNodeClient returns a client of one node that is also a client of its other services.
 func NewNodeClient(c connect.HTTPClient, url string, opts ...connect.ClientOption) apipbconnect.OperatorClient {
 	return struct {
 		apipbconnect.OperatorClient
 		apipbconnect.RecordsClient
 		apipbconnect.BackupsClient
-	}{apipbconnect.NewOperatorClient(c, url, opts...), apipbconnect.NewRecordsClient(c, url, opts...), apipbconnect.NewBackupsClient(c, url, opts...)}
+		apipbconnect.ClientsClient
+	}{apipbconnect.NewOperatorClient(c, url, opts...), apipbconnect.NewRecordsClient(c, url, opts...), apipbconnect.NewBackupsClient(c, url, opts...), apipbconnect.NewClientsClient(c, url, opts...)}
 }
 
 // EraseCallsAt sends the request to one node, whose client must come from NewNodeClient.

@@ -18,7 +18,7 @@ const (
 )
 
 // shared are the questions that a page asks again and again.
-var shared = []string{"Status", "Rates", "Failover", "Sites", "Calls", "Devices", "Sessions"}
+var shared = []string{"Status", "Rates", "Failover", "Sites", "Calls", "Devices", "Sessions", "ListClients"}
 
 // Shared answers everybody who asks the same within a second, and says that an answer may be so
 // old (Cache-Control: max-age=1), with one answer. So it costs a node little that many look.

@@ -31,7 +31,8 @@ type request struct {
 	client           clients.Client
 }
 
-// admit authenticates a request, and checks the right that its method needs.
+// admit authenticates a request, and checks the right that its method needs. It returns the request if its
+// client is authorised, even with a problem.
 func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *problem) {
 	q := &request{Request: r, v: s.d.Replica.View(), sw: s.o.Switch, peer: clients.Peer{Listener: s.o.Name, Switch: s.o.Switch}}
 	if from, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
@@ -49,6 +50,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *probl
 		return nil, p
 	}
 	if p := s.authorise(q, credential); p != nil {
+		s.d.Activity.Rejected(s.listedAs(q), r.RemoteAddr, p.Detail)
 		if s.d.Notices.Due(r.RemoteAddr, p.Code) {
 			s.log.Warn("application rejected; repeats are only counted", "peer", r.RemoteAddr, "reason", p.Detail)
 		}
@@ -57,15 +59,12 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *probl
 	c, _ := q.Context().Value(connKey{}).(net.Conn)
 	if !s.connections.assign(c, q.share()) {
 		w.Header().Set("Connection", "close")
-		return nil, fail(http.StatusTooManyRequests, "too_many_requests", "too many connections: a client may have %d on this listener", s.connections.each)
+		return q, fail(http.StatusTooManyRequests, "too_many_requests", "too many connections: a client may have %d on this listener", s.connections.each)
 	}
 	if !q.client.Stranger {
 		crowd.Keep(c)
 	}
-	if p := s.narrow(q, dnsInURL(r)...); p != nil {
-		return nil, p
-	}
-	return q, nil
+	return q, s.narrow(q, dnsInURL(r)...)
 }
 
 // serving returns the reason why this node cannot serve, or nil.
@@ -174,7 +173,7 @@ func (s *Server) findToken(q *request, credential string) *problem {
 	case !t.Application:
 		return unauthorised("token %s is an operator token: create one with --role application", t.Name)
 	case !s.valid(t):
-		return unauthorised("token %s is revoked, expired or invalidated by a secret rotation: create a new one", t.Name)
+		return s.rejectToken(q, t)
 	}
 	q.token, q.peer.Token = t, t.Name
 	return nil

@@ -160,3 +160,13 @@ func (h *hub) passed(t *tap) (at appevent.Cursor, ok bool) {
 	defer h.mu.Unlock()
 	return h.at, !t.closed && len(t.entries) == 0
 }
+
+// waiting counts the unread entries of a tap. ok is false if the tap is nil, or has missed an entry.
+func (h *hub) waiting(t *tap) (entries int, ok bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t == nil || t.closed {
+		return 0, false
+	}
+	return len(t.entries), true
+}

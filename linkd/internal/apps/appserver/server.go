@@ -21,6 +21,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/wallboard"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/transport/crowd"
@@ -77,13 +78,14 @@ type Deps struct {
 	Log     proposer.Log
 	Live    func() bool // the node's state is current
 	// Hold has an unprovisioned device monitored: see subscriber.Subscriber.Hold.
-	Hold    func(client, sw, device string) (release func(), ok bool)
-	Known   []clients.Known // the clients of this node's file
-	Secrets access.Secrets
-	Shares  *Shares
-	Notices *crowd.Notices
-	Metrics prometheus.Registerer
-	Logger  hclog.Logger
+	Hold     func(client, sw, device string) (release func(), ok bool)
+	Known    []clients.Known // the clients of this node's file
+	Secrets  access.Secrets
+	Shares   *Shares
+	Activity *activity.Register // may be nil
+	Notices  *crowd.Notices
+	Metrics  prometheus.Registerer
+	Logger   hclog.Logger
 }
 
 // Server serves one switch or several at one address.
@@ -269,6 +271,9 @@ func (s *Server) handle(h handler) http.HandlerFunc {
 		var body any
 		if p == nil {
 			body, p = h(q)
+		}
+		if q != nil {
+			s.noteOutcome(q, p)
 		}
 		switch calls, isCSV := body.(callsCSV); {
 		case p != nil:

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -46,6 +47,10 @@ type stream struct {
 	sent   appevent.Cursor // the place of its last event
 	sentAt time.Time       // the time of that event, or of the stream's start
 	err    error
+
+	// lagOf reads these from another goroutine.
+	read      atomic.Uint64       // the number of the last entry that it has taken up
+	following atomic.Pointer[tap] // the last tap that it has followed
 }
 
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
@@ -65,6 +70,9 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 			defer release()
 		}
 	}
+	if q != nil {
+		s.noteOutcome(q, p)
+	}
 	if p != nil && !(p.passes() && strings.Contains(r.Header.Get("Accept"), eventStream)) {
 		s.reject(w, p)
 		return
@@ -79,6 +87,8 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		preamble.write(fmt.Appendf(nil, ": %s\n\n", p.Detail))
 		return
 	}
+	closed := s.d.Activity.Open(s.listedAs(q), r.RemoteAddr, func() uint64 { return s.lagOf(parts) })
+	defer closed()
 	preamble.flush()
 	var others sync.WaitGroup
 	for _, t := range parts[1:] {
@@ -99,6 +109,7 @@ func (s *Server) prepare(q *request, w http.ResponseWriter, cancel context.Cance
 		if t.reset, p = t.prepare(); p != nil {
 			return nil, p
 		}
+		t.read.Store(cmp.Or(t.at.Number, q.journal.GetEvents().GetLast()))
 		m.join(t)
 		parts = append(parts, t)
 	}
@@ -234,6 +245,7 @@ func (t *stream) run(ctx context.Context) {
 	for ; t.err == nil && ctx.Err() == nil; t.reset = "" {
 		tap, v := t.hub.open(t.topics)
 		if t.check(v) && t.catchUp(v, t.reset) {
+			t.following.Store(tap)
 			t.follow(ctx, tap, tick.C)
 		}
 		t.hub.leave(tap)
@@ -307,6 +319,7 @@ func (t *stream) catchUp(v *fsm.State, reset string) bool {
 	if reset != "" {
 		e := &appevent.Event{ID: end.String(), Type: appevent.Reset, Time: appevent.Time(t.s.nowMS(v)), Switch: t.q.sw, Reason: reset}
 		e.State, t.at, t.sent = t.viewer.State(v), end, end
+		t.read.Store(end.Number)
 		t.write(frame(nil, e))
 		return true
 	}
@@ -368,6 +381,7 @@ func (t *stream) beat(tap *tap) {
 }
 
 func (t *stream) send(v *fsm.State, e *entry) {
+	t.read.Store(e.at.Number)
 	render := func() (text []byte) {
 		events := t.viewer.Events(v, e.at, e.event)
 		if t.at.Started && len(events) > 1 {

@@ -202,8 +202,9 @@ func (s *Server) findGrant(q *request, text string) *problem {
 	case !signedBy(parent.GetSigningKey()):
 		return unauthorised("unknown token")
 	case !s.valid(parent):
-		return unauthorised("token %s, which created this token, is revoked, expired or invalidated by a secret rotation", parent.Name)
+		return unauthorised("the token that created this token is invalid: %s", s.rejectToken(q, parent).Detail)
 	case !g.current():
+		q.token = parent
 		return unauthorised("the token for DN %s is valid from %s to %s: create a new one with POST %s", g.DN, appevent.Time(g.CreatedMS), appevent.Time(g.ExpiresMS), tokensPath)
 	case !clients.ListsSwitch(s.o.Served(), g.Switch):
 		return forbidden("the token is for switch %s, and this listener serves %s", g.Switch, strings.Join(s.o.Served(), ", "))

@@ -37,8 +37,11 @@ func TestOnlyValidTokensAreSavedAndNoOperatorIsLockedOut(t *testing.T) {
 	if saved := clusterOf(p).Tokens(); len(saved) != 2 {
 		t.Errorf("saved %v, want crm and eva", saved)
 	}
+	beforeRenewal, afterRenewal := token("crm", 1, "own", 0), token("crm", 1, "own", 0)
+	beforeRenewal.EndsMs, afterRenewal.EndsMs = 1, 1<<61
 	for saved, want := range map[*fsm.Token]Action{
-		token("crm", 1, "own", 0): Keep, token("crm", 9, "own", 0): Restore, token("crm", 9, "other", 0): Rebind, token("tv", 3, "own", 0): Restore,
+		token("crm", 1, "own", 0): Keep, token("crm", 9, "own", 0): Restore, token("crm", 9, "other", 0): Rebind, token("tv", 3, "own", 0): Skip,
+		beforeRenewal: Keep, afterRenewal: Restore,
 		token("eva", 9, "own", admin): Skip, token("max", 9, "other", admin): Skip, token("max", 9, "own", admin): Restore, expired: Skip,
 	} {
 		if got, _ := clusterOf(p).Judge(saved); got != want {

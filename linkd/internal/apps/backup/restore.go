@@ -26,18 +26,20 @@ func (s Cluster) Judge(t *fsm.Token) (action Action, note string) {
 	present, exists := s.State.Token(t.Name)
 	inUse, same := exists && s.valid(present), bytes.Equal(present.GetHash(), t.Hash)
 	switch {
+	case same && present.Revoked:
+		return Skip, "it was revoked"
+	case inUse && same && t.EndsMs <= present.EndsMs:
+		return Keep, ""
 	case !fsm.Counts(t, s.NowMS):
 		return Skip, "it has expired"
 	case inUse && same:
-		return Keep, ""
+		note = "the backup has a later expiry"
 	case inUse && !present.Application: // it may be the one that is restoring
 		return Skip, "an operator's token has its name"
 	case !t.Application && s.Secrets.Rotated(t):
 		return Skip, "an operator's token cannot move to another cluster secret"
 	case inUse:
 		note = "the present token of this name stops working"
-	case same && present.Revoked:
-		note = "it was revoked, and works again"
 	}
 	if s.Secrets.Rotated(t) {
 		return Rebind, note

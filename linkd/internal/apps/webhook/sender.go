@@ -212,6 +212,7 @@ func (s *sender) settle(v *fsm.State, a *attempt) {
 	if l.sending, s.sending = false, s.sending-1; a.isRetry {
 		s.retrying--
 	}
+	s.noteOutcome(a.err)
 	if a.err == nil {
 		s.deliveries.WithLabelValues("delivered").Inc()
 		q.finish(v, l)

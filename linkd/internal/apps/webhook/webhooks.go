@@ -16,6 +16,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/replica"
 	"github.com/prometheus/client_golang/prometheus"
@@ -37,6 +38,8 @@ type Deps struct {
 	Dial    func(ctx context.Context, address string) (net.Conn, error)
 	Metrics prometheus.Registerer
 	Logger  hclog.Logger
+
+	Activity *activity.Register // may be nil
 }
 
 // Webhooks are those of a node's file.
