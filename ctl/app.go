@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/cmdline"
 )
 
 // Std is where a command reads its input and writes its answer.
@@ -26,7 +27,7 @@ func Run(ctx context.Context, std Std, args []string) int {
 func RunOn(ctx context.Context, dialer api.Dialer, std Std, args []string) int {
 	app := newApp(std)
 	app.Metadata = map[string]any{dialerKey: dialer}
-	return exit(ctx, std.Err, app.RunContext(ctx, args))
+	return exit(ctx, std.Err, app.RunContext(ctx, cmdline.FlagsFirst(app, args)))
 }
 
 // dialerKey names the api.Dialer in the app's metadata.
@@ -45,10 +46,10 @@ func newApp(std Std) *cli.App {
 		EnableBashCompletion:  false, // see completion.go
 		Flags:                 globalFlags(true),
 		Commands: slices.Concat(
-			group("Cluster", statusCommand(), alarmsCommand(), membersCommand(), leaderCommand(), failoverCommand(), linksCommand(), sitesCommand()),
+			group("Cluster", membersCommand(), resyncCommand(), statusCommand(), alarmsCommand(), leaderCommand(), failoverCommand(), linksCommand(), sitesCommand()),
 			group("Configuration", dnCommand(), applyCommand(), exportCommand(), clientCommand(), tokenCommand(), secretCommand(), completionCommand()),
 			group("Records", backupCommand(), restoreCommand(), archiveCommand()),
-			group("Live state", callsCommand(), sessionsCommand(), monitorsCommand(), intentsCommand(), resyncCommand(), watchCommand()),
+			group("Live state", callsCommand(), sessionsCommand(), monitorsCommand(), intentsCommand(), watchCommand()),
 			group("Troubleshooting", traceCommand(), logCommand(), debugCommand(), auditCommand()),
 		),
 	}

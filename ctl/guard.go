@@ -8,7 +8,7 @@ import (
 )
 
 // guard closes the ways in which a command line that isn't understood would do
-// something else than it says: surplus arguments, flags behind arguments (which
+// something else than it says: surplus arguments, flags after -- (which
 // the flag package takes as arguments), unknown commands, groups without a
 // command, and usage errors that look like answers.
 func guard(app *cli.App) {
@@ -112,10 +112,9 @@ func arityOf(usage string) (a arity) {
 
 func (a arity) check(c *cli.Context, path string) error {
 	args := c.Args().Slice()
-	for i, arg := range args {
+	for _, arg := range args {
 		if strings.HasPrefix(arg, "-") && arg != "-" {
-			return usagef("%q comes after %q and would be taken as an argument: put flags first, for example linkctl %s %s %s",
-				arg, args[max(i-1, 0)], path, strings.Join(args[i:], " "), strings.Join(args[:i], " "))
+			return usagef("%q would be taken as an argument: put flags before --", arg)
 		}
 	}
 	switch {

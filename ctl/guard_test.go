@@ -13,17 +13,17 @@ import (
 // Each of these would do something else than it says, if it were let through.
 func TestCommandLinesRefused(t *testing.T) {
 	for line, want := range map[string]string{
-		"":                                       "a command is missing: status, alarms, members,",
+		"":                                       "a command is missing: members, resync, status,",
 		"statsu":                                 "unknown command statsu; did you mean status?",
 		"stat":                                   "unknown command stat; did you mean status?",
 		"Status":                                 "unknown command Status; did you mean status?",
 		"version":                                "unknown command version; did you mean --version?",
 		"members add n4":                         "unknown command members add; the commands are drain, undrain, remove",
 		"members rejoin n4":                      "unknown command members rejoin; the commands are drain, undrain, remove",
-		"token delete ada":                       "unknown command token delete; the commands are create, list, revoke",
+		"token delete ada":                       "unknown command token delete; the commands are create, list, renew, revoke",
 		"calls --site-name east":                 "unknown flag --site-name (see linkctl calls --help)",
 		"watch --kind call,foo":                  `--kind: unknown kind "foo": use one of call, agent,`,
-		"zzz":                                    "unknown command zzz; the commands are status, alarms,",
+		"zzz":                                    "unknown command zzz; the commands are members, resync,",
 		"help":                                   "unknown command help",
 		"leader":                                 "leader needs a command: show, transfer",
 		"leader shwo":                            "unknown command leader shwo; did you mean show?",
@@ -36,9 +36,8 @@ func TestCommandLinesRefused(t *testing.T) {
 		"trace dn":                               "trace dn needs NUMBER",
 		"log level --for 10m":                    "--for needs a level",
 		"calls 1 2":                              "takes only [ID], but also got 2",
-		"calls 4711 --json":                      `"--json" comes after "4711" and would be taken as an argument: put flags first, for example linkctl calls --json 4711`,
-		"dn delete 2002 --dry-run":               `"--dry-run" comes after "2002"`,
-		"dn delete --switch pbx1 2002 2001 -x":   `"-x" comes after "2001"`,
+		"dn delete --switch pbx1 2002 2001 -x":   "unknown flag --x",
+		"dn delete 2002 --switch":                "flag needs an argument",
 		"dn delete -- --dry-run":                 "would be taken as an argument",
 		"dn delete":                              "dn delete needs DN...",
 		"dn show":                                "dn show needs DN",
@@ -71,7 +70,7 @@ func TestCommandLinesRefused(t *testing.T) {
 		"monitors --session three":               "invalid value",
 		"leader transfer --to n2 --to":           "flag needs an argument",
 		"--no-such-thing-anywhere-zzz --json dn": "unknown flag",
-		"dn show 2001 sip:2001@example.com --foo": "put flags first",
+		"dn show 2001 sip:2001@example.com --foo": "unknown flag --foo",
 	} {
 		f := newFake()
 		r := run(t, []string{serve(t, f)}, strings.Fields(line)...)
@@ -83,6 +82,20 @@ func TestCommandLinesRefused(t *testing.T) {
 		}
 		if len(f.asked) > 0 {
 			t.Errorf("linkctl %s: the node was asked: %v", line, f.asked)
+		}
+	}
+}
+
+func TestFlagsMayFollowArguments(t *testing.T) {
+	for line, same := range map[string]string{
+		"calls 4711 --json":                           "calls --json 4711",
+		"dn delete 2002 --dry-run 2003 --switch pbx1": "dn delete --dry-run --switch pbx1 2002 2003",
+		"dn show 2001 --help":                         "dn show --help",
+	} {
+		got := run(t, []string{serve(t, newFake())}, strings.Fields(line)...)
+		want := run(t, []string{serve(t, newFake())}, strings.Fields(same)...)
+		if got.out != want.out || got.code != exitOK {
+			t.Errorf("linkctl %s: status %d, %s%s\nwant %s", line, got.code, got.err, got.out, want.out)
 		}
 	}
 }

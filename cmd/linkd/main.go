@@ -10,8 +10,11 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/cmd/internal/journald"
 	"github.com/holdline/holdline/linkd"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/cmdline"
 	"github.com/urfave/cli/v2"
 )
 
@@ -20,15 +23,16 @@ var errUsage = errors.New("usage")
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := app().RunContext(ctx, os.Args)
+	program := app()
+	err := program.RunContext(ctx, cmdline.FlagsFirst(program, os.Args))
 	stop()
 	if err == nil {
 		return
 	}
 	if strings.HasPrefix(err.Error(), "Required flag") { // urfave/cli has no type for it
-		err = fmt.Errorf("%w: --config FILE is required, and must come before any argument", errUsage)
+		err = fmt.Errorf("%w: --config FILE is required", errUsage)
 	}
-	fmt.Fprintln(os.Stderr, "linkd:", err)
+	fmt.Fprintln(journald.Wrap(os.Stderr, hclog.Error), "linkd:", err)
 	if errors.Is(err, errUsage) || errors.Is(err, linkd.ErrInitInput) || errors.As(err, new(config.Errors)) {
 		os.Exit(2)
 	}
@@ -42,7 +46,7 @@ func app() *cli.App {
 		Version:         linkd.Version(),
 		HideHelpCommand: true,
 		Writer:          os.Stdout,
-		ErrWriter:       os.Stderr,
+		ErrWriter:       journald.Wrap(os.Stderr, hclog.Warn),
 		Description:     "`linkd init` sets up a cluster for your switch, and `linkd dev` runs a demo.\nThe packages install the manual (docs/...) in /usr/share/doc/holdline.",
 		Commands:        []*cli.Command{initCommand(), editCommand(), runCommand(), checkCommand(), probeCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
 		// What urfave/cli would print and exit with by itself is decided in main.
@@ -61,12 +65,11 @@ func usageError(_ *cli.Context, err error, _ bool) error {
 	return fmt.Errorf("%w: %w: see --help", errUsage, err)
 }
 
-// exactly refuses surplus arguments: urfave/cli takes a flag after an argument
-// for an argument, and would ignore it.
+// exactly refuses surplus arguments, which urfave/cli would ignore.
 func exactly(n int, what string) cli.BeforeFunc {
 	return func(c *cli.Context) error {
 		if c.NArg() != n {
-			return fmt.Errorf("%w: %s takes %s; flags come before arguments", errUsage, c.Command.Name, what)
+			return fmt.Errorf("%w: %s takes %s", errUsage, c.Command.Name, what)
 		}
 		return nil
 	}
@@ -103,7 +106,7 @@ func runCommand() *cli.Command {
 			if err := linkd.ActAsOwner(file.Node.DataDir, true, c.App.ErrWriter); err != nil {
 				return err
 			}
-			return linkd.Run(c.Context, file, linkd.NewLogger(file, os.Stderr), linkd.Reload{When: again, Read: read, File: c.String("config")}, linkd.Faults{SkipResync: c.Bool("skip-resync"), SpoilState: c.Bool("spoil-state"), CutOff: c.String("cut-off")})
+			return linkd.Run(c.Context, file, linkd.NewLogger(file, c.App.ErrWriter), linkd.Reload{When: again, Read: read, File: c.String("config")}, linkd.Faults{SkipResync: c.Bool("skip-resync"), SpoilState: c.Bool("spoil-state"), CutOff: c.String("cut-off")})
 		},
 	}
 }

@@ -28,7 +28,7 @@ func probeCommand() *cli.Command {
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
 			if c.NArg() > 1 {
-				return fmt.Errorf("%w: probe takes one SWITCH at most; flags come before arguments", errUsage)
+				return fmt.Errorf("%w: probe takes one SWITCH at most", errUsage)
 			}
 			if c.Int("dns") < 0 || c.Duration("listen") < 0 {
 				return fmt.Errorf("%w: --dns and --listen cannot be negative", errUsage)

@@ -1,6 +1,7 @@
 package logbook
 
 import (
+	"bytes"
 	"io"
 	"sync"
 
@@ -56,21 +57,29 @@ type sink struct {
 	resumed func(dropped uint64)
 
 	mu       sync.Mutex
-	lines    [][]byte
+	lines    []pendingLine
 	size     int
 	draining chan struct{} // closed when the goroutine ends; nil without one
 	dropped  uint64
 	reported uint64
 }
 
-func (s *sink) Write(line []byte) (int, error) {
+type pendingLine struct {
+	level hclog.Level
+	text  []byte
+}
+
+func (s *sink) Write(line []byte) (int, error) { return s.LevelWrite(hclog.NoLevel, line) }
+
+// LevelWrite implements hclog.LevelWriter, and passes the level on to an output that does.
+func (s *sink) LevelWrite(level hclog.Level, line []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.size > 0 && s.size+len(line) > sinkBytes {
 		s.dropped++
 		return len(line), nil
 	}
-	s.lines, s.size = append(s.lines, append([]byte(nil), line...)), s.size+len(line)
+	s.lines, s.size = append(s.lines, pendingLine{level, bytes.Clone(line)}), s.size+len(line)
 	if s.draining == nil {
 		s.draining = make(chan struct{})
 		go s.drain()
@@ -94,7 +103,14 @@ func (s *sink) drain() {
 			s.resumed(dropped)
 		}
 		for _, line := range lines {
-			_, _ = s.to.Write(line) // there is nowhere to report a failure
+			_, _ = s.output(line) // there is nowhere to report a failure
 		}
 	}
+}
+
+func (s *sink) output(line pendingLine) (int, error) {
+	if to, ok := s.to.(hclog.LevelWriter); ok {
+		return to.LevelWrite(line.level, line.text)
+	}
+	return s.to.Write(line.text)
 }
