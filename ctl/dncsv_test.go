@@ -151,8 +151,9 @@ func TestCSVRoundTrip(t *testing.T) {
 		want := &apipb.DeviceInfo{
 			Switch: name.Draw(t, "switch"), Id: names[0], Aliases: names[1:], Kind: rapid.SampledFrom(keywords["kind"]).Draw(t, "kind"), Site: name.Draw(t, "site"),
 			DefaultRoute: name.Draw(t, "route"), OwnerClients: rapid.SliceOfN(name, 0, 3).Draw(t, "clients"), Provisioned: true,
+			DisplayName: name.Draw(t, "display name"),
 		}
-		cells := cellsOf(want, forSpreadsheet)
+		cells := cellsOf(want, columns, forSpreadsheet)
 		if i := slices.IndexFunc(cells, formula.MatchString); i >= 0 {
 			t.Fatalf("%q is a formula", cells[i])
 		}
@@ -167,6 +168,17 @@ func TestCSVRoundTrip(t *testing.T) {
 			t.Fatalf("(-want +got):\n%s", diff)
 		}
 	})
+}
+
+func TestDisplayNameIsImportedAsText(t *testing.T) {
+	for cell, want := range map[string]string{
+		`"Lovelace, Ada"`: "Lovelace, Ada", "\"Front\ndesk\"": "Front desk", "- vacant -": "- vacant -", "=1+1": "=1+1", "'@home": "@home", "1.0": "1.0", `a|b\c`: `a|b\c`,
+	} {
+		rows, err := parseCSV("Extension,Display Name\n1," + cell + "\n")
+		if err != nil || rows[0].device.DisplayName != want {
+			t.Errorf("%s: got %v, %v; want %q", cell, rows, err, want)
+		}
+	}
 }
 
 func FuzzReadDNs(f *testing.F) {

@@ -103,6 +103,8 @@ func TestJSONContract(t *testing.T) {
 		"dn list, dn show":  {"dn-list", "dn-show"},
 		"dn import, dn set": {"dn-import", "dn-import-dry", "dn-set"},
 		"dn delete":         {"dn-delete"},
+		"client list":       {"client-list"},
+		"client remove":     {"client-remove"},
 		"sites":             {"sites"},
 		"sessions":          {"sessions"},
 		"monitors":          {"monitors"},

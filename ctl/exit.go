@@ -65,7 +65,7 @@ func exit(ctx context.Context, w io.Writer, err error) int {
 	}
 	text := told(err)
 	if errors.Is(err, api.ErrUnreachable) && errors.Is(err, syscall.ECONNREFUSED) {
-		text += ". See journalctl -u holdline, or run linkctl on another node's host"
+		text += ". See journalctl -u holdline, or run linkctl on another node's host. A new host first needs linkd init"
 	}
 	fmt.Fprintln(w, "linkctl:", text)
 	var (

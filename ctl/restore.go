@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	undoneWarning = "Token revocations and call erasures since the backup are undone: repeat them after the restore."
+	undoneWarning = "Call erasures since the backup, and revocations that this cluster no longer lists, are undone: repeat them after the restore."
 	rebindWarning = "The backup is of another cluster secret, and the tokens marked rebind work under this one. If they may have leaked, use --skip-tokens."
 
 	restorePartTime = time.Minute // is added to the default timeout

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"sort"
 	"strings"
@@ -255,6 +256,9 @@ func (e *endedCall) summarise(c *fsmpb.CallRecord, mask trace.Mask) {
 		e.Agent, e.BeganMs = c.Agent, c.BeganMs
 	}
 	e.Called = cmp.Or(mask.Device(c.Called), e.Called)
+	if isShortNumber(c.Called) && !slices.Contains(c.Withheld, c.Called) {
+		e.Called = c.Called
+	}
 	if !c.CallingWithheld && !slices.Contains(c.Withheld, c.Calling) {
 		e.Calling = cmp.Or(mask.Device(c.Calling), e.Calling)
 		if mask.Numbers {
@@ -285,3 +289,6 @@ func (e *endedCall) summarise(c *fsmpb.CallRecord, mask trace.Mask) {
 		e.How = "not answered, failed" + cause
 	}
 }
+
+// isShortNumber matches a dialled number that identifies no external party, such as that of a menu.
+var isShortNumber = regexp.MustCompile(`^\*?[0-9]{1,4}$`).MatchString

@@ -33,3 +33,13 @@ func TestHowCallsEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestHistoryShowsOnlyShortDialledNumbers(t *testing.T) {
+	for dialled, want := range map[string]string{"800": "800", "*97": "*97", "55501": "•••01", "801": "•••"} {
+		e := &endedCall{EndedCall: new(apipb.EndedCall)}
+		e.summarise(&fsmpb.CallRecord{Called: dialled, Withheld: []string{"801"}}, trace.Mask{Own: func(string) string { return "" }})
+		if e.Called != want {
+			t.Errorf("%s is shown as %s, want %s", dialled, e.Called, want)
+		}
+	}
+}

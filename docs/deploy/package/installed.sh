@@ -15,3 +15,7 @@ if [ -d /run/systemd/system ]; then
 		echo "The node still runs the previous version. Run systemctl restart holdline on one host at a time, when linkctl status prints ok."
 	fi
 fi
+
+if ! ls /etc/holdline/*.hcl >/dev/null 2>&1; then
+	echo "holdline.service needs /etc/holdline/linkd.hcl: run linkd init, or install the files that it wrote for this host."
+fi

@@ -111,7 +111,12 @@ func (d *draft) adopt(devices []inventory.Device) {
 			continue
 		}
 		aliases := slices.DeleteFunc(device.Aliases, func(name string) bool { return !usable(name) })
-		d.dns = append(d.dns, config.DN{Number: device.Number, Kind: device.Kind, Aliases: aliases})
+		dn := config.DN{Number: device.Number, Kind: device.Kind, Aliases: aliases, DisplayName: device.DisplayName}
+		if len(config.DN{Number: dn.Number, DisplayName: dn.DisplayName}.Warnings()) > 0 {
+			d.printf("Skipped the display name of %s: it is too long.\n", dn.Number)
+			dn.DisplayName = ""
+		}
+		d.dns = append(d.dns, dn)
 		if counts[device.Kind]++; device.Context != "" {
 			contexts[device.Context] = true
 		}

@@ -54,7 +54,7 @@ func (d *draft) discoverTenant(ctx context.Context) error {
 	}
 	var devices []ami.Device
 	for _, number := range t.Stations {
-		devices = append(devices, ami.Device{Number: number, Kind: "station"})
+		devices = append(devices, ami.Device{Number: number, Kind: "station", DisplayName: t.DisplayNames[number]})
 	}
 	for _, name := range t.Queues {
 		devices = append(devices, ami.Device{Number: name, Kind: "acd"})

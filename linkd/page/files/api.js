@@ -2,7 +2,8 @@
 // the node doesn't answer that this page came from, the others are asked.
 import {$} from "./page.js";
 
-const service = "/holdline.api.v1.Operator/";
+/** pathOf takes a method of the service Operator, or SERVICE/METHOD. */
+const pathOf = method => "/holdline.api.v1." + (method.includes("/") ? method : "Operator/" + method);
 let nodes = [""]; // where to ask, the one that answered last first; "" is where the page came from
 
 let role = "";
@@ -35,7 +36,7 @@ async function post(method, type, body, signal) {
     let answer;
     try {
       const headers = {"Content-Type": type, "Cache-Control": "max-age=1", ...secret()};
-      answer = await fetch(node + service + method, {method: "POST", headers, body, signal: signal ?? AbortSignal.timeout(8000)});
+      answer = await fetch(node + pathOf(method), {method: "POST", headers, body, signal: signal ?? AbortSignal.timeout(8000)});
     } catch (e) {
       if (signal?.aborted) throw e;
       continue; // it is dead: the next one

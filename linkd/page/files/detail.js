@@ -23,7 +23,7 @@ export async function node(id) {
       (status.links ?? []).filter(l => l.node == id).map(l => [
         l.name, l.switch, l.address, l.state, l.roundTripUs && `${(number(l.roundTripUs) / 1000).toFixed(1)} ms`, l.monitors ?? 0, l.lastError,
       ]), "No links.")),
-    el("section", {}, el("h2", {}, "Clients"), sessionTable(sessions.filter(s => s.attached && s.node == id), applied.nowMs, "No client is connected to this node.")),
+    el("section", {}, el("h2", {}, "Clients"), sessionTable(sessions.filter(s => s.attached && s.node == id), applied.nowMs, "No CSTA or Cisco client is connected to this node.")),
   ];
 }
 
@@ -37,7 +37,7 @@ export async function dn(what) {
     el("section", {}, properties({
       "Service": serviceOf(d) + (d.outBecause ? ": " + d.outBecause : ""), "Service state source": d.serviceFrom, "Provisioned": d.provisioned ? "yes" : "no",
       "Switch monitor": d.monitored ? (d.verified ? "active, resynced" : "active, resync pending") : d.refused ? "rejected by the switch" : d.silent ? "no response from the switch" : "none",
-      "Site": d.owner || d.site, "Aliases": list(d.aliases), "Agents": agentsOf(d), "Do not disturb": d.dnd && "on",
+      "Display name": d.displayName, "Site": d.owner || d.site, "Aliases": list(d.aliases), "Agents": agentsOf(d), "Do not disturb": d.dnd && "on",
       "Forwarding": list(d.forwarding?.filter(f => f.on).map(f => `${f.type} to ${f.destination}`)),
       "Registrations": list(d.signedOn?.map(s => `${s.by} at ${s.site}${s.endsMs ? " until " + time(s.endsMs, true) : ""}`)),
       "Owner clients": list(d.ownerClients), "Default route": d.defaultRoute, "Further routes": list(d.furtherRoutes), "Dialled as": list(d.dialledAs), "User ID": d.userId,

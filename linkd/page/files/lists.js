@@ -80,8 +80,8 @@ export async function dns(what, state) {
   return [
     await stale(), controls("dns", what, "DN, prefix or @site", state, dnStates),
     ...Object.keys(sites).sort().map(name => el("section", {}, name && el("h2", {}, name),
-      table(["DN", "Switch", "Kind", "Service", "Monitored", "Agent", "Calls"], sites[name].map(d => [
-        dnLink(d.switch, d.id), d.switch, d.kind, el("span", {class: d.service == "OOS" && "bad"}, serviceOf(d)), d.monitored ? "yes" : "no", agentsOf(d), (d.calls ?? []).map(callLink),
+      table(["DN", "Name", "Switch", "Kind", "Service", "Monitored", "Agent", "Calls"], sites[name].map(d => [
+        dnLink(d.switch, d.id), d.displayName, d.switch, d.kind, el("span", {class: d.service == "OOS" && "bad"}, serviceOf(d)), d.monitored ? "yes" : "no", agentsOf(d), (d.calls ?? []).map(callLink),
       ])))),
     lists.some(l => l.next && l.devices.at(-1).id.startsWith(prefix)) && el("p", {class: "more"}, "Showing the first 200 DNs of each switch. Search or filter to narrow the list."),
     !found.length && el("p", {class: "none"}, what || state ? "No DN matches." : "No DN is provisioned or monitored. Add DNs with linkctl dn import."),
@@ -96,9 +96,21 @@ export function sessionTable(sessions, now, none) {
   ]), none);
 }
 
+function clientTable({clients = [], applied}) {
+  const expiry = t => el("div", {class: t.state != "valid" && "bad"}, {valid: new Date(number(t.endsMs)).toLocaleDateString(), ended: "expired"}[t.state] ?? t.state);
+  return table(["Client", "Kind", "State", "Node", "Open", "Lag", "Token expires", "Last rejection"], clients.map(c => [
+    c.name, c.kind, el("span", {class: ["rejected", "failing"].includes(c.state) && "bad"}, c.state), c.node && nodeLink(c.node), c.connections ?? 0, number(c.lag),
+    (c.tokens ?? []).map(expiry), c.rejection && `${ago(Math.max(0, number(applied.nowMs) - number(c.rejectedMs)))} ago: ${c.rejection}`,
+  ]), "No client is configured or connected. Add one with linkctl client add.");
+}
+
 export async function clients() {
-  const said = await ask("Sessions");
-  return [sessionTable(said.sessions ?? [], said.applied.nowMs, "No client sessions.")];
+  const [list, said] = await Promise.all([ask("Clients/ListClients"), ask("Sessions")]);
+  return [
+    list.unreachable && el("p", {class: "bad"}, `The clients of these nodes may be missing: ${list.unreachable.join(", ")}.`),
+    el("section", {}, clientTable(list)),
+    el("section", {}, el("h2", {}, "CSTA and Cisco sessions"), sessionTable(said.sessions ?? [], said.applied.nowMs, "No client sessions.")),
+  ];
 }
 
 export async function audit() {

@@ -21,7 +21,7 @@ export async function overview() {
     el("section", {class: "verdict " + health},
       el("h1", {}, verdicts[health] ?? health),
       status.survival && el("p", {class: "survival"}, status.survival.text),
-      el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}`)),
+      el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}, ${count(status.streams, "event stream")}`)),
     el("section", {}, topology({...status, sessions}, $("view").clientWidth)),
     (status.findings ?? []).map(finding),
     el("section", {}, el("h2", {}, "Nodes"), nodes(status, may)),

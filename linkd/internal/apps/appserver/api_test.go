@@ -230,3 +230,17 @@ func TestDescriptionMatchesTheCode(t *testing.T) {
 		same(name, slices.Collect(maps.Keys(doc.Components.Schemas[name].Properties)), fields)
 	}
 }
+
+func TestDNsHaveTheirDisplayNamesUnlessWithheld(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: r.s.o.Switch, Devices: []*fsmpb.DeviceSetup{
+			{Id: "1001", DisplayName: "Ada"}, {Id: "1002", DisplayName: "Bob"}, {Id: "7000", Kind: fsmpb.DeviceKind_ACD, DisplayName: "Sales"},
+		}}}})
+		r.want(r.do("GET /v1/queues"), `"queue":"7000","display_name":"Sales"`)
+		record := &fsmpb.CallRecord{Sequence: 1, Withheld: []string{"1002"}, Parties: []*fsmpb.CallParty{
+			{Device: "1001", Dn: true, Joined: 1}, {Device: "1002", Dn: true, Joined: 1},
+		}}
+		viewer := appevent.Viewer{Switch: r.s.o.Switch, Rights: []string{"1001"}}
+		r.want(string(encode(viewer.Call(r.View(), record))), `"display_name":"Ada"`, "withheld", "!Bob")
+	})
+}

@@ -21,6 +21,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	"github.com/holdline/holdline/linkd/internal/apps/subscriber"
 	"github.com/holdline/holdline/linkd/setting"
@@ -72,7 +73,7 @@ func newRig(t testing.TB, l net.Listener, changes ...func(*Options)) *rig {
 	var err error
 	if r.s, err = New(o, Deps{
 		Node: "n1", Replica: r.Member, Log: r.Member, Live: func() bool { return !r.cutOff.Load() }, Hold: subscriptions.Hold,
-		Shares: new(Shares), Notices: crowd.NewNotices(16), Metrics: prometheus.NewRegistry(), Logger: hclog.NewNullLogger(),
+		Shares: new(Shares), Activity: new(activity.Register), Notices: crowd.NewNotices(16), Metrics: prometheus.NewRegistry(), Logger: hclog.NewNullLogger(),
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/prometheus/client_golang/prometheus"
@@ -59,7 +60,7 @@ func atLevel(t *testing.T, level uint32, change func(*Options), test func(*rig))
 		go func() { _ = server.Serve(pipes) }()
 		defer server.Close()
 		r.hooks, _ = New([]Options{o}, Deps{
-			Replica: r.Member, Log: r.Member, Metrics: prometheus.NewRegistry(), Logger: hclog.NewNullLogger(),
+			Replica: r.Member, Log: r.Member, Activity: new(activity.Register), Metrics: prometheus.NewRegistry(), Logger: hclog.NewNullLogger(),
 			Dial: func(context.Context, string) (net.Conn, error) { return pipes.Dial("10.0.0.1"), nil },
 		})
 		r.lead()
