@@ -48,7 +48,7 @@ func TestWhichNodeIsActive(t *testing.T) {
 
 func TestWhoMayAsk(t *testing.T) {
 	inCluster(t, func(r *rig) {
-		r.want(stranger, "GET", "/active", "", 403, `linkctl apply`)
+		r.want(stranger, "GET", "/active", "", 403, `linkctl client add`)
 		r.want(balancer, "POST", "/agent/2000", "ready", 403, `balancer may not control`)
 		r.want(ivr, "GET", "/available/7000", "", 403, `not among the DNs of ivr`)
 		r.want(ivr, "POST", "/agent/2001", "ready", 403, `owner_clients`)

@@ -7,9 +7,9 @@ import (
 	"github.com/holdline/holdline/fsm"
 )
 
-func TestExpiringApplicationTokenNamesItsRole(t *testing.T) {
-	if todo := renewal(&fsm.Token{Application: true}); !strings.Contains(todo, "--role application NAME") {
-		t.Error(todo)
+func TestExpiringTokenNamesItsRenewal(t *testing.T) {
+	if remedy := renewal(&fsm.Token{Name: "crm"}); !strings.Contains(remedy, "linkctl token renew crm") {
+		t.Error(remedy)
 	}
 }
 

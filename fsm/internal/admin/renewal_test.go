@@ -15,17 +15,13 @@ func renewToken(name, secret string, ends int64) *fsmpb.Command {
 	return &fsmpb.Command{Kind: &fsmpb.Command_RenewToken{RenewToken: &fsmpb.RenewToken{Name: name, Hash: hash[:], EndsMs: ends}}}
 }
 
-func raiseTo(level uint32) *fsmpb.Command {
-	return &fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: level}}}
-}
-
 func TestRenewalRevivesAnExpiredTokenButNoRevokedOne(t *testing.T) {
 	r := fsmtest.NewStand(t)
 	r.Ok(putToken("crm", "a", r.Now+10))
 	if r.M.View().Level() < fsm.LevelTokenRenewal {
 		r.Refused(renewToken("crm", "a", r.Now+20), "operation", "serviceNotSupported")
+		return // TestScenariosAtTheHighestLevel runs the rest
 	}
-	r.Ok(raiseTo(fsm.MaxLevel))
 	r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: &fsmpb.Client{Name: "desk", Tokens: []string{"crm"}}}}})
 	r.Now += 20
 	r.Ok(putToken("other", "b", r.Now+10)) // this removes expired tokens
@@ -45,14 +41,13 @@ func TestDisplayNameIsStoredFromItsLevel(t *testing.T) {
 	put := func(name string) *fsmpb.Command {
 		return fsmtest.PutDevices(false, &fsmpb.DeviceSetup{Id: "2001", DisplayName: name})
 	}
-	for range 2 {
-		r.Ok(put("Ada"))
-		v := r.M.View()
-		d, _ := v.Device("pbx", "2001")
-		if stored := d.DisplayName == "Ada"; stored != (v.Level() >= fsm.Needs(put("Ada"))) {
-			t.Errorf("at level %d the name is %q", v.Level(), d.DisplayName)
-		}
-		r.Ok(raiseTo(fsm.MaxLevel))
+	r.Ok(put("Ada"))
+	v := r.M.View()
+	d, _ := v.Device("pbx", "2001")
+	if stored := d.DisplayName == "Ada"; stored != (v.Level() >= fsm.Needs(put("Ada"))) {
+		t.Errorf("at level %d the name is %q", v.Level(), d.DisplayName)
 	}
-	r.Refused(put(strings.Repeat("a", 256)), "operation", "invalidParameterValue")
+	if v.Level() >= fsm.LevelDisplayNames {
+		r.Refused(put(strings.Repeat("a", 256)), "operation", "invalidParameterValue")
+	}
 }

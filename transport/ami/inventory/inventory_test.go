@@ -22,7 +22,7 @@ func TestDiscoveredDNs(t *testing.T) {
 	}
 	add("QueueParams", "Queue", "=sales")
 	add("QueueMember", "Queue", "other")
-	const want = "[{1001 station [991001] } {1002 station [alice] } {1003 station [] } {=sales acd [] }]"
+	const want = "[{1001 station [991001]  } {1002 station [alice]  } {1003 station []  } {=sales acd []  }]"
 	if got := fmt.Sprint(rows.Devices()); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}

@@ -26,9 +26,9 @@ func TestDiscoverKeepsTenantsApart(t *testing.T) {
 		"":                "extension 100 is acme-100 in context acme and beta-100 in context beta",
 		"acme beta":       "select one tenant with --context",
 		"acne":            "context acne has no dialplan hints for phones; contexts with hints: acme, acme-lamps, beta",
-		"acme":            "[{100 station [acme-100] acme} {acme-sales acd [] } {empty acd [] }]",
+		"acme":            "[{100 station [acme-100] acme } {acme-sales acd []  } {empty acd []  }]",
 		"acme acme-lamps": "acme-app",
-		"beta":            "[{100 station [beta-100] beta} {101 station [2101] beta} {beta-help acd [] } {beta-sales acd [] } {empty acd [] }]",
+		"beta":            "[{100 station [beta-100] beta } {101 station [2101] beta } {beta-help acd []  } {beta-sales acd []  } {empty acd []  }]",
 	} {
 		selected, err := rows.OfTenant(strings.Fields(contexts))
 		got := fmt.Sprint(err)
