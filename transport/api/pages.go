@@ -21,6 +21,7 @@ func withPages(api, pages http.Handler) http.Handler {
 	mux.Handle("/"+apipbconnect.OperatorName+"/", forPages(api))
 	mux.Handle("/"+apipbconnect.BackupsName+"/", forPages(api))
 	mux.Handle("/"+apipbconnect.RecordsName+"/", forPages(api))
+	mux.Handle("/"+apipbconnect.ClientsName+"/", forPages(api))
 	mux.Handle("/", pages)
 	return mux
 }
