@@ -272,7 +272,10 @@ func (c *Client) write(text []byte) error {
 	if c.o.WriteTimeout > 0 {
 		_ = c.conn.SetWriteDeadline(time.Now().Add(c.o.WriteTimeout))
 	}
-	_, err := c.conn.Write(text)
+	n, err := c.conn.Write(text)
+	if err != nil && n > 0 {
+		_ = c.conn.Close() // the next action would complete this one with its own headers
+	}
 	return err
 }
 

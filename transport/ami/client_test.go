@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"io"
 	"net"
 	"slices"
 	"strings"
@@ -117,6 +118,21 @@ func TestClientKeepsOrder(t *testing.T) {
 		}
 		if err := c.Ask(NewAction("Ping"), note("ping")); !errors.Is(err, ErrClosed) {
 			t.Errorf("asked on a closed connection: %v", err)
+		}
+	})
+}
+
+// Tenants share a connection, so one's headers could otherwise become part of another's action.
+func TestPartlyWrittenActionClosesTheConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		c := &Client{conn: near, o: Options{WriteTimeout: time.Second}, asked: make(map[string]*asked)}
+		go func() { _, _ = far.Read(make([]byte, 5)) }()
+		if err := c.Ask(NewAction("Hangup"), nil); err == nil {
+			t.Fatal("an action that was not read completely has no error")
+		}
+		if err := c.Ask(NewAction("Ping"), nil); !errors.Is(err, io.ErrClosedPipe) {
+			t.Errorf("the next action fails with %v, want a closed connection", err)
 		}
 	})
 }
