@@ -27,18 +27,19 @@ func isUnavailable(d *fsmpb.Device) bool {
 	return true
 }
 
-// creditMember names the agent for which a device has answered its visit. agent may be empty.
+// creditMember names the agent for which a device has answered, before or after the queue connects its
+// caller. agent may be empty.
 func (r record) creditMember(device, agent string) {
 	if r.s.Level < state.LevelQueueMembers || !state.ValidName(agent) {
 		return
 	}
 	answered := func(v *fsmpb.Visit) bool { return v.Talking && v.AnsweredBy == device }
 	old := r.party(device)
-	if old == nil || !slices.ContainsFunc(r.Visits, answered) {
+	if old == nil || !slices.ContainsFunc(r.Visits, runs) {
 		return
 	}
 	r.editVisits(answered, func(v *fsmpb.Visit) { v.Agent = agent })
-	if r.Agent == old.Agent { // otherwise it is an earlier agent of the call
+	if r.Agent == old.Agent && old.State != fsmpb.ConnectionState_ALERTING { // the call keeps the first agent that it has reached
 		r.Agent = agent
 	}
 	p := proto.CloneOf(old)

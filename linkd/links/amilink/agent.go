@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -24,7 +25,43 @@ func (p *picture) memberChanged(m *ami.Message) {
 	p.PutMember(p.memberDevice(key, state), callgraph.Member{
 		MemberKey: key, StateInterface: state, Name: strings.Clone(cmp.Or(m.Get("MemberName"), m.Get("Name"))), Dynamic: m.Get("Membership") == "dynamic",
 		Paused: m.Get("Paused") == "1", Reason: strings.Clone(m.Get("PausedReason")), WrapUp: time.Duration(m.Int("Wrapuptime")) * time.Second,
+		Availability: p.availabilityOf(m, cmp.Or(state, key.Interface)),
 	})
+}
+
+// Values of a member's Status, which is the device state of its state interface.
+const (
+	statusBusy        = "3"
+	statusInvalid     = "4"
+	statusUnavailable = "5"
+)
+
+func (p *picture) availabilityOf(m *ami.Message, stateInterface string) callgraph.Availability {
+	a := callgraph.Availability{LastCall: time.Unix(int64(m.Int("LastCall")), 0)}
+	switch status := m.Get("Status"); {
+	case status == statusInvalid, status == statusUnavailable:
+		a.Reach = fsmpb.Membership_UNREACHABLE
+	case status == "", p.DN(interfaceEndpoint(stateInterface)) != "": // the phone's own events show the rest
+	case status == statusBusy:
+		a.Reach, a.Activity = fsmpb.Membership_REACHABLE, callgraph.Declines
+	default:
+		a.Reach = fsmpb.Membership_REACHABLE
+	}
+	return a
+}
+
+// agentComplete takes the end of a member's call. Asterisk starts the wrap-up time as soon as the member's
+// state interface is idle. After a transfer behind a Local channel, that is long before this event.
+func (p *picture) agentComplete(m *ami.Message) {
+	key := keyOf(m)
+	device := p.deviceOf(key)
+	member := p.Agents[device].Member(key)
+	connected := p.Now.Add(-time.Duration(m.Int("TalkTime")) * time.Second)
+	if p.FollowsQueues() && member != nil && member.LastCall.After(connected) {
+		p.ReleaseAgent(device, p.known(m))
+	} else {
+		p.CompleteAgent(device, key, p.known(m))
+	}
 }
 
 // deviceOf returns the device of a queue member. One that left the queue during its call may still be an

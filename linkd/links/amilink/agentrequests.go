@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -38,6 +39,9 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 			return nil, refuse("operation", "invalidAgentState")
 		}
 		return r.logOn(device, id), nil
+	}
+	if obstacle := graphlink.RefuseReady(p.Graph, device, members); q.Option == "ready" && obstacle != nil {
+		return nil, refuse(obstacle.Category, obstacle.Value)
 	}
 	var asked []callgraph.MemberKey
 	for _, x := range members {

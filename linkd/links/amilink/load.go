@@ -45,6 +45,7 @@ func draw(l lists, names callgraph.Directory, known callgraph.Known) *picture {
 	for _, m := range l.span {
 		p.Take(m)
 	}
+	p.ReviewAgents()
 	p.Adopt(known)
 	return p
 }

@@ -82,7 +82,7 @@ var handlers = map[string]func(*picture, *ami.Message){
 	"QueueCallerAbandon": func(p *picture, m *ami.Message) { p.GiveUpQueue(p.Successor(p.known(m))) },
 	"QueueCallerLeave":   func(p *picture, m *ami.Message) { p.LeaveQueue(p.seen(m, "")) },
 	"AgentConnect":       func(p *picture, m *ami.Message) { p.ConnectAgent(p.deviceOf(keyOf(m)), p.seen(m, "Dest")) },
-	"AgentComplete":      func(p *picture, m *ami.Message) { p.CompleteAgent(p.deviceOf(keyOf(m)), keyOf(m), p.known(m)) },
+	"AgentComplete":      (*picture).agentComplete,
 	"QueueMemberAdded":   (*picture).memberChanged,
 	"QueueMemberPause":   (*picture).memberChanged,
 	"QueueMemberStatus":  (*picture).memberChanged,
@@ -196,5 +196,6 @@ func (p *picture) attendedTransferred(m *ami.Message) {
 func (p *picture) deviceState(m *ami.Message) {
 	if tech, endpoint, ok := strings.Cut(m.Get("Device"), "/"); ok && tech != "Local" {
 		p.SetEndpoint(endpoint, m.Get("Device"), m.Get("State") != "UNAVAILABLE" && m.Get("State") != "INVALID")
+		p.SetCallLimit(endpoint, m.Get("State") == "BUSY")
 	}
 }

@@ -1,46 +1,186 @@
 package esllink
 
 import (
+	"hash/crc32"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/esl"
+	"github.com/holdline/holdline/transport/iolock"
 )
+
+var errRinging = graphlink.Refused("stateIncompatibility", "invalidDeviceState")
+
+// agentLocks order the changes of the agent at a device. One is held from reading its state to the last response.
+type agentLocks [256]iolock.Mutex
+
+func (l *agentLocks) of(device string) *iolock.Mutex {
+	return &l[uint8(crc32.ChecksumIEEE([]byte(device)))]
+}
 
 // setAgentState changes the status of the agent at a device. It applies to all of the agent's queues.
 func (r *request) setAgentState() error {
-	var a agent
-	if err := r.inPicture(func(p *picture) (err error) {
-		a, err = r.findAgent(p)
-		return err
-	}); err != nil {
-		return err
-	}
-	name, option := esl.Name(a.name), r.Request.Option
-	status := func(value esl.Word) esl.Command {
-		return esl.API("callcenter_config agent set status %s '%s'", name, value)
-	}
+	lock := r.agentLocks.of(r.tenant.names.Resolve(r.Request.Device))
+	lock.Lock()
+	defer lock.Unlock()
 	var commands []esl.Command
-	switch {
-	case (option == "loggedOn") != (a.status == loggedOut):
-		return errAgentState
-	case option == "loggedOff":
-		commands = append(commands, status(esl.Phrase(loggedOut)))
-	case option == "notReady":
-		commands = append(commands, status(esl.Phrase(onBreak)))
-	case option == "workingAfterCall":
-		commands = append(commands, esl.API("callcenter_config agent set state %s "+idle, name))
-	case option != "ready" && option != "loggedOn":
-		return errAgentState
-	case a.state == idle:
-		commands = append(commands, esl.API("callcenter_config agent set state %s Waiting", name))
-	}
-	if option != "loggedOff" && option != "notReady" && !strings.HasPrefix(a.status, "Available") { // on demand or not
-		commands = append(commands, status(esl.Phrase("Available")))
+	err := r.inPicture(func(p *picture) error {
+		a, err := r.findAgent(p)
+		if err == nil {
+			commands, err = p.agentCommands(&a, r.Request.Option)
+		}
+		return err
+	})
+	if err != nil {
+		return err
 	}
 	r.refusal = errAgentState
 	return r.finish(commands...)
+}
+
+// agentCommands returns the commands that bring an agent to a requestedAgentState.
+func (p *picture) agentCommands(a *agent, option string) ([]esl.Command, error) {
+	if (option == "loggedOn") != (a.status == loggedOut) {
+		return nil, errAgentState
+	}
+	switch option {
+	case "loggedOff":
+		return a.withdraw(esl.Phrase(loggedOut)), nil
+	case "notReady":
+		return a.withdraw(esl.Phrase(onBreak)), nil
+	case "workingAfterCall":
+		return p.wrapUpCommands(a)
+	case "loggedOn":
+		return p.readyCommands(a), nil
+	case "ready":
+		device := p.Resolve(a.user)
+		if refusal := graphlink.RefuseReady(p.Graph, device, p.MembersAt(device)); refusal != nil {
+			return nil, refusal
+		}
+		return p.readyCommands(a), nil
+	}
+	return nil, errAgentState
+}
+
+// withdraw returns the commands for a status without calls. It replaces a pending wrap-up.
+func (a *agent) withdraw(status esl.Word) []esl.Command {
+	commands := []esl.Command{a.setStatus(status)}
+	if a.hasPendingWrapUp() {
+		commands = append(commands, a.setReadyTime(0, status)...)
+	}
+	return commands
+}
+
+func (p *picture) readyCommands(a *agent) (commands []esl.Command) {
+	wrapsUp := a.state == stateIdle || a.hasPendingWrapUp() && a.state == stateWaiting
+	if wrapsUp || p.isStuck(a) {
+		commands = append(commands, a.setState(esl.Phrase(stateWaiting)))
+	}
+	commands = append(commands, a.makeAvailable()...)
+	mayBePending := a.state == stateInCall // the lists may not show the last request yet
+	if p.FollowsQueues() && (a.readyAt.After(p.Now) || mayBePending) {
+		commands = append(commands, a.setReadyTime(0, a.availableStatus())...)
+	}
+	return commands
+}
+
+// isStuck reports whether mod_callcenter has an agent in a call that has no channel.
+func (p *picture) isStuck(a *agent) bool {
+	return a.state == stateInCall && p.FollowsQueues() && !p.Agents[p.Resolve(a.user)].Serves() && len(p.ChannelsOf(a.user)) == 0
+}
+
+func (p *picture) wrapUpCommands(a *agent) ([]esl.Command, error) {
+	switch {
+	case !p.FollowsQueues(), p.isStuck(a):
+	case a.state == stateInCall, p.Agents[p.Resolve(a.user)].Serves():
+		return append(a.makeAvailable(), a.setReadyTime(pendingWrapUp, a.availableStatus())...), nil
+	case a.state == stateReserved, a.state == stateReceiving: // the end of the offer overwrites the state and ready_time
+		return nil, errRinging
+	}
+	return append([]esl.Command{a.setState(esl.Phrase(stateIdle))}, a.makeAvailable()...), nil
+}
+
+// pendingWrapUp is the ready_time of an agent that has requested wrap-up during a queue's call. The end of
+// that call overwrites the state Idle, but keeps this time, so no call is offered even if there is no leader.
+// It is the largest value of the database's column.
+const pendingWrapUp = math.MaxInt32
+
+func (a *agent) hasPendingWrapUp() bool { return a.readyAt.Unix() == pendingWrapUp }
+
+// wrapUpIsDue reports whether the call has ended for which an agent's wrap-up waits.
+func (a *agent) wrapUpIsDue() bool {
+	return a.hasPendingWrapUp() && (a.state == stateWaiting || a.state == stateIdle)
+}
+
+// startPendingWrapUps has the active link replace pendingWrapUp by the state Idle, which other programs
+// show and can end. It runs out of turn. After a failure, the next call tries again.
+func (c *Conn) startPendingWrapUps() {
+	due := make(map[string]string) // devices, by the agents' names
+	c.InTurn(func() {
+		for name, a := range c.Picture.agents {
+			if c.Sink != nil && a.wrapUpIsDue() {
+				due[name] = c.Picture.Resolve(a.user)
+			}
+		}
+	})
+	for name, device := range due {
+		c.startWrapUp(name, device)
+	}
+}
+
+func (c *Conn) startWrapUp(name, device string) {
+	lock := c.agentLocks.of(device)
+	lock.Lock()
+	defer lock.Unlock()
+	lists, _ := c.server.client.CallCenter(c.Context()) // the picture may lack a request that has ended the wrap-up
+	i := slices.IndexFunc(lists.Agents, func(row esl.Row) bool { return row["name"] == name && agentOf(row).wrapUpIsDue() })
+	if i < 0 {
+		c.InTurn(c.LookAtMembers)
+		return
+	}
+	a := agentOf(lists.Agents[i])
+	idle := a.setState(esl.Phrase(stateIdle))
+	commands := []esl.Command{idle, a.writeReadyTime(0), idle} // the last event has every node read the lists
+	for _, command := range commands {
+		traceCommand(c.o.Trace, command)
+	}
+	_, _ = c.server.client.Do(c.Context(), commands...)
+}
+
+func (a *agent) setStatus(status esl.Word) esl.Command {
+	return esl.API("callcenter_config agent set status %s '%s'", esl.Name(a.name), status)
+}
+
+func (a *agent) setState(state esl.Word) esl.Command {
+	return esl.API("callcenter_config agent set state %s %s", esl.Name(a.name), state)
+}
+
+func (a *agent) writeReadyTime(unix int) esl.Command {
+	return esl.API("callcenter_config agent set ready_time %s %s", esl.Name(a.name), esl.Number(strconv.Itoa(unix)))
+}
+
+// setReadyTime also repeats the agent's status. ready_time has no event, and that one has every node read it.
+func (a *agent) setReadyTime(unix int, status esl.Word) []esl.Command {
+	return []esl.Command{a.writeReadyTime(unix), a.setStatus(status)}
+}
+
+// makeAvailable returns no command for an agent that is available, on demand or not.
+func (a *agent) makeAvailable() []esl.Command {
+	if strings.HasPrefix(a.status, available) {
+		return nil
+	}
+	return []esl.Command{a.setStatus(esl.Phrase(available))}
+}
+
+// availableStatus is the agent's status after makeAvailable.
+func (a *agent) availableStatus() esl.Word {
+	if a.status == onDemand {
+		return esl.Phrase(onDemand)
+	}
+	return esl.Phrase(available)
 }
 
 // findAgent returns the agent at the request's device and in its group, one that is logged on first.

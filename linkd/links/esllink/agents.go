@@ -1,10 +1,8 @@
 package esllink
 
 import (
-	"cmp"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,19 +11,32 @@ import (
 	"github.com/holdline/holdline/transport/esl"
 )
 
-// The statuses of mod_callcenter's agents, and the state in which an available one gets no calls.
+// The statuses of mod_callcenter's agents.
 const (
 	loggedOut = "Logged Out"
 	onBreak   = "On Break"
-	idle      = "Idle"
+	available = "Available"
+	onDemand  = "Available (On Demand)"
 )
 
-// agent is one of mod_callcenter's whose contact is a phone of the tenant. Its events have only its name.
+// The states of an agent. Only a waiting one gets calls.
+const (
+	stateIdle      = "Idle"
+	stateWaiting   = "Waiting"
+	stateReserved  = "Reserved"
+	stateReceiving = "Receiving"
+	stateInCall    = "In a queue call"
+)
+
+// agent is one of mod_callcenter's that belongs to the tenant. Its events have only its name.
 type agent struct {
-	name, user    string
+	name          string
+	user          string // its phone, or else the number or name by which it is known
+	reach         fsmpb.Membership_Reach
 	status, state string
 	queues        []string
-	wrapUp        time.Duration
+	delays
+	lastCall, readyAt time.Time // last_bridge_end and ready_time
 
 	statusEvent, stateEvent int64 // the numbers of the last changes
 }
@@ -44,19 +55,16 @@ func (p *picture) drawAgents(l esl.CallCenter) {
 		}
 	}
 	for _, row := range l.Agents {
-		seconds, _ := strconv.Atoi(row["wrap_up_time"]) // anything else is none
-		a := &agent{name: row["name"], status: row["status"], state: row["state"], queues: queues[row["name"]], wrapUp: time.Duration(seconds) * time.Second}
+		a := agentOf(row)
+		a.queues = queues[a.name]
 		p.setContact(a, row["contact"])
 	}
 }
 
-// setContact moves an agent to the phone of a dial string. One without a domain is the tenant's if the
-// agent is in one of its queues.
+// setContact moves an agent to the phone of a dial string.
 func (p *picture) setContact(a *agent, contact string) {
-	user, domain := esl.Contact(contact)
-	if domain != p.domain && domain != p.context && (domain != "" || len(a.queues) == 0) {
-		user = ""
-	}
+	var user string
+	user, a.reach = p.placeOf(a, contact)
 	if a.user != "" && a.user != user {
 		p.SetMembers(p.Resolve(a.user), a.name, nil)
 		delete(p.agents, a.name)
@@ -69,9 +77,12 @@ func (p *picture) setContact(a *agent, contact string) {
 
 // reportAgent makes an agent that is logged on a member of its queues.
 func (p *picture) reportAgent(a *agent) {
-	m := callgraph.Member{MemberKey: callgraph.MemberKey{Interface: a.name}, Paused: a.status == onBreak || a.state == idle, WrapUp: a.wrapUp}
-	if a.status != onBreak && a.state == idle {
-		m.Reason = callgraph.WrapUpReason
+	m := callgraph.Member{MemberKey: callgraph.MemberKey{Interface: a.name}, WrapUp: a.wrapUp, Availability: a.availability()}
+	switch {
+	case a.status == onBreak:
+		m.Paused = true
+	case a.state == stateIdle, a.hasPendingWrapUp():
+		m.Paused, m.Reason = true, callgraph.WrapUpReason
 	}
 	var members []callgraph.Member
 	for _, m.Queue = range a.memberships() {
@@ -106,23 +117,17 @@ func (p *picture) callCenter(c *callgraph.Channel, e esl.Event) {
 	a, caller := p.agents[e["CC-Agent"]], p.Touch(e["CC-Member-Session-UUID"])
 	switch action := e["CC-Action"]; {
 	case action == "agent-contact-change":
-		p.setContact(cmp.Or(a, &agent{name: e["CC-Agent"], status: loggedOut}), e["CC-Agent-Contact"])
-		p.outdated = p.outdated || a == nil && p.agents[e["CC-Agent"]] != nil
-	case action == "agent-status-change" && a != nil && advance(&a.statusEvent, e):
-		p.outdated = p.outdated || a.status == loggedOut && len(a.queues) == 0
-		a.status = e["CC-Agent-Status"]
-		p.reportAgent(a)
-	case action == "agent-state-change" && a != nil && advance(&a.stateEvent, e):
-		a.state = e["CC-Agent-State"]
-		p.reportAgent(a)
-	case action == "agent-offering":
-		p.outdated = p.outdated || own && a != nil && !slices.Contains(a.queues, queue)
+		p.contactChanged(a, e)
+	case action == "agent-status-change" && a != nil:
+		p.statusChanged(a, e)
+	case action == "agent-state-change" && a != nil:
+		p.stateChanged(a, e)
+	case action == "agent-offering" && own:
+		p.offered(a, queue)
+	case action == "bridge-agent-fail" && a != nil:
+		p.offerFailed(a, e)
 	case action == "bridge-agent-end" && a != nil && e["CC-Agent-Bridged"] != "false":
-		key := callgraph.MemberKey{Interface: a.name}
-		if len(a.queues) > 0 {
-			key.Queue = a.queues[0] // all have its wrap-up time
-		}
-		p.CompleteAgent(p.Resolve(a.user), key, caller)
+		p.callCompleted(a, caller)
 	case !caller.InCall():
 	case action == "bridge-agent-start" && c.InCall():
 		caller.MoveEvent = max(caller.MoveEvent, e.Sequence())

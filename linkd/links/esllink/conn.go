@@ -44,6 +44,8 @@ type Conn struct {
 	inbox  chan func()
 	last   esl.Event // the event that is being handled
 
+	agentLocks agentLocks
+
 	noCallCenter atomic.Bool
 	otherServer  atomic.Pointer[string] // the report that another link leads elsewhere
 }
@@ -66,6 +68,7 @@ func (c *Conn) start(ctx context.Context) error {
 		for range c.Every(time.Second) {
 			c.InTurn(c.Tick)
 			c.compareServers()
+			c.startPendingWrapUps()
 		}
 	})
 	c.After(listLag, func() { // without a checkpoint, the first list may have lacked the youngest channels

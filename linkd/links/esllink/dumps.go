@@ -32,6 +32,7 @@ func draw(l lists, span []esl.Event, t *tenant, known callgraph.Known) *picture 
 	for _, e := range span {
 		p.Take(e)
 	}
+	p.ReviewAgents()
 	p.Adopt(known)
 	p.outdated = false
 	return p
@@ -185,8 +186,21 @@ func (d drawing) complete(c *callgraph.Channel, e esl.Event) {
 	if held := d.Channels[e[variable+"soft_holding_uuid"]]; held != nil && held.Call != c.Call && !c.IsWire() {
 		d.listing.Consults(c, held, false)
 	}
-	if a := d.agents[e[variable+"cc_agent"]]; a != nil && c.HasAnswered() && d.Resolve(a.user) == c.Device && d.Graph.Agents[c.Device] != nil {
-		d.listing.Serves(c, c.Device)
+	if device := d.servedAgent(c, e); d.Graph.Agents[device] != nil {
+		d.listing.Serves(c, device)
 	}
 	d.listing.Data(c, func(name string) string { return e[variable+name] })
+}
+
+// servedAgent returns the device of the agent for which a dump's channel has answered a queue's call, or "".
+func (d drawing) servedAgent(c *callgraph.Channel, e esl.Event) string {
+	a := d.agents[e[variable+"cc_agent"]]
+	if a == nil || !c.HasAnswered() || c.IsWire() {
+		return ""
+	}
+	device := d.Resolve(a.user)
+	if device == c.Device || d.FollowsQueues() && e[variable+"cc_side"] == "agent" {
+		return device
+	}
+	return ""
 }

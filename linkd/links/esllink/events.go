@@ -39,12 +39,12 @@ var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State C
 	Caller-Caller-ID-Number Caller-Caller-ID-Name Caller-Orig-Caller-ID-Number Caller-Orig-Caller-ID-Name Caller-Destination-Number Caller-Context
 	Caller-Privacy-Hide-Number Caller-Privacy-Hide-Name Caller-Channel-Answered-Time Bridge-A-Unique-ID Bridge-B-Unique-ID
 	Application Application-Data Job-UUID Job-Command Action Conference-Unique-ID Valet-Extension Bridge-To-UUID
-	CC-Action CC-Queue CC-Agent CC-Agent-Status CC-Agent-State CC-Agent-Contact CC-Agent-Bridged CC-Member-Session-UUID CC-Cause CC-Cancel-Reason
+	CC-Action CC-Queue CC-Agent CC-Agent-Status CC-Agent-State CC-Agent-Contact CC-Agent-Bridged CC-Member-Session-UUID CC-Cause CC-Hangup-Cause CC-Cancel-Reason
 	from-user from-host user host call-id`), variables(requestedTo, requestedBy, transfersTo, `domain_name requested_domain_name user_name sip_authorized
 	dialed_user dialed_domain sip_gateway_name sip_req_user sip_term_status sip_hangup_disposition originator ent_originate_aleg_uuid
 	other_loopback_leg_uuid group_confirm_key endpoint_disposition originate_disposition transfer_destination transfer_disposition transfer_to refer_uuid
 	att_xfer_kill_uuid soft_holding_uuid bridge_uuid last_bridge_hangup_cause current_application current_application_data
-	cc_member_session_uuid cc_queue cc_agent transfer_history loopback_hangup_cause`)...)
+	cc_member_session_uuid cc_queue cc_agent cc_side transfer_history loopback_hangup_cause`)...)
 
 func variables(names ...string) (list []string) {
 	for _, name := range strings.Fields(strings.Join(names, " ")) {

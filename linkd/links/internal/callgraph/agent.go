@@ -20,7 +20,8 @@ type Agent struct {
 	state      fsmpb.AgentState // as it was last reported
 	busy       map[string]bool  // IDs of the channels by which queues gave it calls
 	wrapsUp    int
-	ID, reason string // as they were last reported
+	ID, reason string       // as they were last reported
+	counted    []queueState // as it was last reported; empty for a monitored device
 }
 
 // MemberKey identifies a queue member by the PBX's names. An agent that is logged on to no queue has an
@@ -36,13 +37,28 @@ type Member struct {
 	Paused         bool
 	Reason         string
 	WrapUp         time.Duration
+	Availability
+
+	condition condition // derived by review
 }
 
-func (a *Agent) in(key MemberKey) *Member {
+// Member returns one of the members of an agent, which may be nil; nil if it has no such member.
+func (a *Agent) Member(key MemberKey) *Member {
+	if a == nil {
+		return nil
+	}
 	for _, x := range a.Members {
 		if x.MemberKey == key {
 			return x
 		}
+	}
+	return nil
+}
+
+// MembersAt returns the members of the agent at a device, if there is one.
+func (g *Graph) MembersAt(device string) []*Member {
+	if a := g.Agents[device]; a != nil {
+		return a.Members
 	}
 	return nil
 }
@@ -61,7 +77,7 @@ func (g *Graph) PutMember(device string, m Member) {
 		g.RemoveMember(was, m.MemberKey)
 	}
 	a, before := g.agentAt(device), g.memberships(device)
-	if x := a.in(m.MemberKey); x != nil {
+	if x := a.Member(m.MemberKey); x != nil {
 		m.StateInterface = x.StateInterface
 		*x = m
 	} else {
@@ -124,7 +140,7 @@ func (g *Graph) memberships(device string) *fsmpb.Memberships {
 	all := new(fsmpb.Memberships)
 	if a := g.Agents[device]; a != nil {
 		for _, x := range a.Members {
-			m := &fsmpb.Membership{Queue: g.Resolve(x.Queue), Paused: x.Paused}
+			m := &fsmpb.Membership{Queue: g.Resolve(x.Queue), Paused: x.isSkipped(), Reason: x.condition.obstacle, Reach: x.condition.reach}
 			if x.Paused {
 				m.Reason = printable(x.Reason)
 			}
@@ -140,6 +156,7 @@ func (g *Graph) memberships(device string) *fsmpb.Memberships {
 // membersChanged reports a change of a device's members. Its queues go with the events that this
 // causes, or else in one of their own.
 func (g *Graph) membersChanged(device string, before *fsmpb.Memberships) {
+	g.review(device)
 	queues := g.memberships(device)
 	if proto.Equal(before, queues) {
 		queues = nil
@@ -155,9 +172,10 @@ func (g *Graph) ConnectAgent(device string, c *Channel) {
 		return
 	}
 	if c.IsWire() { // the PBX may take it out of the call at any moment, and the phone talks on
-		c = cmp.Or(c.Call.Find(func(x *Channel) bool { return x.HasAnswered() && x.Device == device }), c.Call.Find(func(x *Channel) bool { return x.HasAnswered() }), c)
+		c = cmp.Or(g.answeredFor(c.Call, device), c)
 	}
 	g.serves(c, device)
+	g.credit(c, device)
 }
 
 // serves notes that a channel is by which an agent has a queue's call.
@@ -169,13 +187,21 @@ func (g *Graph) serves(c *Channel, device string) {
 }
 
 // CompleteAgent ends the conversation of a member at a device with a queue's caller, which may be nil.
+// It starts the member's wrap-up time.
 func (g *Graph) CompleteAgent(device string, key MemberKey, caller *Channel) {
+	if x := g.Agents[device].Member(key); x != nil && g.wrapUpOf(x) > 0 {
+		g.later(g.wrapUpOf(x), timer{kind: wrapUpTimer, device: device}) // no event reports its end
+	}
+	g.ReleaseAgent(device, caller)
+}
+
+func (g *Graph) wrapUpOf(x *Member) time.Duration { return cmp.Or(x.WrapUp, g.WrapUp) }
+
+// ReleaseAgent is CompleteAgent for a member whose wrap-up time has started before.
+func (g *Graph) ReleaseAgent(device string, caller *Channel) {
 	a := g.Agents[device]
 	if a == nil {
 		return
-	}
-	if x := a.in(key); x != nil && cmp.Or(x.WrapUp, g.WrapUp) > 0 {
-		g.later(cmp.Or(x.WrapUp, g.WrapUp), timer{kind: wrapUpTimer, device: device}) // no event reports its end
 	}
 	for id := range a.busy {
 		if x := g.Channels[id]; x == nil || x.Call == nil || caller != nil && x.Call == caller.Call {
@@ -227,18 +253,23 @@ func (a *Agent) Paused() bool {
 	return len(a.Members) > 0 && !slices.ContainsFunc(a.Members, func(x *Member) bool { return !x.Paused })
 }
 
+// Serves reports whether an agent, which may be nil, has a channel in a queue's call.
+func (a *Agent) Serves() bool { return a != nil && len(a.busy) > 0 }
+
 // State is an agent's state; null: the device is in no queue.
 func (a *Agent) State() (state fsmpb.AgentState, reason string) {
 	paused := a.Paused()
 	switch {
 	case len(a.Members) == 0:
 		return fsmpb.AgentState_AGENT_NULL, ""
-	case len(a.busy) > 0:
+	case a.Serves(), slices.ContainsFunc(a.Members, (*Member).isEngaged):
 		return fsmpb.AgentState_AGENT_BUSY, ""
 	case paused && a.Members[0].Reason == WrapUpReason:
 		return fsmpb.AgentState_AGENT_WORKING_AFTER_CALL, ""
 	case paused:
 		return fsmpb.AgentState_AGENT_NOT_READY, a.Members[0].Reason
+	case a.obstacle() != "":
+		return fsmpb.AgentState_AGENT_NOT_READY, a.obstacle()
 	case a.wrapsUp > 0:
 		return fsmpb.AgentState_AGENT_WORKING_AFTER_CALL, ""
 	}
@@ -262,6 +293,7 @@ func (g *Graph) reportState(device string, queues *fsmpb.Memberships) bool {
 	if a == nil {
 		return false
 	}
+	g.reportToQueues(device, a)
 	is, reason := a.State()
 	if id := g.AgentID(device); is != fsmpb.AgentState_AGENT_NULL && id != a.ID {
 		if a.state != fsmpb.AgentState_AGENT_NULL { // another agent has taken the desk

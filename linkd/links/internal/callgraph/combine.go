@@ -79,11 +79,7 @@ func (g *Graph) takeCalls(known *Graph, takes func(id string) bool) {
 	g.reindex()
 	g.takeTimers(known, takes)
 	g.changed = nil
-	g.Silently(func() {
-		for device := range g.Agents {
-			g.agentChanged(device)
-		}
-	})
+	g.Silently(g.ReviewAgents)
 }
 
 // TakeConfirmedCalls replaces the calls of a graph from lists by those of known, where they agree.

@@ -14,24 +14,25 @@ type Graph struct {
 	// TenantSign describes a sign that the PBX has other tenants; it returns "" if there is none. It may be nil.
 	TenantSign func() string
 
-	Channels     map[string]*Channel // by ID
-	Taps         map[string]*Channel // the channels that overhear another, by ID
-	Bridges      map[string][]*Channel
-	Calls        map[string]*Call     // by name
-	over         map[string]bool      // channels that ended a moment ago
-	merging      map[string]int       // bridges into which another one's channels are being moved
-	Agents       map[string]*Agent    // by device
-	Members      map[MemberKey]string // the device of each queue member
-	queues       map[string]bool      // by the PBX's names
-	DialStrings  map[string]string    // the dial string of each endpoint
-	Unregistered map[string]bool      // endpoints that are not registered
-	Now          time.Time            // of the last event
-	due          timers
-	stale        timers
-	endings      []ending
-	unsettled    []*Call // between tenants, and changed by the present event
-	changed      *changes
-	noted        map[string]*noteSource // of each channel's last note, by ID
+	Channels      map[string]*Channel // by ID
+	Taps          map[string]*Channel // the channels that overhear another, by ID
+	Bridges       map[string][]*Channel
+	Calls         map[string]*Call     // by name
+	over          map[string]bool      // channels that ended a moment ago
+	merging       map[string]int       // bridges into which another one's channels are being moved
+	Agents        map[string]*Agent    // by device
+	Members       map[MemberKey]string // the device of each queue member
+	queues        map[string]bool      // by the PBX's names
+	DialStrings   map[string]string    // the dial string of each endpoint
+	Unregistered  map[string]bool      // endpoints that are not registered
+	fullEndpoints map[string]bool      // that have reached their call limit
+	Now           time.Time            // of the last event
+	due           timers
+	stale         timers
+	endings       []ending
+	unsettled     []*Call // between tenants, and changed by the present event
+	changed       *changes
+	noted         map[string]*noteSource // of each channel's last note, by ID
 	indexes
 }
 
@@ -41,7 +42,7 @@ func New(names Directory) *Graph {
 		Directory: names, Emit: func(*fsmpb.Fact) {}, Channels: make(map[string]*Channel), Taps: make(map[string]*Channel),
 		Bridges: make(map[string][]*Channel), Calls: make(map[string]*Call), over: make(map[string]bool), merging: make(map[string]int),
 		Agents: make(map[string]*Agent), Members: make(map[MemberKey]string), queues: make(map[string]bool),
-		DialStrings: make(map[string]string), Unregistered: make(map[string]bool),
+		DialStrings: make(map[string]string), Unregistered: make(map[string]bool), fullEndpoints: make(map[string]bool),
 	}
 	g.reindex()
 	return g

@@ -25,6 +25,7 @@ func (g *Graph) Snapshot(device string) *fsmpb.DeviceSnapshot {
 		}
 		s.Calls = append(s.Calls, told)
 	}
+	s.Members = g.unmonitoredMembers(device)
 	if a := g.Agents[device]; a != nil {
 		state, reason := a.State()
 		s.Agents = []*fsmpb.Agent{{AgentId: g.AgentID(device), State: state, LoggedOn: true, Reason: printable(reason)}}

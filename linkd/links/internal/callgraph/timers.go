@@ -27,6 +27,9 @@ const (
 	overTimer   = "over"   // no event names the ended channel any more
 	mergeTimer  = "merge"  // all channels of a merge have entered the bridge
 
+	restTimer      = "rest"      // the delay of the member with the interface in subject is over
+	callLimitTimer = "callLimit" // the members at device have followed their phone below its call limit
+
 	retrieveTimer   = "retrieve"   // no hang-up has followed the end of the channel's hold
 	recoveryTimer   = "recovery"   // the PBX has not brought the channel back after its restart
 	registerTimer   = "register"   // the endpoint in device has stayed registered
@@ -111,6 +114,8 @@ func (g *Graph) fire(t timer) {
 		g.Hangup(c, 0)
 	case t.kind == registerTimer || t.kind == unregisterTimer:
 		g.SetEndpoint(t.device, t.device, t.kind == registerTimer)
+	case t.kind == restTimer || t.kind == callLimitTimer:
+		g.reviewAgent(t.device)
 	case t.kind == freeTimer:
 		g.agentFree(t.device, t.subject)
 	case t.kind == wrapUpTimer && a != nil:

@@ -75,6 +75,7 @@ type Conn[E, L any, P Picture[E, P]] struct {
 	round         round
 	drawn         bool
 	listed        time.Time // when the queue members were last listed
+	followsQueues bool      // the graph did so at that time
 	wakeAt        time.Time // the timer of the picture that waker is set for
 	waker         driver.Timer
 }
@@ -85,6 +86,7 @@ func New[E, L any, P Picture[E, P]](l *driver.Link, pbx PBX[E, L, P], empty P, t
 	c.Tasks = Tasks{line: c.Line, timeout: l.RequestTimeout, turns: make(map[string]chan struct{})}
 	c.Notebook, _ = l.State.(driver.Notebook)
 	c.use(empty)
+	c.followsQueues = c.graph().FollowsQueues()
 	return c
 }
 
@@ -173,7 +175,9 @@ func (c *Conn[E, L, P]) Tick() {
 		c.followRevision(func() {})
 		c.Uncommitted() // notes what is committed while the state still has its ID
 	}
-	if time.Since(c.listed) >= c.traits.MembersEvery {
+	followsQueues := c.graph().FollowsQueues() // an upgrade changes agents' states without an event
+	if time.Since(c.listed) >= c.traits.MembersEvery || followsQueues != c.followsQueues {
+		c.followsQueues = followsQueues
 		c.LookAtMembers()
 	}
 }

@@ -1,0 +1,73 @@
+package callgraph
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// memberGraph returns a graph at level 14, and the agent events that it has emitted.
+func memberGraph() (*Graph, *[]string) {
+	g := New(Directory{
+		Wanted: func(string) bool { return true }, DN: func(name string) string { return name },
+		Aliases: func(string) []string { return nil }, Level: func() uint32 { return levelQueueMembers },
+	})
+	events := new([]string)
+	g.Emit = func(f *fsmpb.Fact) {
+		if e := f.GetAgent(); e.Type != fsmpb.EventType_EVENT_UNKNOWN && e.Type != fsmpb.EventType_AGENT_LOGGED_ON {
+			*events = append(*events, e.Type.String())
+		}
+	}
+	return g, events
+}
+
+func TestCallLimitIsNoDoNotDisturb(t *testing.T) {
+	for afterCall, want := range map[Activity][]string{Free: {"AGENT_READY_EVENT"}, Declines: {"AGENT_READY_EVENT", "AGENT_NOT_READY_EVENT"}} {
+		g, events := memberGraph()
+		put := func(a Activity) { g.PutMember("101", Member{Availability: Availability{Activity: a}}) }
+		g.Apply(time.Unix(100, 0), func() {
+			put(Free)
+			g.SetCallLimit("101", true)
+			put(Declines)
+			g.SetCallLimit("101", false)
+			put(Declines)
+			put(afterCall)
+		})
+		g.Apply(time.Unix(101, 0), func() {})
+		if !slices.Equal(*events, want) {
+			t.Errorf("with activity %d after the call: events %q, want %q", afterCall, *events, want)
+		}
+	}
+}
+
+func TestAgentIsReadyWhileOneMemberTakesCalls(t *testing.T) {
+	g, events := memberGraph()
+	plain := Member{MemberKey: MemberKey{"7000", "PJSIP/101"}}
+	g.PutMember("101", plain)
+	g.PutMember("101", Member{MemberKey: MemberKey{"7001", "Local/101@from-queue/n"}, Availability: Availability{Activity: Declines}})
+	if queues := g.memberships("101").Items; len(*events) != 1 || queues[0].Paused || queues[1].Reason != doNotDisturbReason {
+		t.Errorf("with do not disturb in one queue: events %q, queues %v", *events, queues)
+	}
+	plain.Paused = true
+	g.PutMember("101", plain)
+	if state, reason := g.Agents["101"].State(); state != fsmpb.AgentState_AGENT_NOT_READY || reason != doNotDisturbReason {
+		t.Errorf("with a pause in the other queue: %v, %q", state, reason)
+	}
+}
+
+func TestWrapUpOutlastsALogOffThatTheQueueIgnores(t *testing.T) {
+	g, events := memberGraph()
+	member := Member{WrapUp: 10 * time.Second, Availability: Availability{LastCall: time.Unix(100, 0)}}
+	g.Apply(time.Unix(101, 0), func() {
+		g.PutMember("101", member)
+		g.RemoveMember("101", member.MemberKey)
+		g.PutMember("101", member)
+	})
+	g.Apply(time.Unix(110, 0), func() {})
+	const wrapUp = "AGENT_WORKING_AFTER_CALL_EVENT"
+	if want := []string{wrapUp, "AGENT_LOGGED_OFF", wrapUp, "AGENT_READY_EVENT"}; !slices.Equal(*events, want) {
+		t.Errorf("events %q, want %q", *events, want)
+	}
+}
