@@ -113,6 +113,9 @@ func Needs(c *fsmpb.Command) uint32 {
 	case *fsmpb.Command_Bootstrap:
 		return max(k.Bootstrap.Level, state.BaseLevel)
 	case *fsmpb.Command_PutSwitch:
+		if state.SeparateServers(k.PutSwitch.GetSwitch()) {
+			return state.LevelServers
+		}
 		if k.PutSwitch.GetSwitch().GetProtocol() == "freeswitch" {
 			return state.LevelFreeSWITCH
 		}

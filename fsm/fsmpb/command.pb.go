@@ -2037,6 +2037,7 @@ type ClaimLink struct {
 	Link          string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"`
 	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
 	Term          uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`
+	Servers       bool                   `protobuf:"varint,5,opt,name=servers,proto3" json:"servers,omitempty"` // level 14: the epoch carries the facts of all of the switch's separate servers
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2097,6 +2098,13 @@ func (x *ClaimLink) GetTerm() uint64 {
 		return x.Term
 	}
 	return 0
+}
+
+func (x *ClaimLink) GetServers() bool {
+	if x != nil {
+		return x.Servers
+	}
+	return false
 }
 
 // LinkReport is what the leader saw of its own link in its epoch.
@@ -4963,12 +4971,13 @@ const file_command_proto_rawDesc = "" +
 	"\x06SELECT\x10\x00\x12\n" +
 	"\n" +
 	"\x06REJECT\x10\x01\x12\a\n" +
-	"\x03END\x10\x02\"_\n" +
+	"\x03END\x10\x02\"y\n" +
 	"\tClaimLink\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x12\n" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12\x12\n" +
-	"\x04term\x18\x04 \x01(\x04R\x04term\"\xaf\x01\n" +
+	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x18\n" +
+	"\aservers\x18\x05 \x01(\bR\aservers\"\xaf\x01\n" +
 	"\n" +
 	"LinkReport\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +

@@ -564,6 +564,64 @@ func (Membership_Reach) EnumDescriptor() ([]byte, []int) {
 	return file_fact_proto_rawDescGZIP(), []int{19, 0}
 }
 
+type ServerReport_Kind int32
+
+const (
+	ServerReport_LOST           ServerReport_Kind = 0
+	ServerReport_JOINED         ServerReport_Kind = 1 // its events follow
+	ServerReport_RESYNCED       ServerReport_Kind = 2 // all devices have had a snapshot since it joined, and its agent requests were repeated
+	ServerReport_MISSED_REQUEST ServerReport_Kind = 3 // it has not responded to an agent request
+	ServerReport_DUPLICATE      ServerReport_Kind = 4 // it is a second address of the server same_as
+	ServerReport_REMOVED        ServerReport_Kind = 5 // its link is no longer configured
+)
+
+// Enum value maps for ServerReport_Kind.
+var (
+	ServerReport_Kind_name = map[int32]string{
+		0: "LOST",
+		1: "JOINED",
+		2: "RESYNCED",
+		3: "MISSED_REQUEST",
+		4: "DUPLICATE",
+		5: "REMOVED",
+	}
+	ServerReport_Kind_value = map[string]int32{
+		"LOST":           0,
+		"JOINED":         1,
+		"RESYNCED":       2,
+		"MISSED_REQUEST": 3,
+		"DUPLICATE":      4,
+		"REMOVED":        5,
+	}
+)
+
+func (x ServerReport_Kind) Enum() *ServerReport_Kind {
+	p := new(ServerReport_Kind)
+	*p = x
+	return p
+}
+
+func (x ServerReport_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ServerReport_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_fact_proto_enumTypes[8].Descriptor()
+}
+
+func (ServerReport_Kind) Type() protoreflect.EnumType {
+	return &file_fact_proto_enumTypes[8]
+}
+
+func (x ServerReport_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ServerReport_Kind.Descriptor instead.
+func (ServerReport_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{39, 0}
+}
+
 // Fact is something that a link said. Ordinals count the facts of one link
 // epoch from 1; Apply takes exactly the next one.
 type Fact struct {
@@ -592,6 +650,9 @@ type Fact struct {
 	//	*Fact_FromSwitch
 	//	*Fact_Inheritance
 	//	*Fact_Probe
+	//	*Fact_ServerReport
+	//	*Fact_Recovered
+	//	*Fact_Dialog
 	//	*Fact_Followed
 	Body isFact_Body `protobuf_oneof:"body"`
 	// Level 2. A switch that delivers an event again until it is answered gives it
@@ -608,6 +669,7 @@ type Fact struct {
 	Verbatim      *Verbatim `protobuf:"bytes,37,opt,name=verbatim,proto3" json:"verbatim,omitempty"`                       // Level 11: the message that the fact was made of, if the switch is relayed
 	ReceivedMs    int64     `protobuf:"varint,8,opt,name=received_ms,json=receivedMs,proto3" json:"received_ms,omitempty"` // Level 13: the steady time at which the link received it (see ClockOffset); 0: the entry's
 	Arrived       int64     `protobuf:"varint,9,opt,name=arrived,proto3" json:"arrived,omitempty"`                         // the same on the receiving process's monotonic clock; always 0 in the Raft log
+	Server        string    `protobuf:"bytes,83,opt,name=server,proto3" json:"server,omitempty"`                           // Level 14: the link of the server that it comes from, if the switch has separate servers
 	Notes         []*Note   `protobuf:"bytes,50,rep,name=notes,proto3" json:"notes,omitempty"`                             // Level 12: applied in order, even if the event is a duplicate. The body may be absent
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -822,6 +884,33 @@ func (x *Fact) GetProbe() *Probe {
 	return nil
 }
 
+func (x *Fact) GetServerReport() *ServerReport {
+	if x != nil {
+		if x, ok := x.Body.(*Fact_ServerReport); ok {
+			return x.ServerReport
+		}
+	}
+	return nil
+}
+
+func (x *Fact) GetRecovered() *CallRecovered {
+	if x != nil {
+		if x, ok := x.Body.(*Fact_Recovered); ok {
+			return x.Recovered
+		}
+	}
+	return nil
+}
+
+func (x *Fact) GetDialog() *SipDialog {
+	if x != nil {
+		if x, ok := x.Body.(*Fact_Dialog); ok {
+			return x.Dialog
+		}
+	}
+	return nil
+}
+
 func (x *Fact) GetFollowed() *FollowedCalls {
 	if x != nil {
 		if x, ok := x.Body.(*Fact_Followed); ok {
@@ -901,6 +990,13 @@ func (x *Fact) GetArrived() int64 {
 	return 0
 }
 
+func (x *Fact) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
 func (x *Fact) GetNotes() []*Note {
 	if x != nil {
 		return x.Notes
@@ -976,6 +1072,18 @@ type Fact_Probe struct {
 	Probe *Probe `protobuf:"bytes,26,opt,name=probe,proto3,oneof"` // level 12
 }
 
+type Fact_ServerReport struct {
+	ServerReport *ServerReport `protobuf:"bytes,80,opt,name=server_report,json=serverReport,proto3,oneof"` // level 14
+}
+
+type Fact_Recovered struct {
+	Recovered *CallRecovered `protobuf:"bytes,81,opt,name=recovered,proto3,oneof"` // level 14
+}
+
+type Fact_Dialog struct {
+	Dialog *SipDialog `protobuf:"bytes,82,opt,name=dialog,proto3,oneof"` // level 14
+}
+
 type Fact_Followed struct {
 	Followed *FollowedCalls `protobuf:"bytes,66,opt,name=followed,proto3,oneof"` // level 13
 }
@@ -1011,6 +1119,12 @@ func (*Fact_FromSwitch) isFact_Body() {}
 func (*Fact_Inheritance) isFact_Body() {}
 
 func (*Fact_Probe) isFact_Body() {}
+
+func (*Fact_ServerReport) isFact_Body() {}
+
+func (*Fact_Recovered) isFact_Body() {}
+
+func (*Fact_Dialog) isFact_Body() {}
 
 func (*Fact_Followed) isFact_Body() {}
 
@@ -4134,12 +4248,195 @@ func (x *Agent) GetQueues() []*Membership {
 	return nil
 }
 
+// ServerReport is a change of the connection to the fact's server. Level 14.
+type ServerReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          ServerReport_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=holdline.fsm.v1.ServerReport_Kind" json:"kind,omitempty"`
+	Gap           bool                   `protobuf:"varint,2,opt,name=gap,proto3" json:"gap,omitempty"`                    // JOINED: events may be missing
+	SameAs        string                 `protobuf:"bytes,3,opt,name=same_as,json=sameAs,proto3" json:"same_as,omitempty"` // JOINED: the address of the same server that this one replaces
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServerReport) Reset() {
+	*x = ServerReport{}
+	mi := &file_fact_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServerReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServerReport) ProtoMessage() {}
+
+func (x *ServerReport) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServerReport.ProtoReflect.Descriptor instead.
+func (*ServerReport) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *ServerReport) GetKind() ServerReport_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return ServerReport_LOST
+}
+
+func (x *ServerReport) GetGap() bool {
+	if x != nil {
+		return x.Gap
+	}
+	return false
+}
+
+func (x *ServerReport) GetSameAs() string {
+	if x != nil {
+		return x.SameAs
+	}
+	return ""
+}
+
+// CallRecovered reports that the fact's server has taken over another one's call. The ID is not qualified. Level 14.
+type CallRecovered struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          string                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	FromServer    string                 `protobuf:"bytes,2,opt,name=from_server,json=fromServer,proto3" json:"from_server,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallRecovered) Reset() {
+	*x = CallRecovered{}
+	mi := &file_fact_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallRecovered) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallRecovered) ProtoMessage() {}
+
+func (x *CallRecovered) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallRecovered.ProtoReflect.Descriptor instead.
+func (*CallRecovered) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *CallRecovered) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
+}
+
+func (x *CallRecovered) GetFromServer() string {
+	if x != nil {
+		return x.FromServer
+	}
+	return ""
+}
+
+// SipDialog identifies the SIP dialog of a call's external party. Level 14.
+type SipDialog struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          string                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"` // only in a fact
+	Party         string                 `protobuf:"bytes,2,opt,name=party,proto3" json:"party,omitempty"`
+	Id            uint64                 `protobuf:"fixed64,3,opt,name=id,proto3" json:"id,omitempty"` // a hash of the Call-ID
+	Outgoing      bool                   `protobuf:"varint,4,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SipDialog) Reset() {
+	*x = SipDialog{}
+	mi := &file_fact_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SipDialog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SipDialog) ProtoMessage() {}
+
+func (x *SipDialog) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SipDialog.ProtoReflect.Descriptor instead.
+func (*SipDialog) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *SipDialog) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
+}
+
+func (x *SipDialog) GetParty() string {
+	if x != nil {
+		return x.Party
+	}
+	return ""
+}
+
+func (x *SipDialog) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *SipDialog) GetOutgoing() bool {
+	if x != nil {
+		return x.Outgoing
+	}
+	return false
+}
+
 var File_fact_proto protoreflect.FileDescriptor
 
 const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"fact.proto\x12\x0fholdline.fsm.v1\"\xbb\v\n" +
+	"fact.proto\x12\x0fholdline.fsm.v1\"\x8f\r\n" +
 	"\x04Fact\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -4163,7 +4460,10 @@ const file_fact_proto_rawDesc = "" +
 	"\vfrom_switch\x18\x18 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageH\x00R\n" +
 	"fromSwitch\x12@\n" +
 	"\vinheritance\x18\x19 \x01(\v2\x1c.holdline.fsm.v1.InheritanceH\x00R\vinheritance\x12.\n" +
-	"\x05probe\x18\x1a \x01(\v2\x16.holdline.fsm.v1.ProbeH\x00R\x05probe\x12<\n" +
+	"\x05probe\x18\x1a \x01(\v2\x16.holdline.fsm.v1.ProbeH\x00R\x05probe\x12D\n" +
+	"\rserver_report\x18P \x01(\v2\x1d.holdline.fsm.v1.ServerReportH\x00R\fserverReport\x12>\n" +
+	"\trecovered\x18Q \x01(\v2\x1e.holdline.fsm.v1.CallRecoveredH\x00R\trecovered\x124\n" +
+	"\x06dialog\x18R \x01(\v2\x1a.holdline.fsm.v1.SipDialogH\x00R\x06dialog\x12<\n" +
 	"\bfollowed\x18B \x01(\v2\x1e.holdline.fsm.v1.FollowedCallsH\x00R\bfollowed\x12\x14\n" +
 	"\x05event\x18\x1e \x01(\tR\x05event\x12\x12\n" +
 	"\x04part\x18\x1f \x01(\rR\x04part\x12\x16\n" +
@@ -4175,7 +4475,8 @@ const file_fact_proto_rawDesc = "" +
 	"\bverbatim\x18% \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x1f\n" +
 	"\vreceived_ms\x18\b \x01(\x03R\n" +
 	"receivedMs\x12\x18\n" +
-	"\aarrived\x18\t \x01(\x03R\aarrived\x12+\n" +
+	"\aarrived\x18\t \x01(\x03R\aarrived\x12\x16\n" +
+	"\x06server\x18S \x01(\tR\x06server\x12+\n" +
 	"\x05notes\x182 \x03(\v2\x15.holdline.fsm.v1.NoteR\x05notesB\x06\n" +
 	"\x04bodyJ\x04\b\x16\x10\x17\"F\n" +
 	"\x04Note\x12\x16\n" +
@@ -4484,7 +4785,28 @@ const file_fact_proto_rawDesc = "" +
 	"\breported\x18\b \x01(\bR\breported\x12\x19\n" +
 	"\bsince_ms\x18\x14 \x01(\x03R\asinceMs\x12 \n" +
 	"\vunavailable\x18\x15 \x01(\bR\vunavailable\x123\n" +
-	"\x06queues\x18\x16 \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues*\xa3\x05\n" +
+	"\x06queues\x18\x16 \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues\"\xcd\x01\n" +
+	"\fServerReport\x126\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\".holdline.fsm.v1.ServerReport.KindR\x04kind\x12\x10\n" +
+	"\x03gap\x18\x02 \x01(\bR\x03gap\x12\x17\n" +
+	"\asame_as\x18\x03 \x01(\tR\x06sameAs\"Z\n" +
+	"\x04Kind\x12\b\n" +
+	"\x04LOST\x10\x00\x12\n" +
+	"\n" +
+	"\x06JOINED\x10\x01\x12\f\n" +
+	"\bRESYNCED\x10\x02\x12\x12\n" +
+	"\x0eMISSED_REQUEST\x10\x03\x12\r\n" +
+	"\tDUPLICATE\x10\x04\x12\v\n" +
+	"\aREMOVED\x10\x05\"D\n" +
+	"\rCallRecovered\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\tR\x04call\x12\x1f\n" +
+	"\vfrom_server\x18\x02 \x01(\tR\n" +
+	"fromServer\"a\n" +
+	"\tSipDialog\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\tR\x04call\x12\x14\n" +
+	"\x05party\x18\x02 \x01(\tR\x05party\x12\x0e\n" +
+	"\x02id\x18\x03 \x01(\x06R\x02id\x12\x1a\n" +
+	"\boutgoing\x18\x04 \x01(\bR\boutgoing*\xa3\x05\n" +
 	"\tEventType\x12\x11\n" +
 	"\rEVENT_UNKNOWN\x10\x00\x12\v\n" +
 	"\aBRIDGED\x10\x01\x12\x10\n" +
@@ -4573,8 +4895,8 @@ func file_fact_proto_rawDescGZIP() []byte {
 	return file_fact_proto_rawDescData
 }
 
-var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
@@ -4584,141 +4906,149 @@ var file_fact_proto_goTypes = []any{
 	(Party_Kind)(0),         // 5: holdline.fsm.v1.Party.Kind
 	(Course_Direction)(0),   // 6: holdline.fsm.v1.Course.Direction
 	(Membership_Reach)(0),   // 7: holdline.fsm.v1.Membership.Reach
-	(*Fact)(nil),            // 8: holdline.fsm.v1.Fact
-	(*Note)(nil),            // 9: holdline.fsm.v1.Note
-	(*Verbatim)(nil),        // 10: holdline.fsm.v1.Verbatim
-	(*SecretRef)(nil),       // 11: holdline.fsm.v1.SecretRef
-	(*OtherEvent)(nil),      // 12: holdline.fsm.v1.OtherEvent
-	(*SwitchMessage)(nil),   // 13: holdline.fsm.v1.SwitchMessage
-	(*Party)(nil),           // 14: holdline.fsm.v1.Party
-	(*SwitchConn)(nil),      // 15: holdline.fsm.v1.SwitchConn
-	(*CallData)(nil),        // 16: holdline.fsm.v1.CallData
-	(*Variable)(nil),        // 17: holdline.fsm.v1.Variable
-	(*VariableSet)(nil),     // 18: holdline.fsm.v1.VariableSet
-	(*CallEvent)(nil),       // 19: holdline.fsm.v1.CallEvent
-	(*Course)(nil),          // 20: holdline.fsm.v1.Course
-	(*Hearer)(nil),          // 21: holdline.fsm.v1.Hearer
-	(*FollowedCalls)(nil),   // 22: holdline.fsm.v1.FollowedCalls
-	(*Characteristics)(nil), // 23: holdline.fsm.v1.Characteristics
-	(*ListItem)(nil),        // 24: holdline.fsm.v1.ListItem
-	(*AgentEvent)(nil),      // 25: holdline.fsm.v1.AgentEvent
-	(*Memberships)(nil),     // 26: holdline.fsm.v1.Memberships
-	(*Membership)(nil),      // 27: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),     // 28: holdline.fsm.v1.QueueMember
-	(*FeatureEvent)(nil),    // 29: holdline.fsm.v1.FeatureEvent
-	(*Forward)(nil),         // 30: holdline.fsm.v1.Forward
-	(*PrivateEvent)(nil),    // 31: holdline.fsm.v1.PrivateEvent
-	(*DeviceSnapshot)(nil),  // 32: holdline.fsm.v1.DeviceSnapshot
-	(*SnapshotCall)(nil),    // 33: holdline.fsm.v1.SnapshotCall
-	(*Recording)(nil),       // 34: holdline.fsm.v1.Recording
-	(*SnapshotParty)(nil),   // 35: holdline.fsm.v1.SnapshotParty
-	(*UpstreamMonitor)(nil), // 36: holdline.fsm.v1.UpstreamMonitor
-	(*KnownCall)(nil),       // 37: holdline.fsm.v1.KnownCall
-	(*Inheritance)(nil),     // 38: holdline.fsm.v1.Inheritance
-	(*LinkStatus)(nil),      // 39: holdline.fsm.v1.LinkStatus
-	(*EventsLost)(nil),      // 40: holdline.fsm.v1.EventsLost
-	(*Probe)(nil),           // 41: holdline.fsm.v1.Probe
-	(*Outcome)(nil),         // 42: holdline.fsm.v1.Outcome
-	(*RouteRequested)(nil),  // 43: holdline.fsm.v1.RouteRequested
-	(*RouteEnded)(nil),      // 44: holdline.fsm.v1.RouteEnded
-	(*RouterUp)(nil),        // 45: holdline.fsm.v1.RouterUp
-	(*Agent)(nil),           // 46: holdline.fsm.v1.Agent
+	(ServerReport_Kind)(0),  // 8: holdline.fsm.v1.ServerReport.Kind
+	(*Fact)(nil),            // 9: holdline.fsm.v1.Fact
+	(*Note)(nil),            // 10: holdline.fsm.v1.Note
+	(*Verbatim)(nil),        // 11: holdline.fsm.v1.Verbatim
+	(*SecretRef)(nil),       // 12: holdline.fsm.v1.SecretRef
+	(*OtherEvent)(nil),      // 13: holdline.fsm.v1.OtherEvent
+	(*SwitchMessage)(nil),   // 14: holdline.fsm.v1.SwitchMessage
+	(*Party)(nil),           // 15: holdline.fsm.v1.Party
+	(*SwitchConn)(nil),      // 16: holdline.fsm.v1.SwitchConn
+	(*CallData)(nil),        // 17: holdline.fsm.v1.CallData
+	(*Variable)(nil),        // 18: holdline.fsm.v1.Variable
+	(*VariableSet)(nil),     // 19: holdline.fsm.v1.VariableSet
+	(*CallEvent)(nil),       // 20: holdline.fsm.v1.CallEvent
+	(*Course)(nil),          // 21: holdline.fsm.v1.Course
+	(*Hearer)(nil),          // 22: holdline.fsm.v1.Hearer
+	(*FollowedCalls)(nil),   // 23: holdline.fsm.v1.FollowedCalls
+	(*Characteristics)(nil), // 24: holdline.fsm.v1.Characteristics
+	(*ListItem)(nil),        // 25: holdline.fsm.v1.ListItem
+	(*AgentEvent)(nil),      // 26: holdline.fsm.v1.AgentEvent
+	(*Memberships)(nil),     // 27: holdline.fsm.v1.Memberships
+	(*Membership)(nil),      // 28: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),     // 29: holdline.fsm.v1.QueueMember
+	(*FeatureEvent)(nil),    // 30: holdline.fsm.v1.FeatureEvent
+	(*Forward)(nil),         // 31: holdline.fsm.v1.Forward
+	(*PrivateEvent)(nil),    // 32: holdline.fsm.v1.PrivateEvent
+	(*DeviceSnapshot)(nil),  // 33: holdline.fsm.v1.DeviceSnapshot
+	(*SnapshotCall)(nil),    // 34: holdline.fsm.v1.SnapshotCall
+	(*Recording)(nil),       // 35: holdline.fsm.v1.Recording
+	(*SnapshotParty)(nil),   // 36: holdline.fsm.v1.SnapshotParty
+	(*UpstreamMonitor)(nil), // 37: holdline.fsm.v1.UpstreamMonitor
+	(*KnownCall)(nil),       // 38: holdline.fsm.v1.KnownCall
+	(*Inheritance)(nil),     // 39: holdline.fsm.v1.Inheritance
+	(*LinkStatus)(nil),      // 40: holdline.fsm.v1.LinkStatus
+	(*EventsLost)(nil),      // 41: holdline.fsm.v1.EventsLost
+	(*Probe)(nil),           // 42: holdline.fsm.v1.Probe
+	(*Outcome)(nil),         // 43: holdline.fsm.v1.Outcome
+	(*RouteRequested)(nil),  // 44: holdline.fsm.v1.RouteRequested
+	(*RouteEnded)(nil),      // 45: holdline.fsm.v1.RouteEnded
+	(*RouterUp)(nil),        // 46: holdline.fsm.v1.RouterUp
+	(*Agent)(nil),           // 47: holdline.fsm.v1.Agent
+	(*ServerReport)(nil),    // 48: holdline.fsm.v1.ServerReport
+	(*CallRecovered)(nil),   // 49: holdline.fsm.v1.CallRecovered
+	(*SipDialog)(nil),       // 50: holdline.fsm.v1.SipDialog
 }
 var file_fact_proto_depIdxs = []int32{
-	19, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
-	25, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
-	29, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
-	31, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
-	32, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
-	36, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
-	39, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
-	42, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
-	43, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
-	44, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
-	45, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
-	40, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
-	12, // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
-	13, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
-	38, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
-	41, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
-	22, // 16: holdline.fsm.v1.Fact.followed:type_name -> holdline.fsm.v1.FollowedCalls
-	10, // 17: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	9,  // 18: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
-	11, // 19: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
-	5,  // 20: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
-	17, // 21: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
-	14, // 22: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
-	18, // 23: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
-	17, // 24: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
-	0,  // 25: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
-	15, // 26: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
-	14, // 27: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
-	1,  // 28: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
-	14, // 29: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
-	14, // 30: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
-	14, // 31: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
-	14, // 32: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
-	15, // 33: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
-	14, // 34: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
-	24, // 35: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
-	16, // 36: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
-	14, // 37: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
-	14, // 38: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
-	14, // 39: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
-	23, // 40: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	16, // 41: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
-	11, // 42: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
-	20, // 43: holdline.fsm.v1.CallEvent.course:type_name -> holdline.fsm.v1.Course
-	2,  // 44: holdline.fsm.v1.CallEvent.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	21, // 45: holdline.fsm.v1.Course.parties:type_name -> holdline.fsm.v1.Hearer
-	6,  // 46: holdline.fsm.v1.Course.direction:type_name -> holdline.fsm.v1.Course.Direction
-	1,  // 47: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	15, // 48: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	15, // 49: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	14, // 50: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 51: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 52: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	3,  // 53: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	26, // 54: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
-	28, // 55: holdline.fsm.v1.AgentEvent.member:type_name -> holdline.fsm.v1.QueueMember
-	27, // 56: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
-	7,  // 57: holdline.fsm.v1.Membership.reach:type_name -> holdline.fsm.v1.Membership.Reach
-	3,  // 58: holdline.fsm.v1.QueueMember.state:type_name -> holdline.fsm.v1.AgentState
-	0,  // 59: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	30, // 60: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	33, // 61: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	46, // 62: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	30, // 63: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	26, // 64: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
-	28, // 65: holdline.fsm.v1.DeviceSnapshot.members:type_name -> holdline.fsm.v1.QueueMember
-	1,  // 66: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	14, // 67: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	35, // 68: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	14, // 69: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	14, // 70: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	16, // 71: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	34, // 72: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
-	1,  // 73: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	37, // 74: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	37, // 75: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	37, // 76: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	4,  // 77: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	15, // 78: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	24, // 79: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	32, // 80: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	15, // 81: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	14, // 82: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	14, // 83: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	16, // 84: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	14, // 85: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	3,  // 86: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	3,  // 87: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	27, // 88: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
-	89, // [89:89] is the sub-list for method output_type
-	89, // [89:89] is the sub-list for method input_type
-	89, // [89:89] is the sub-list for extension type_name
-	89, // [89:89] is the sub-list for extension extendee
-	0,  // [0:89] is the sub-list for field type_name
+	20, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
+	26, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
+	30, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
+	32, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
+	33, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
+	37, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
+	40, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
+	43, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
+	44, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
+	45, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
+	46, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
+	41, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
+	13, // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
+	14, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
+	39, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
+	42, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
+	48, // 16: holdline.fsm.v1.Fact.server_report:type_name -> holdline.fsm.v1.ServerReport
+	49, // 17: holdline.fsm.v1.Fact.recovered:type_name -> holdline.fsm.v1.CallRecovered
+	50, // 18: holdline.fsm.v1.Fact.dialog:type_name -> holdline.fsm.v1.SipDialog
+	23, // 19: holdline.fsm.v1.Fact.followed:type_name -> holdline.fsm.v1.FollowedCalls
+	11, // 20: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	10, // 21: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
+	12, // 22: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
+	5,  // 23: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
+	18, // 24: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
+	15, // 25: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
+	19, // 26: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
+	18, // 27: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
+	0,  // 28: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
+	16, // 29: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
+	15, // 30: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
+	1,  // 31: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
+	15, // 32: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
+	15, // 33: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
+	15, // 34: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
+	15, // 35: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
+	16, // 36: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
+	15, // 37: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
+	25, // 38: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
+	17, // 39: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
+	15, // 40: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
+	15, // 41: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
+	15, // 42: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
+	24, // 43: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	17, // 44: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
+	12, // 45: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
+	21, // 46: holdline.fsm.v1.CallEvent.course:type_name -> holdline.fsm.v1.Course
+	2,  // 47: holdline.fsm.v1.CallEvent.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	22, // 48: holdline.fsm.v1.Course.parties:type_name -> holdline.fsm.v1.Hearer
+	6,  // 49: holdline.fsm.v1.Course.direction:type_name -> holdline.fsm.v1.Course.Direction
+	1,  // 50: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	16, // 51: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	16, // 52: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	15, // 53: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 54: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 55: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	3,  // 56: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	27, // 57: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
+	29, // 58: holdline.fsm.v1.AgentEvent.member:type_name -> holdline.fsm.v1.QueueMember
+	28, // 59: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
+	7,  // 60: holdline.fsm.v1.Membership.reach:type_name -> holdline.fsm.v1.Membership.Reach
+	3,  // 61: holdline.fsm.v1.QueueMember.state:type_name -> holdline.fsm.v1.AgentState
+	0,  // 62: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	31, // 63: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	34, // 64: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	47, // 65: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	31, // 66: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	27, // 67: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
+	29, // 68: holdline.fsm.v1.DeviceSnapshot.members:type_name -> holdline.fsm.v1.QueueMember
+	1,  // 69: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	15, // 70: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	36, // 71: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	15, // 72: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	15, // 73: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	17, // 74: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	35, // 75: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
+	1,  // 76: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	38, // 77: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	38, // 78: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	38, // 79: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	4,  // 80: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	16, // 81: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	25, // 82: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	33, // 83: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	16, // 84: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	15, // 85: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	15, // 86: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	17, // 87: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	15, // 88: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	3,  // 89: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	3,  // 90: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	28, // 91: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
+	8,  // 92: holdline.fsm.v1.ServerReport.kind:type_name -> holdline.fsm.v1.ServerReport.Kind
+	93, // [93:93] is the sub-list for method output_type
+	93, // [93:93] is the sub-list for method input_type
+	93, // [93:93] is the sub-list for extension type_name
+	93, // [93:93] is the sub-list for extension extendee
+	0,  // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -4743,6 +5073,9 @@ func file_fact_proto_init() {
 		(*Fact_FromSwitch)(nil),
 		(*Fact_Inheritance)(nil),
 		(*Fact_Probe)(nil),
+		(*Fact_ServerReport)(nil),
+		(*Fact_Recovered)(nil),
+		(*Fact_Dialog)(nil),
 		(*Fact_Followed)(nil),
 	}
 	file_fact_proto_msgTypes[11].OneofWrappers = []any{}
@@ -4751,8 +5084,8 @@ func file_fact_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
-			NumEnums:      8,
-			NumMessages:   39,
+			NumEnums:      9,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

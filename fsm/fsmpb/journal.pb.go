@@ -331,11 +331,13 @@ type CallRecord struct {
 	SeenGap   uint64      `protobuf:"varint,32,opt,name=seen_gap,json=seenGap,proto3" json:"seen_gap,omitempty"` // Journal.last_gap at its last change
 	AtGap     *CallRecord `protobuf:"bytes,33,opt,name=at_gap,json=atGap,proto3" json:"at_gap,omitempty"`        // the record at that gap, until its next event takes it
 	// Level 13.
-	Visits         []*Visit `protobuf:"bytes,40,rep,name=visits,proto3" json:"visits,omitempty"`                                        // oldest first. They move to the call in into
-	SwitchCallIds  []string `protobuf:"bytes,41,rep,name=switch_call_ids,json=switchCallIds,proto3" json:"switch_call_ids,omitempty"`   // the first of this call and of each that merged into it
-	LinkageIds     []string `protobuf:"bytes,42,rep,name=linkage_ids,json=linkageIds,proto3" json:"linkage_ids,omitempty"`              // the text of CSTA's global call linkage IDs
-	ConsultedFrom  uint64   `protobuf:"varint,43,opt,name=consulted_from,json=consultedFrom,proto3" json:"consulted_from,omitempty"`    // the call that its caller held when it began
-	DirectionFinal bool     `protobuf:"varint,44,opt,name=direction_final,json=directionFinal,proto3" json:"direction_final,omitempty"` // a merger has given it the direction of the customer's call
+	Visits         []*Visit     `protobuf:"bytes,40,rep,name=visits,proto3" json:"visits,omitempty"`                                        // oldest first. They move to the call in into
+	SwitchCallIds  []string     `protobuf:"bytes,41,rep,name=switch_call_ids,json=switchCallIds,proto3" json:"switch_call_ids,omitempty"`   // the first of this call and of each that merged into it
+	LinkageIds     []string     `protobuf:"bytes,42,rep,name=linkage_ids,json=linkageIds,proto3" json:"linkage_ids,omitempty"`              // the text of CSTA's global call linkage IDs
+	ConsultedFrom  uint64       `protobuf:"varint,43,opt,name=consulted_from,json=consultedFrom,proto3" json:"consulted_from,omitempty"`    // the call that its caller held when it began
+	Continues      uint64       `protobuf:"varint,80,opt,name=continues,proto3" json:"continues,omitempty"`                                 // level 14: the call's earlier record, which ended while its server was lost
+	Dialogs        []*SipDialog `protobuf:"bytes,81,rep,name=dialogs,proto3" json:"dialogs,omitempty"`                                      // level 14, only while it is live
+	DirectionFinal bool         `protobuf:"varint,44,opt,name=direction_final,json=directionFinal,proto3" json:"direction_final,omitempty"` // a merger has given it the direction of the customer's call
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -634,6 +636,20 @@ func (x *CallRecord) GetConsultedFrom() uint64 {
 		return x.ConsultedFrom
 	}
 	return 0
+}
+
+func (x *CallRecord) GetContinues() uint64 {
+	if x != nil {
+		return x.Continues
+	}
+	return 0
+}
+
+func (x *CallRecord) GetDialogs() []*SipDialog {
+	if x != nil {
+		return x.Dialogs
+	}
+	return nil
 }
 
 func (x *CallRecord) GetDirectionFinal() bool {
@@ -2221,7 +2237,7 @@ var File_journal_proto protoreflect.FileDescriptor
 const file_journal_proto_rawDesc = "" +
 	"\n" +
 	"\rjournal.proto\x12\x0fholdline.fsm.v1\x1a\n" +
-	"fact.proto\"\xb3\v\n" +
+	"fact.proto\"\x87\f\n" +
 	"\n" +
 	"CallRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -2269,7 +2285,9 @@ const file_journal_proto_rawDesc = "" +
 	"\x0fswitch_call_ids\x18) \x03(\tR\rswitchCallIds\x12\x1f\n" +
 	"\vlinkage_ids\x18* \x03(\tR\n" +
 	"linkageIds\x12%\n" +
-	"\x0econsulted_from\x18+ \x01(\x04R\rconsultedFrom\x12'\n" +
+	"\x0econsulted_from\x18+ \x01(\x04R\rconsultedFrom\x12\x1c\n" +
+	"\tcontinues\x18P \x01(\x04R\tcontinues\x124\n" +
+	"\adialogs\x18Q \x03(\v2\x1a.holdline.fsm.v1.SipDialogR\adialogs\x12'\n" +
 	"\x0fdirection_final\x18, \x01(\bR\x0edirectionFinal\"4\n" +
 	"\tDirection\x12\v\n" +
 	"\aINBOUND\x10\x00\x12\f\n" +
@@ -2490,9 +2508,10 @@ var file_journal_proto_goTypes = []any{
 	(*Voicemail)(nil),         // 22: holdline.fsm.v1.Voicemail
 	(*KeyedOutcome)(nil),      // 23: holdline.fsm.v1.KeyedOutcome
 	(*CallData)(nil),          // 24: holdline.fsm.v1.CallData
-	(ConnectionState)(0),      // 25: holdline.fsm.v1.ConnectionState
-	(*Agent)(nil),             // 26: holdline.fsm.v1.Agent
-	(OutcomeResult)(0),        // 27: holdline.fsm.v1.OutcomeResult
+	(*SipDialog)(nil),         // 25: holdline.fsm.v1.SipDialog
+	(ConnectionState)(0),      // 26: holdline.fsm.v1.ConnectionState
+	(*Agent)(nil),             // 27: holdline.fsm.v1.Agent
+	(OutcomeResult)(0),        // 28: holdline.fsm.v1.OutcomeResult
 }
 var file_journal_proto_depIdxs = []int32{
 	0,  // 0: holdline.fsm.v1.CallRecord.direction:type_name -> holdline.fsm.v1.CallRecord.Direction
@@ -2501,30 +2520,31 @@ var file_journal_proto_depIdxs = []int32{
 	24, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
 	4,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
 	5,  // 5: holdline.fsm.v1.CallRecord.visits:type_name -> holdline.fsm.v1.Visit
-	2,  // 6: holdline.fsm.v1.Visit.result:type_name -> holdline.fsm.v1.Visit.Result
-	25, // 7: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	3,  // 8: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
-	4,  // 9: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
-	26, // 10: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
-	10, // 11: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
-	10, // 12: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
-	9,  // 13: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
-	4,  // 14: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
-	13, // 15: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	26, // 16: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
-	16, // 17: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	17, // 18: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
-	3,  // 19: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
-	21, // 20: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
-	17, // 21: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
-	18, // 22: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
-	19, // 23: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
-	27, // 24: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	25, // 6: holdline.fsm.v1.CallRecord.dialogs:type_name -> holdline.fsm.v1.SipDialog
+	2,  // 7: holdline.fsm.v1.Visit.result:type_name -> holdline.fsm.v1.Visit.Result
+	26, // 8: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	3,  // 9: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
+	4,  // 10: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
+	27, // 11: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
+	10, // 12: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
+	10, // 13: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
+	9,  // 14: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
+	4,  // 15: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	13, // 16: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	27, // 17: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	16, // 18: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	17, // 19: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
+	3,  // 20: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
+	21, // 21: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	17, // 22: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
+	18, // 23: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
+	19, // 24: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
+	28, // 25: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }

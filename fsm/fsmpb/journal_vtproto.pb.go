@@ -46,6 +46,27 @@ func (m *CallRecord) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Dialogs) > 0 {
+		for iNdEx := len(m.Dialogs) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Dialogs[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x5
+			i--
+			dAtA[i] = 0x8a
+		}
+	}
+	if m.Continues != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Continues))
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0x80
+	}
 	if m.SteppedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.SteppedMs)<<1)^uint64((m.SteppedMs>>63))))
 		i--
@@ -1915,6 +1936,15 @@ func (m *CallRecord) SizeVT() (n int) {
 	}
 	if m.SteppedMs != 0 {
 		n += 2 + protohelpers.SizeOfZigzag(uint64(m.SteppedMs))
+	}
+	if m.Continues != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Continues))
+	}
+	if len(m.Dialogs) > 0 {
+		for _, e := range m.Dialogs {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n

@@ -252,6 +252,7 @@ const (
 	DeadlineKind_RETENTION          DeadlineKind = 43
 	DeadlineKind_UNUSED_WEBHOOK     DeadlineKind = 44
 	DeadlineKind_WAITING_FACTS      DeadlineKind = 50
+	DeadlineKind_SERVER_LINGER      DeadlineKind = 60
 )
 
 // Enum value maps for DeadlineKind.
@@ -280,6 +281,7 @@ var (
 		43: "RETENTION",
 		44: "UNUSED_WEBHOOK",
 		50: "WAITING_FACTS",
+		60: "SERVER_LINGER",
 	}
 	DeadlineKind_value = map[string]int32{
 		"DEADLINE_NONE":      0,
@@ -305,6 +307,7 @@ var (
 		"RETENTION":          43,
 		"UNUSED_WEBHOOK":     44,
 		"WAITING_FACTS":      50,
+		"SERVER_LINGER":      60,
 	}
 )
 
@@ -1225,24 +1228,26 @@ type Switch struct {
 	Island       string    `protobuf:"bytes,6,opt,name=island,proto3" json:"island,omitempty"`                                  // level 7: the node that serves it alone while it is cut off; empty: none does
 	PeripheralId uint32    `protobuf:"varint,7,opt,name=peripheral_id,json=peripheralId,proto3" json:"peripheral_id,omitempty"` // level 8: what Cisco's applications call it; 0: it has none
 	// State.
-	Epoch            uint64 `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the current claim; 0: none yet
-	Link             string `protobuf:"bytes,11,opt,name=link,proto3" json:"link,omitempty"`    // claimed link
-	LinkUp           bool   `protobuf:"varint,12,opt,name=link_up,json=linkUp,proto3" json:"link_up,omitempty"`
-	Status           string `protobuf:"bytes,13,opt,name=status,proto3" json:"status,omitempty"`                           // systemStatus that clients are told
-	LinkStatus       string `protobuf:"bytes,14,opt,name=link_status,json=linkStatus,proto3" json:"link_status,omitempty"` // systemStatus that the link last said
-	Ready            bool   `protobuf:"varint,15,opt,name=ready,proto3" json:"ready,omitempty"`                            // SwitchReady of this epoch was seen
-	SinceMs          int64  `protobuf:"varint,16,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	DownReason       string `protobuf:"bytes,17,opt,name=down_reason,json=downReason,proto3" json:"down_reason,omitempty"`
-	Lingered         bool   `protobuf:"varint,18,opt,name=lingered,proto3" json:"lingered,omitempty"`                                        // calls of it ended by lingering, and it was not compared since
-	Watched          bool   `protobuf:"varint,20,opt,name=watched,proto3" json:"watched,omitempty"`                                          // level 8: all its provisioned devices are, as a client monitors everything or did lately
-	Relayed          bool   `protobuf:"varint,21,opt,name=relayed,proto3" json:"relayed,omitempty"`                                          // level 11: CSTA clients receive the switch's own messages
-	MonitorEpoch     uint64 `protobuf:"varint,22,opt,name=monitor_epoch,json=monitorEpoch,proto3" json:"monitor_epoch,omitempty"`            // level 11: the earlier epoch whose monitors this one inherited; 0: none
-	NameEpoch        uint64 `protobuf:"varint,23,opt,name=name_epoch,json=nameEpoch,proto3" json:"name_epoch,omitempty"`                     // level 11: the same for the switch's call IDs
-	Interrupted      bool   `protobuf:"varint,24,opt,name=interrupted,proto3" json:"interrupted,omitempty"`                                  // level 12: this epoch followed an outage, or the switch has restarted in it
-	KeptIds          uint32 `protobuf:"varint,25,opt,name=kept_ids,json=keptIds,proto3" json:"kept_ids,omitempty"`                           // level 12: calls that have kept the switch's ID across a gap of this epoch, up to a few
-	RanksCalls       bool   `protobuf:"varint,26,opt,name=ranks_calls,json=ranksCalls,proto3" json:"ranks_calls,omitempty"`                  // level 13: package identity decides its calls, because the earlier rules hold no more events
-	IslandNumber     uint64 `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"`            // level 7: tells the IDs of its islands from those of others
-	ForgottenClients []byte `protobuf:"bytes,45,opt,name=forgotten_clients,json=forgottenClients,proto3" json:"forgotten_clients,omitempty"` // level 12: a bit for each hash of an identity whose ExpiredMonitor was evicted
+	Epoch            uint64    `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the current claim; 0: none yet
+	Link             string    `protobuf:"bytes,11,opt,name=link,proto3" json:"link,omitempty"`    // claimed link
+	LinkUp           bool      `protobuf:"varint,12,opt,name=link_up,json=linkUp,proto3" json:"link_up,omitempty"`
+	Status           string    `protobuf:"bytes,13,opt,name=status,proto3" json:"status,omitempty"`                           // systemStatus that clients are told
+	LinkStatus       string    `protobuf:"bytes,14,opt,name=link_status,json=linkStatus,proto3" json:"link_status,omitempty"` // systemStatus that the link last said
+	Ready            bool      `protobuf:"varint,15,opt,name=ready,proto3" json:"ready,omitempty"`                            // SwitchReady of this epoch was seen
+	SinceMs          int64     `protobuf:"varint,16,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	DownReason       string    `protobuf:"bytes,17,opt,name=down_reason,json=downReason,proto3" json:"down_reason,omitempty"`
+	Lingered         bool      `protobuf:"varint,18,opt,name=lingered,proto3" json:"lingered,omitempty"`                                        // calls of it ended by lingering, and it was not compared since
+	Watched          bool      `protobuf:"varint,20,opt,name=watched,proto3" json:"watched,omitempty"`                                          // level 8: all its provisioned devices are, as a client monitors everything or did lately
+	Relayed          bool      `protobuf:"varint,21,opt,name=relayed,proto3" json:"relayed,omitempty"`                                          // level 11: CSTA clients receive the switch's own messages
+	MonitorEpoch     uint64    `protobuf:"varint,22,opt,name=monitor_epoch,json=monitorEpoch,proto3" json:"monitor_epoch,omitempty"`            // level 11: the earlier epoch whose monitors this one inherited; 0: none
+	NameEpoch        uint64    `protobuf:"varint,23,opt,name=name_epoch,json=nameEpoch,proto3" json:"name_epoch,omitempty"`                     // level 11: the same for the switch's call IDs
+	Interrupted      bool      `protobuf:"varint,24,opt,name=interrupted,proto3" json:"interrupted,omitempty"`                                  // level 12: this epoch followed an outage, or the switch has restarted in it
+	KeptIds          uint32    `protobuf:"varint,25,opt,name=kept_ids,json=keptIds,proto3" json:"kept_ids,omitempty"`                           // level 12: calls that have kept the switch's ID across a gap of this epoch, up to a few
+	RanksCalls       bool      `protobuf:"varint,26,opt,name=ranks_calls,json=ranksCalls,proto3" json:"ranks_calls,omitempty"`                  // level 13: package identity decides its calls, because the earlier rules hold no more events
+	IslandNumber     uint64    `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"`            // level 7: tells the IDs of its islands from those of others
+	HasServers       bool      `protobuf:"varint,60,opt,name=has_servers,json=hasServers,proto3" json:"has_servers,omitempty"`                  // level 14: the last claim was for separate servers
+	Servers          []*Server `protobuf:"bytes,61,rep,name=servers,proto3" json:"servers,omitempty"`                                           // level 14: sorted by link
+	ForgottenClients []byte    `protobuf:"bytes,45,opt,name=forgotten_clients,json=forgottenClients,proto3" json:"forgotten_clients,omitempty"` // level 12: a bit for each hash of an identity whose ExpiredMonitor was evicted
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1436,6 +1441,20 @@ func (x *Switch) GetIslandNumber() uint64 {
 		return x.IslandNumber
 	}
 	return 0
+}
+
+func (x *Switch) GetHasServers() bool {
+	if x != nil {
+		return x.HasServers
+	}
+	return false
+}
+
+func (x *Switch) GetServers() []*Server {
+	if x != nil {
+		return x.Servers
+	}
+	return nil
 }
 
 func (x *Switch) GetForgottenClients() []byte {
@@ -2264,6 +2283,9 @@ type Device struct {
 	MonitorDataAdds bool           `protobuf:"varint,81,opt,name=monitor_data_adds,json=monitorDataAdds,proto3" json:"monitor_data_adds,omitempty"` // level 12: monitor_data only adds events, so clients without private data share the monitor
 	Queues          []*Membership  `protobuf:"bytes,90,rep,name=queues,proto3" json:"queues,omitempty"`                                             // level 13: of its agent, sorted by queue
 	Members         []*QueueMember `protobuf:"bytes,82,rep,name=members,proto3" json:"members,omitempty"`                                           // level 14: of a queue, sorted by name
+	Views           []*ServerView  `protobuf:"bytes,110,rep,name=views,proto3" json:"views,omitempty"`                                              // level 14: sorted by server
+	AgentRequests   []*Request     `protobuf:"bytes,111,rep,name=agent_requests,json=agentRequests,proto3" json:"agent_requests,omitempty"`         // level 14, with separate servers: those still in force, oldest first
+	PauseDiffersMs  int64          `protobuf:"varint,112,opt,name=pause_differs_ms,json=pauseDiffersMs,proto3" json:"pause_differs_ms,omitempty"`   // level 14: since when reachable servers disagree about a pause; 0: they agree
 	JournalAgents   []*Agent       `protobuf:"bytes,91,rep,name=journal_agents,json=journalAgents,proto3" json:"journal_agents,omitempty"`          // level 13: its agents as applications see them, sorted like agents
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -2668,6 +2690,27 @@ func (x *Device) GetMembers() []*QueueMember {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *Device) GetViews() []*ServerView {
+	if x != nil {
+		return x.Views
+	}
+	return nil
+}
+
+func (x *Device) GetAgentRequests() []*Request {
+	if x != nil {
+		return x.AgentRequests
+	}
+	return nil
+}
+
+func (x *Device) GetPauseDiffersMs() int64 {
+	if x != nil {
+		return x.PauseDiffersMs
+	}
+	return 0
 }
 
 func (x *Device) GetJournalAgents() []*Agent {
@@ -8329,6 +8372,7 @@ type StatusChange struct {
 	Link          string                 `protobuf:"bytes,3,opt,name=link,proto3" json:"link,omitempty"`
 	Epoch         uint64                 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Device        string                 `protobuf:"bytes,5,opt,name=device,proto3" json:"device,omitempty"`
+	Server        string                 `protobuf:"bytes,6,opt,name=server,proto3" json:"server,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8394,6 +8438,13 @@ func (x *StatusChange) GetEpoch() uint64 {
 func (x *StatusChange) GetDevice() string {
 	if x != nil {
 		return x.Device
+	}
+	return ""
+}
+
+func (x *StatusChange) GetServer() string {
+	if x != nil {
+		return x.Server
 	}
 	return ""
 }
@@ -9508,6 +9559,192 @@ func (x *CallsRenamed) GetTo() string {
 	return ""
 }
 
+// Server is one of a switch's separate servers, named by its link. Level 14.
+type Server struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Link          string                 `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"`
+	Reachable     bool                   `protobuf:"varint,2,opt,name=reachable,proto3" json:"reachable,omitempty"` // as last reported: it does not change while the whole switch is down
+	SinceMs       int64                  `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	Session       uint64                 `protobuf:"varint,4,opt,name=session,proto3" json:"session,omitempty"`             // counts the connections that have joined
+	Compared      uint64                 `protobuf:"varint,5,opt,name=compared,proto3" json:"compared,omitempty"`           // the last session with a device snapshot
+	Gap           bool                   `protobuf:"varint,6,opt,name=gap,proto3" json:"gap,omitempty"`                     // events are missing, and its resync is not complete
+	Behind        bool                   `protobuf:"varint,7,opt,name=behind,proto3" json:"behind,omitempty"`               // it may have missed agent requests
+	SameAs        string                 `protobuf:"bytes,8,opt,name=same_as,json=sameAs,proto3" json:"same_as,omitempty"`  // the link of which it is a second address
+	LostMs        int64                  `protobuf:"varint,9,opt,name=lost_ms,json=lostMs,proto3" json:"lost_ms,omitempty"` // the steady time of its loss, until the resync after its return; else 0
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Server) Reset() {
+	*x = Server{}
+	mi := &file_state_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Server) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Server) ProtoMessage() {}
+
+func (x *Server) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Server.ProtoReflect.Descriptor instead.
+func (*Server) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *Server) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
+func (x *Server) GetReachable() bool {
+	if x != nil {
+		return x.Reachable
+	}
+	return false
+}
+
+func (x *Server) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *Server) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *Server) GetCompared() uint64 {
+	if x != nil {
+		return x.Compared
+	}
+	return 0
+}
+
+func (x *Server) GetGap() bool {
+	if x != nil {
+		return x.Gap
+	}
+	return false
+}
+
+func (x *Server) GetBehind() bool {
+	if x != nil {
+		return x.Behind
+	}
+	return false
+}
+
+func (x *Server) GetSameAs() string {
+	if x != nil {
+		return x.SameAs
+	}
+	return ""
+}
+
+func (x *Server) GetLostMs() int64 {
+	if x != nil {
+		return x.LostMs
+	}
+	return 0
+}
+
+// ServerView is one server's state of a device. Level 14.
+type ServerView struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Server        string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"`
+	Service       ServiceState           `protobuf:"varint,2,opt,name=service,proto3,enum=holdline.fsm.v1.ServiceState" json:"service,omitempty"`
+	Agent         *Agent                 `protobuf:"bytes,3,opt,name=agent,proto3" json:"agent,omitempty"` // absent: logged off
+	Queues        []*Membership          `protobuf:"bytes,4,rep,name=queues,proto3" json:"queues,omitempty"`
+	Members       []*QueueMember         `protobuf:"bytes,5,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServerView) Reset() {
+	*x = ServerView{}
+	mi := &file_state_proto_msgTypes[70]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServerView) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServerView) ProtoMessage() {}
+
+func (x *ServerView) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[70]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServerView.ProtoReflect.Descriptor instead.
+func (*ServerView) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{70}
+}
+
+func (x *ServerView) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
+func (x *ServerView) GetService() ServiceState {
+	if x != nil {
+		return x.Service
+	}
+	return ServiceState_SERVICE_UNKNOWN
+}
+
+func (x *ServerView) GetAgent() *Agent {
+	if x != nil {
+		return x.Agent
+	}
+	return nil
+}
+
+func (x *ServerView) GetQueues() []*Membership {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+func (x *ServerView) GetMembers() []*QueueMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
 var File_state_proto protoreflect.FileDescriptor
 
 const file_state_proto_rawDesc = "" +
@@ -9575,7 +9812,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06action\x18\x04 \x01(\x04R\x06action\"0\n" +
 	"\x04Step\x12\f\n" +
 	"\x01n\x18\x01 \x01(\rR\x01n\x12\x1a\n" +
-	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xd0\x05\n" +
+	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xa4\x06\n" +
 	"\x06Switch\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x123\n" +
@@ -9604,7 +9841,10 @@ const file_state_proto_rawDesc = "" +
 	"\bkept_ids\x18\x19 \x01(\rR\akeptIds\x12\x1f\n" +
 	"\vranks_calls\x18\x1a \x01(\bR\n" +
 	"ranksCalls\x12#\n" +
-	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\x12+\n" +
+	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\x12\x1f\n" +
+	"\vhas_servers\x18< \x01(\bR\n" +
+	"hasServers\x121\n" +
+	"\aservers\x18= \x03(\v2\x17.holdline.fsm.v1.ServerR\aservers\x12+\n" +
 	"\x11forgotten_clients\x18- \x01(\fR\x10forgottenClients\"2\n" +
 	"\x06Option\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -9686,7 +9926,7 @@ const file_state_proto_rawDesc = "" +
 	"\fdestinations\x18\b \x03(\tR\fdestinations\x12\x16\n" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
-	" \x03(\tR\bswitches\"\xe9\x0f\n" +
+	" \x03(\tR\bswitches\"\x87\x11\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -9748,7 +9988,10 @@ const file_state_proto_rawDesc = "" +
 	"\tspellings\x18P \x03(\tR\tspellings\x12*\n" +
 	"\x11monitor_data_adds\x18Q \x01(\bR\x0fmonitorDataAdds\x123\n" +
 	"\x06queues\x18Z \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues\x126\n" +
-	"\amembers\x18R \x03(\v2\x1c.holdline.fsm.v1.QueueMemberR\amembers\x12=\n" +
+	"\amembers\x18R \x03(\v2\x1c.holdline.fsm.v1.QueueMemberR\amembers\x121\n" +
+	"\x05views\x18n \x03(\v2\x1b.holdline.fsm.v1.ServerViewR\x05views\x12?\n" +
+	"\x0eagent_requests\x18o \x03(\v2\x18.holdline.fsm.v1.RequestR\ragentRequests\x12(\n" +
+	"\x10pause_differs_ms\x18p \x01(\x03R\x0epauseDiffersMs\x12=\n" +
 	"\x0ejournal_agents\x18[ \x03(\v2\x16.holdline.fsm.v1.AgentR\rjournalAgents\":\n" +
 	"\x05Doubt\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
@@ -10321,13 +10564,14 @@ const file_state_proto_rawDesc = "" +
 	"\x05cause\x18\x05 \x01(\tR\x05cause\x12$\n" +
 	"\rreconstructed\x18\x06 \x01(\bR\rreconstructed\x12\x12\n" +
 	"\x04site\x18\a \x01(\tR\x04site\x12\x12\n" +
-	"\x04left\x18\b \x01(\tR\x04left\"\x80\x01\n" +
+	"\x04left\x18\b \x01(\tR\x04left\"\x98\x01\n" +
 	"\fStatusChange\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04link\x18\x03 \x01(\tR\x04link\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x12\x16\n" +
-	"\x06device\x18\x05 \x01(\tR\x06device\"\x8e\x01\n" +
+	"\x06device\x18\x05 \x01(\tR\x06device\x12\x16\n" +
+	"\x06server\x18\x06 \x01(\tR\x06server\"\x8e\x01\n" +
 	"\n" +
 	"LinkChange\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x0e\n" +
@@ -10433,7 +10677,24 @@ const file_state_proto_rawDesc = "" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\tR\x04from\x12\x0e\n" +
-	"\x02to\x18\x04 \x01(\tR\x02to*I\n" +
+	"\x02to\x18\x04 \x01(\tR\x02to\"\xe7\x01\n" +
+	"\x06Server\x12\x12\n" +
+	"\x04link\x18\x01 \x01(\tR\x04link\x12\x1c\n" +
+	"\treachable\x18\x02 \x01(\bR\treachable\x12\x19\n" +
+	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x12\x18\n" +
+	"\asession\x18\x04 \x01(\x04R\asession\x12\x1a\n" +
+	"\bcompared\x18\x05 \x01(\x04R\bcompared\x12\x10\n" +
+	"\x03gap\x18\x06 \x01(\bR\x03gap\x12\x16\n" +
+	"\x06behind\x18\a \x01(\bR\x06behind\x12\x17\n" +
+	"\asame_as\x18\b \x01(\tR\x06sameAs\x12\x17\n" +
+	"\alost_ms\x18\t \x01(\x03R\x06lostMs\"\xf8\x01\n" +
+	"\n" +
+	"ServerView\x12\x16\n" +
+	"\x06server\x18\x01 \x01(\tR\x06server\x127\n" +
+	"\aservice\x18\x02 \x01(\x0e2\x1d.holdline.fsm.v1.ServiceStateR\aservice\x12,\n" +
+	"\x05agent\x18\x03 \x01(\v2\x16.holdline.fsm.v1.AgentR\x05agent\x123\n" +
+	"\x06queues\x18\x04 \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues\x126\n" +
+	"\amembers\x18\x05 \x03(\v2\x1c.holdline.fsm.v1.QueueMemberR\amembers*I\n" +
 	"\n" +
 	"DeviceKind\x12\v\n" +
 	"\aSTATION\x10\x00\x12\a\n" +
@@ -10455,7 +10716,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xfe\x02\n" +
+	"EVERYTHING\x10\x02*\x91\x03\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -10485,7 +10746,8 @@ const file_state_proto_rawDesc = "" +
 	"\bFAILOVER\x10!\x12\r\n" +
 	"\tRETENTION\x10+\x12\x12\n" +
 	"\x0eUNUSED_WEBHOOK\x10,\x12\x11\n" +
-	"\rWAITING_FACTS\x102*7\n" +
+	"\rWAITING_FACTS\x102\x12\x11\n" +
+	"\rSERVER_LINGER\x10<*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
 	"\x06NOBODY\x10\x00\x12\n" +
@@ -10542,7 +10804,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -10621,225 +10883,234 @@ var file_state_proto_goTypes = []any{
 	(*Unsynced)(nil),          // 74: holdline.fsm.v1.Unsynced
 	(*UnseenMerger)(nil),      // 75: holdline.fsm.v1.UnseenMerger
 	(*CallsRenamed)(nil),      // 76: holdline.fsm.v1.CallsRenamed
-	(*KeyedOutcome)(nil),      // 77: holdline.fsm.v1.KeyedOutcome
-	(*Note)(nil),              // 78: holdline.fsm.v1.Note
-	(*CallRecord)(nil),        // 79: holdline.fsm.v1.CallRecord
-	(*Agent)(nil),             // 80: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 81: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 82: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 83: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),       // 84: holdline.fsm.v1.QueueMember
-	(*Party)(nil),             // 85: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 86: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 87: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 88: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 89: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 90: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 91: holdline.fsm.v1.Verbatim
-	(*Subscriptions)(nil),     // 92: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 93: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 94: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 95: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 96: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 97: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 98: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 99: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 100: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 101: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 102: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 103: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 104: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 105: holdline.fsm.v1.OutcomeResult
+	(*Server)(nil),            // 77: holdline.fsm.v1.Server
+	(*ServerView)(nil),        // 78: holdline.fsm.v1.ServerView
+	(*KeyedOutcome)(nil),      // 79: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 80: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 81: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 82: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 83: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 84: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 85: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),       // 86: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 87: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 88: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 89: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 90: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 91: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 92: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 93: holdline.fsm.v1.Verbatim
+	(*Subscriptions)(nil),     // 94: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 95: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 96: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 97: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 98: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 99: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 100: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 101: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 102: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 103: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 104: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 105: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 106: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 107: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
 	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	16,  // 3: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
-	27,  // 4: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
-	25,  // 5: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
-	25,  // 6: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	38,  // 7: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
-	23,  // 8: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	77,  // 9: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	31,  // 10: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	78,  // 11: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
-	21,  // 12: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
-	79,  // 13: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
-	0,   // 14: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
-	1,   // 15: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	2,   // 16: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	80,  // 17: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	81,  // 18: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	26,  // 19: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	26,  // 20: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	26,  // 21: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	26,  // 22: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	82,  // 23: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	61,  // 24: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	24,  // 25: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	83,  // 26: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	84,  // 27: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
-	80,  // 28: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
-	32,  // 29: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	33,  // 30: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	85,  // 31: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	85,  // 32: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	85,  // 33: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	86,  // 34: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	34,  // 35: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	33,  // 36: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	58,  // 37: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	87,  // 38: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	32,  // 39: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	29,  // 40: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	58,  // 41: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	88,  // 42: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	89,  // 43: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	88,  // 44: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	90,  // 45: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	82,  // 46: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	89,  // 47: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	90,  // 48: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	32,  // 49: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	33,  // 50: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	86,  // 51: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 52: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 53: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 54: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 55: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 56: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 57: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 58: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 59: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	39,  // 60: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	39,  // 61: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	86,  // 62: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	41,  // 63: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	40,  // 64: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	85,  // 65: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	85,  // 66: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	86,  // 67: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	91,  // 68: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	40,  // 69: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 70: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 71: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	48,  // 72: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 73: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	50,  // 74: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 75: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	52,  // 76: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	51,  // 77: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 78: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 79: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 80: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	23,  // 81: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	27,  // 82: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	35,  // 83: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	36,  // 84: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	37,  // 85: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	42,  // 86: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	43,  // 87: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	44,  // 88: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	46,  // 89: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	55,  // 90: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	54,  // 91: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	45,  // 92: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 93: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 94: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 95: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 96: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	22,  // 97: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	47,  // 98: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	25,  // 99: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 100: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	28,  // 101: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	38,  // 102: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	78,  // 103: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	31,  // 104: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	30,  // 105: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	92,  // 106: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	93,  // 107: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	94,  // 108: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	79,  // 109: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	95,  // 110: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	96,  // 111: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	77,  // 112: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 113: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	58,  // 114: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	61,  // 115: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	62,  // 116: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	97,  // 117: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	63,  // 118: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	65,  // 119: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	70,  // 120: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	71,  // 121: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	72,  // 122: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	73,  // 123: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	74,  // 124: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	76,  // 125: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	64,  // 126: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	56,  // 127: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	57,  // 128: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	98,  // 129: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	58,  // 130: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	75,  // 131: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	90,  // 132: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	91,  // 133: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	58,  // 134: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	61,  // 135: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	99,  // 136: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	91,  // 137: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	90,  // 138: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	89,  // 139: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	88,  // 140: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	85,  // 141: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	85,  // 142: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	85,  // 143: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	85,  // 144: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	85,  // 145: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	85,  // 146: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	60,  // 147: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	86,  // 148: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	85,  // 149: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	85,  // 150: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	85,  // 151: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	100, // 152: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	32,  // 153: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	101, // 154: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	102, // 155: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	59,  // 156: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	103, // 157: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	85,  // 158: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	85,  // 159: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	85,  // 160: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	89,  // 161: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	90,  // 162: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	104, // 163: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	90,  // 164: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	81,  // 165: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	66,  // 166: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	68,  // 167: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	69,  // 168: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	67,  // 169: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 170: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	37,  // 171: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	40,  // 172: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	105, // 173: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	39,  // 174: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	60,  // 175: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	91,  // 176: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 177: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	44,  // 178: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	85,  // 179: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	91,  // 180: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	89,  // 181: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	89,  // 182: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	183, // [183:183] is the sub-list for method output_type
-	183, // [183:183] is the sub-list for method input_type
-	183, // [183:183] is the sub-list for extension type_name
-	183, // [183:183] is the sub-list for extension extendee
-	0,   // [0:183] is the sub-list for field type_name
+	77,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
+	16,  // 4: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
+	27,  // 5: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
+	25,  // 6: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
+	25,  // 7: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
+	38,  // 8: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	23,  // 9: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
+	79,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	31,  // 11: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	80,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	21,  // 13: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
+	81,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	0,   // 15: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
+	1,   // 16: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	2,   // 17: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
+	82,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	83,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	26,  // 20: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	26,  // 21: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	26,  // 22: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	26,  // 23: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	84,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	61,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	24,  // 26: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	85,  // 27: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	86,  // 28: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	78,  // 29: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
+	40,  // 30: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
+	82,  // 31: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	32,  // 32: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	33,  // 33: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	87,  // 34: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	87,  // 35: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	87,  // 36: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	88,  // 37: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	34,  // 38: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	33,  // 39: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	58,  // 40: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	89,  // 41: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	32,  // 42: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	29,  // 43: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	58,  // 44: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	90,  // 45: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	91,  // 46: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	90,  // 47: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	92,  // 48: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	84,  // 49: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	91,  // 50: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	92,  // 51: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	32,  // 52: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	33,  // 53: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	88,  // 54: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 55: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 56: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 57: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 58: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 59: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 60: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 61: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 62: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	39,  // 63: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	39,  // 64: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	88,  // 65: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	41,  // 66: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	40,  // 67: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	87,  // 68: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	87,  // 69: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	88,  // 70: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	93,  // 71: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	40,  // 72: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 73: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 74: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	48,  // 75: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 76: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	50,  // 77: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 78: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	52,  // 79: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	51,  // 80: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 81: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 82: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 83: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	23,  // 84: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	27,  // 85: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	35,  // 86: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	36,  // 87: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	37,  // 88: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	42,  // 89: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	43,  // 90: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	44,  // 91: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	46,  // 92: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	55,  // 93: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	54,  // 94: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	45,  // 95: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 96: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 97: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 98: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 99: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	22,  // 100: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	47,  // 101: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	25,  // 102: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 103: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	28,  // 104: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	38,  // 105: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	80,  // 106: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	31,  // 107: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	30,  // 108: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	94,  // 109: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	95,  // 110: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	96,  // 111: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	81,  // 112: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	97,  // 113: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	98,  // 114: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	79,  // 115: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 116: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	58,  // 117: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	61,  // 118: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	62,  // 119: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	99,  // 120: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	63,  // 121: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	65,  // 122: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	70,  // 123: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	71,  // 124: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	72,  // 125: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	73,  // 126: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	74,  // 127: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	76,  // 128: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	64,  // 129: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	56,  // 130: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	57,  // 131: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	100, // 132: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	58,  // 133: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	75,  // 134: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	92,  // 135: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	93,  // 136: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	58,  // 137: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	61,  // 138: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	101, // 139: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	93,  // 140: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	92,  // 141: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	91,  // 142: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	90,  // 143: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	87,  // 144: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	87,  // 145: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	87,  // 146: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	87,  // 147: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	87,  // 148: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	87,  // 149: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	60,  // 150: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	88,  // 151: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	87,  // 152: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	87,  // 153: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	87,  // 154: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	102, // 155: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	32,  // 156: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	103, // 157: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	104, // 158: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	59,  // 159: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	105, // 160: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	87,  // 161: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	87,  // 162: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	87,  // 163: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	91,  // 164: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	92,  // 165: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	106, // 166: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	92,  // 167: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	83,  // 168: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	66,  // 169: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	68,  // 170: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	69,  // 171: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	67,  // 172: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 173: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	37,  // 174: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	40,  // 175: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	107, // 176: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	39,  // 177: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	60,  // 178: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	93,  // 179: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 180: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	44,  // 181: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	87,  // 182: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	93,  // 183: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	91,  // 184: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	91,  // 185: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 186: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	82,  // 187: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	85,  // 188: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	86,  // 189: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	190, // [190:190] is the sub-list for method output_type
+	190, // [190:190] is the sub-list for method input_type
+	190, // [190:190] is the sub-list for extension type_name
+	190, // [190:190] is the sub-list for extension extendee
+	0,   // [0:190] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -10919,7 +11190,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   69,
+			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -86,6 +86,8 @@ func needs(condition string) *unmet {
 func (s *Switch) unmetInSwitch(name string) *unmet {
 	own, softswitch := s.cstaSettings(), protocols.All.Named(string(s.Protocol)).Softswitch
 	switch {
+	case s.SeparateServers && slices.Contains([]string{"spares", "failback", "failback_after", "restart_delay"}, name):
+		return &unmet{"with separate_servers, because all servers are read", "remove it"}
 	case name == "failback_after" && s.Failback != "auto":
 		return needs(`failback = "auto"`)
 	case name == "public_numbers" && !softswitch:

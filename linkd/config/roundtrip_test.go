@@ -72,7 +72,7 @@ func TestSettingsSurviveTheLog(t *testing.T) {
 				case f.Block && f.Name == p.Name:
 					f.Value.Set(reflect.New(f.Value.Type().Elem()))
 					fields = append(fields, setting.Fields(fresh(f.Value.Elem()))...)
-				case f.Name == "profile" && p.Name != "csta": // which is an error
+				case f.Name == "profile" && p.Name != "csta", f.Name == "separate_servers" && !p.Softswitch: // which are errors
 				case !f.Block && !f.Label && f.Tag.Get("option") != "-" && f.Name != "":
 					change(t, f)
 					changed++

@@ -16,6 +16,7 @@ func (m *Manager) BrokenAssumptions(link string) (all []BrokenAssumption) {
 	if l == nil {
 		return nil
 	}
+	l = l.shown()
 	l.mu.Lock()
 	v, open := l.vitals, l.conn != nil
 	adviser, advises := l.conn.(driver.Adviser)

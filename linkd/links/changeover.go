@@ -73,9 +73,9 @@ func (s *switchLeader) describeActive(l *link, claimed time.Time) selection.Acti
 	return a
 }
 
-// describeSpares returns none for a switch that allows only one association.
+// describeSpares returns none for a switch that allows only one association, or whose links have changed their meaning.
 func (s *switchLeader) describeSpares(active *link) (spares []selection.Spare) {
-	if active.cold() {
+	if active.cold() || errors.Is(active.unwanted(), errServersChanged) {
 		return nil
 	}
 	for _, l := range s.ranked() {
@@ -97,6 +97,8 @@ func (l *link) unwanted() error {
 	switch {
 	case c.Disabled:
 		return errDisabled
+	case l.composite() != nil: // its servers' links follow their own addresses
+		return l.astray(c)
 	case l.opened != nil && l.opened.Address != c.Address:
 		return errMoved
 	case l.opened != nil && !l.opened.sameTLS(c):
@@ -118,6 +120,8 @@ func (m *Manager) Switch(name string) error {
 	s := m.leaders[c.Switch]
 	m.mu.Unlock()
 	switch {
+	case c.settings.SeparateServers:
+		return fmt.Errorf("switch %s has separate servers, which are all read: there is no active link to change", c.Switch)
 	case s == nil:
 		return errors.New("this node does not hold the switch's active link: send the request to the leader")
 	case c.Disabled:
@@ -139,6 +143,7 @@ func (m *Manager) Restart(name string) error {
 		return fmt.Errorf("unknown link %s", name)
 	}
 	m.log.Info("link restart requested by an operator", "link", name)
+	l = l.shown()
 	l.mu.Lock()
 	conn := l.conn
 	l.mu.Unlock()

@@ -120,9 +120,9 @@ func (s *switchLeader) candidates() []*link {
 	return all
 }
 
-// ranked returns the switch's enabled links, by descending priority and then by name.
+// ranked returns the links that can be claimed, by descending priority and then by name.
 func (s *switchLeader) ranked() []*link {
-	all := slices.DeleteFunc(s.m.linksTo(s.sw), func(l *link) bool { return l.config.Load().Disabled })
+	all := slices.DeleteFunc(s.m.linksTo(s.sw), func(l *link) bool { return l.config.Load().isUnused() })
 	slices.SortFunc(all, func(a, b *link) int {
 		return cmp.Or(cmp.Compare(b.priority(), a.priority()), cmp.Compare(a.name, b.name))
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/linkd/crash"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
+	"github.com/holdline/holdline/linkd/links/internal/servers"
 )
 
 // hold keeps a new connection until it ends. It returns nil unless the end is a failure of the link.
@@ -56,8 +57,11 @@ func (l *link) connected(conn driver.Conn, opened *config) {
 	l.conn, l.opened, l.phase = conn, opened, phase.Standby
 	l.vitals = &vitals{proof: proof, answered: time.Now()}
 	l.dial.connected()
+	isCarrier := l.composite() != nil
 	l.mu.Unlock()
-	l.m.log.Info("link associated", "link", l.name, "status", conn.Status())
+	if !isCarrier {
+		l.m.log.Info("link associated", "link", l.name, "status", conn.Status())
+	}
 }
 
 // disconnect closes the connection and ends its hot standby. A tenure notices the end by itself.
@@ -100,6 +104,9 @@ func (l *link) outdated() bool {
 
 // failureOf returns why a connection has ended, or nil if this node closed it without a fault.
 func (l *link) failureOf(conn driver.Conn) error {
+	if conn.Err() == servers.ErrNoServer { // their links have counted the failures
+		return nil
+	}
 	if conn.Err() != driver.ErrClosed {
 		return conn.Err()
 	}
@@ -143,8 +150,8 @@ func operational(c driver.Conn) bool {
 	return false
 }
 
-// selected reports whether a tenure has the connection. The caller holds the lock.
-func (l *link) selected() bool { return l.tenure != nil }
+// selected reports whether a tenure has the connection, itself or through its carrier. The caller holds the lock.
+func (l *link) selected() bool { return l.tenure != nil || l.isServer && l.info.Epoch != 0 }
 
 // dispensable reports whether there is a connection that the leader does not depend on. The caller holds the lock.
 func (l *link) dispensable() bool { return l.phase == phase.Standby || l.phase == phase.Draining }

@@ -131,7 +131,7 @@ func (l *link) attempt(ctx context.Context, c *config) (driver.Conn, error) {
 
 // failed records a failed attempt or a lost connection, and sets the pause.
 func (l *link) failed(ctx context.Context, err error, s Settings) {
-	f := selection.Failure{OtherWorks: l.m.otherWorks(l), Jitter: rand.Float64(), RestartDelay: s.RestartDelay, ReconnectMax: s.ReconnectMax}
+	f := selection.Failure{OtherWorks: !l.isServer && l.m.otherWorks(l), Jitter: rand.Float64(), RestartDelay: s.RestartDelay, ReconnectMax: s.ReconnectMax}
 	l.mu.Lock()
 	f.Lasted = time.Since(l.dial.began)
 	backoff, pause := l.dial.backoff.Failed(f)
@@ -149,6 +149,8 @@ func (l *link) failed(ctx context.Context, err error, s Settings) {
 		pause = deniedWait + rand.N(deniedWait/4)
 	case errors.Is(err, errYielded):
 		pause = s.ReconnectMax
+	case l.isServer && errors.Is(err, errNotReached):
+		pause = min(pause, serverRetry)
 	}
 	l.mu.Lock()
 	l.dial.notBefore = time.Now().Add(pause)
@@ -177,6 +179,9 @@ func (l *link) retryNow() { l.hurry(soon) }
 
 // hurry raises the urgency of a link that is not open. An attempt that has taken a while starts again.
 func (l *link) hurry(u urgency) {
+	for _, server := range l.serverLinks() {
+		server.hurry(u)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.conn != nil {

@@ -12,6 +12,7 @@
 //     later a better one (changeover.go).
 //   - A tenure (failover.go) takes the selected connection through its phases, with the actions of
 //     takeover.go and drive.go.
+//   - A switch with separate servers has one connection for all of them (servers.go, internal/servers).
 //   - The activeLink (active.go) sends requests (requests.go), registers routers and starts monitors
 //     (routers.go, monitors.go), reports the switch ready (ready.go), resyncs (snapshots.go) and finds
 //     stuck calls (stuckcalls.go). Its events go to the Raft log through a factSink (sink.go).

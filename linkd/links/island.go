@@ -23,7 +23,7 @@ var (
 )
 
 // astray says why the connection's way can't stay: it goes through other sockets than those of the node that its
-// switch names by now, or that node is an island. The caller holds the lock.
+// switch names by now, that node is an island, or separate_servers has changed. The caller holds the lock.
 func (l *link) astray(c *config) error {
 	via := c.sw.Island
 	if via == l.m.o.NodeID {
@@ -31,6 +31,8 @@ func (l *link) astray(c *config) error {
 	}
 	n, _ := l.m.o.Replica.View().Node(via)
 	switch {
+	case c.settings.SeparateServers != l.opened.settings.SeparateServers:
+		return errServersChanged
 	case c.sw.Island == "":
 		return nil
 	case l.info.Via != via:

@@ -26,6 +26,7 @@ func (m *Manager) Lead(ctx context.Context, term uint64) error {
 	defer wg.Wait()
 	if (m.o.Survey != nil || m.o.Reach != nil) && m.o.Replica.View().Island() == nil {
 		p := newPlacer(m, term)
+		p.leading = ctx
 		m.placer.Store(p)
 		defer m.placer.Store(nil)
 		wg.Go(func() { p.run(ctx) })

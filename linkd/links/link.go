@@ -55,6 +55,9 @@ type link struct {
 	active atomic.Bool
 	// rejection belongs to the goroutine.
 	rejection rejection
+	// isServer is true for a carrier's link to one server, and servers has a carrier's links: see servers.go.
+	isServer bool
+	servers  atomic.Pointer[map[string]*link]
 
 	mu    sync.Mutex
 	use   use
@@ -109,14 +112,18 @@ func (l *link) poke() {
 // set sets the state that operators see.
 func (l *link) set(s State, epoch uint64) {
 	l.mu.Lock()
+	l.setLocked(s, epoch)
+	l.mu.Unlock()
+	l.m.wake()
+}
+
+func (l *link) setLocked(s State, epoch uint64) {
 	if l.info.State != s {
 		l.info.State, l.info.Since = s, time.Now()
 	}
 	l.info.Epoch = epoch
 	l.active.Store(s == Active)
 	l.trace.Drive(s == Active || s == Draining)
-	l.mu.Unlock()
-	l.m.wake()
 }
 
 // works reports whether the switch reports a working connection, in any phase.

@@ -257,9 +257,10 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 			delete(m.links, l.name)
 			m.mu.Unlock()
 			l.want(removed)
-			continue
+		} else {
+			l.want(l.wantedUse())
 		}
-		l.want(l.wantedUse())
+		l.provisionServers(ctx)
 	}
 }
 
@@ -267,12 +268,14 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 func (l *link) wantedUse() use {
 	c := l.config.Load()
 	switch {
-	case c.Disabled:
+	case c.isUnused():
 		return keepClosed
 	case l.m.leads():
 		return l.leaderUse()
 	case l.cold() || !l.m.reaches(c.sw):
 		return keepClosed
+	case c.settings.SeparateServers:
+		return standBy
 	}
 	return l.followerUse()
 }

@@ -176,7 +176,11 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 	}
 	p.Starting = l.standby != nil && l.standby.complete.IsZero()
 	p.Limited, ok = l.standby != nil && v.limited, !v.mute()
+	composite := l.composite()
 	l.mu.Unlock()
+	if composite != nil {
+		l.describeServers(composite, &p)
+	}
 	v.proof.Describe(l.m.o.Replica.View(), &p, needed)
 	return p, ok
 }

@@ -18,6 +18,9 @@ var errNotReached = errors.New("not reachable")
 // node. A tunnel forwards only bytes, so facts and requests stay on the leader.
 func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 	l.set(Connecting, 0)
+	if c.settings.SeparateServers && !l.isServer {
+		return l.openServers(ctx, c)
+	}
 	if alone := c.sw.Island; alone != "" && alone != l.m.o.NodeID {
 		return l.openThrough(ctx, c, alone)
 	}
@@ -82,6 +85,9 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 	own.Siblings, own.Shared, own.Via = l.siblingConns, &l.m.shared, via
 	own.Reached = func() { reached.Store(true) }
 	own.Overheard = func() []*driver.Order { return l.m.overheard(c.Switch) }
+	if l.isServer {
+		forServer(own, driverState{l.m, c.Switch, l.name})
+	}
 	if l.m.o.Files != nil {
 		own.Files = l.m.o.Files(c.Switch)
 	}

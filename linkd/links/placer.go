@@ -38,6 +38,10 @@ type placer struct {
 	calls sync.WaitGroup
 	// abandoned has the abandonment of each switch's last consultation.
 	abandoned sync.Map
+	// returning has the links of placement.Cluster.Returning as its keys.
+	returning sync.Map
+	// leading ends with the term.
+	leading context.Context
 
 	down     map[string]time.Time // since when each switch has not been served
 	retried  map[string]bool      // its links were retried, because another node has one
@@ -112,6 +116,17 @@ func (p *placer) run(ctx context.Context) {
 // fails is repeated within the same bound.
 func (p *placer) consult(ctx context.Context, sw *fsm.Switch, planned bool) error {
 	p.abandoned.Store(sw.Name, abandonment{sw.Epoch, planned})
+	return p.awaitDecision(ctx)
+}
+
+// consultAbout is consult for one of a switch's separate servers. It reports whether this node still leads.
+func (p *placer) consultAbout(link string) bool {
+	p.returning.Store(link, nil)
+	defer p.returning.Delete(link)
+	return p.awaitDecision(p.leading) == nil
+}
+
+func (p *placer) awaitDecision(ctx context.Context) error {
 	end := time.Now().Add(quorumWait)
 	for !p.placeNow(ctx) && p.m.o.HandOver != nil && ctx.Err() == nil && time.Now().Before(end) {
 		clock.Sleep(ctx, surveyEvery/5)
@@ -277,6 +292,9 @@ func (p *placer) cluster() *placement.Cluster {
 	}
 	p.mu.Unlock()
 	p.switches(v, c)
+	for link := range p.returning.Range {
+		c.Returning = append(c.Returning, link.(string))
+	}
 	c.Leader.Report = p.m.paths(slices.Collect(maps.Keys(p.down)))
 	return c
 }

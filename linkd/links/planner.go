@@ -116,7 +116,7 @@ func (m *Manager) layoutToPlan(term uint64, c *placement.Cluster) *survival.Layo
 		stored, _ := v.Switch(sw.Name)
 		claimed, _ := v.Link(stored.Link)
 		active := m.link(stored.Link)
-		if len(sw.Links) == 1 || claimed.GetTerm() != term || active == nil {
+		if len(sw.Links) == 1 || sw.SeparateServers || claimed.GetTerm() != term || active == nil {
 			continue
 		}
 		sw.Active = survival.Connection{Node: layout.Leader, Link: active.name}

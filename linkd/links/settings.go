@@ -71,6 +71,8 @@ type Settings struct {
 	// stored only when set.
 	PublicNumbers setting.List `hcl:"public_numbers" form:"numbers"`
 
+	// SeparateServers makes each link of a softswitch a server with calls of its own. It is stored only when set.
+	SeparateServers bool `hcl:"separate_servers"`
 	// Site is the setting of the link block; empty: unknown.
 	Site string `option:"site" form:"name"`
 	// TLSApplied is driver.TLSApplied. No file has it: reading a file sets it.

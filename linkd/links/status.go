@@ -62,6 +62,7 @@ func (m *Manager) Standing() (n int) {
 func (m *Manager) Status() (all []LinkInfo) {
 	leading := m.leads()
 	for _, l := range m.all() {
+		l = l.shown()
 		n := l.status()
 		if n.State == StandingBy {
 			n.Standby, n.Covered = l.cover()

@@ -88,6 +88,7 @@ func (m *Manager) paths(needed []string) placement.Report {
 			if p.Proven = p.Proven || o.Proven; p.Proven {
 				p.Gap = false
 			}
+			p.Servers = append(p.Servers, o.Servers...)
 			p.Overlapped = p.Overlapped || o.Overlapped
 			p.Standby, p.Uncommitted = max(p.Standby, o.Standby), max(p.Uncommitted, o.Uncommitted)
 			if p.RTT == 0 || o.RTT != 0 && o.RTT < p.RTT {

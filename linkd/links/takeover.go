@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
 	"github.com/holdline/holdline/linkd/links/internal/selection"
+	"github.com/holdline/holdline/linkd/links/internal/servers"
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
@@ -108,6 +109,7 @@ func (t *tenure) claim(ctx context.Context) error {
 	}
 	handover := t.handover(before)
 	claim := &fsmpb.ClaimLink{Switch: t.sw, Link: t.link.name, Node: t.m.o.NodeID, Term: t.leader.term}
+	_, claim.Servers = t.conn.(*servers.Conn)
 	result, err := t.m.propose(ctx, "claim link", &fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: claim}})
 	if err != nil {
 		return fmt.Errorf("make link %s the active link: %w", t.link.name, err)

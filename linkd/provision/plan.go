@@ -69,7 +69,7 @@ func checkLevel(v *fsm.State, steps []step) error {
 			return fmt.Errorf("the rights of client %s need feature level %d: upgrade all nodes first", client.Name, fsm.Needs(c))
 		}
 		if sw := c.GetPutSwitch().GetSwitch(); sw != nil && fsm.Needs(c) > v.Level() {
-			return fmt.Errorf("switch %s needs feature level %d for its protocol %s or its island: upgrade all nodes first", sw.Name, fsm.Needs(c), sw.Protocol)
+			return fmt.Errorf("switch %s needs feature level %d for its protocol %s, its island or separate_servers: upgrade all nodes first", sw.Name, fsm.Needs(c), sw.Protocol)
 		}
 	}
 	return nil

@@ -60,6 +60,9 @@ func (t *Provisioning) putSwitch(c *fsmpb.PutSwitch) state.Result {
 	if t.Level >= state.LevelSites && in.Island != "" && !c.Seed && t.Nodes.At(in.Island) == nil {
 		return state.Refuse("operation", "objectNotKnown", "switch %s: its island is to be node %.40q, which the cluster doesn't have", in.Name, in.Island)
 	}
+	if t.Level >= state.LevelServers && in.Island != "" && state.SeparateServers(in) {
+		return state.Refuse("operation", "requestIncompatibleWithObject", "switch %s: separate_servers excludes island, which reaches all servers through one node", in.Name)
+	}
 	if t.Nodes.At(in.Island).GetEdge() {
 		return state.Refuse("operation", "requestIncompatibleWithObject", "switch %s: island names node %s, which is an edge and holds no links: name a voter", in.Name, in.Island)
 	}
@@ -153,6 +156,7 @@ func (t *Provisioning) deleteSwitch(name string) state.Result {
 		t.tables.Notes.Delete(state.NoteKey(name, n.Key))
 	}
 	t.ClearDeadline(fsmpb.DeadlineKind_LINGER, name)
+	t.ClearDeadline(fsmpb.DeadlineKind_SERVER_LINGER, name)
 	t.ClearDeadline(fsmpb.DeadlineKind_FAILOVER, name)
 	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, name)
 	t.tables.Switches.Delete(name)

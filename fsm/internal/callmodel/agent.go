@@ -41,6 +41,10 @@ func matchesAgent(a *fsmpb.Agent, id, group string) bool {
 
 // AgentEvent applies an agent event. One that changes nothing is a copy, and is not emitted.
 func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
+	if src.Server != "" {
+		src.viewAgent(e)
+		return
+	}
 	if e.Member != nil && src.Level >= state.LevelQueueMembers {
 		src.reportMember(e.Device, e.Member)
 		return

@@ -1,6 +1,8 @@
 package callmodel
 
 import (
+	"cmp"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
@@ -111,7 +113,7 @@ func (src *Source) startCall(m callMatch) Verdict {
 		old.end(CauseTerminated)
 	}
 	d := src.newCall(m.event.Subject.Call)
-	d.c.LinkedTo = m.linkedTo
+	d.c.LinkedTo = cmp.Or(m.linkedTo, d.c.LinkedTo)
 	d.c.Late = !src.Switches.At(src.Switch).GetReady() // from a standby's backlog, or redelivered
 	if m.class == InProgress {
 		d.addCaller(m.event, m.device)

@@ -59,7 +59,7 @@ func MayInheritFrom(s *state.Data, d *fsmpb.Device, c *fsmpb.Call) bool {
 	switch {
 	case s.Level < state.LevelVerifiedInheritance:
 		return true
-	case isCSTA && hasOnlyVoidIDs(c), hasRivalHold(s, d, c):
+	case isCSTA && hasOnlyVoidIDs(c), hasRivalHold(s, d, c), s.OnLostServer(c):
 		return false
 	case d.EventsLost, isCSTA && s.Wanted(d) && !s.Reported(d):
 		return wasJustHeld(s, d, c)

@@ -37,6 +37,7 @@ func (src *Source) newCall(name string) *draft {
 	}
 	src.calls.AssignClientID(src.Switch, id, 0, name)
 	d := &draft{Source: src, c: &fsmpb.Call{Id: id, Switch: src.Switch, BeganMs: src.TimeMS, BeganOffsetMs: src.Now().WallMS - src.TimeMS, Epoch: src.Epoch}}
+	d.c.LinkedTo = src.endedWithServer(name)
 	d.restoreAttached(name)
 	d.setCallID(name)
 	return d

@@ -19,6 +19,10 @@ func (src *Source) FeatureEvent(e *fsmpb.FeatureEvent) {
 	if !ok {
 		return
 	}
+	if service, ok := serviceEvents[e.Type]; ok && src.Server != "" {
+		src.editView(d, false, func(v *fsmpb.ServerView) { v.Service = service })
+		return
+	}
 	d = touchFeatures(src, d)
 	changed := false
 	var report FeatureReport

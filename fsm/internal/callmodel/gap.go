@@ -134,7 +134,7 @@ func (src *Source) ReportGap(d *fsmpb.Device, reason string) {
 		src.devices.Edit(d, func(d *fsmpb.Device) { d.EventsLost = false })
 	}
 	src.lossy = slices.DeleteFunc(slices.Clone(src.lossy), func(id string) bool { return id == d.Id })
-	src.EmitStatus(src.Switches.At(src.Switch), state.StatusMessagesLost, reason, d.Id)
+	src.EmitGap(reason, d.Id)
 }
 
 // noteLoss notes that a device's clients lack an event although its Asterisk or BroadWorks link has
@@ -147,6 +147,9 @@ func (src *Source) noteLoss(device string) {
 
 // ReportLosses emits messagesLost for the devices of noteLoss, after the fact's other records.
 func (src *Source) ReportLosses() {
+	if len(src.lossy) == 0 || src.serverState().GetGap() { // one report follows the server's resync
+		return
+	}
 	for _, id := range src.lossy {
 		if d, ok := src.DeviceByID(src.Switch, id); ok && !d.EventsLost && src.HasClients(d) {
 			src.ReportGap(d, "events of device "+id+" were lost or out of order")

@@ -91,11 +91,12 @@ func (r *resync) members(s *fsmpb.DeviceSnapshot) {
 	for _, m := range s.Members {
 		want = putMember(want, m)
 	}
-	same := func(a, b *fsmpb.QueueMember) bool { return a.Name == b.Name && a.State == b.State }
-	if d := r.current(); !slices.EqualFunc(d.Members, want, same) {
+	if d := r.current(); !slices.EqualFunc(d.Members, want, sameMember) {
 		r.editFeatures(d, func(d *fsmpb.Device) { d.Members = want })
 	}
 }
+
+func sameMember(a, b *fsmpb.QueueMember) bool { return a.Name == b.Name && a.State == b.State }
 
 // putMember adds, replaces or removes a member of a sorted list, in place.
 func putMember(all []*fsmpb.QueueMember, m *fsmpb.QueueMember) []*fsmpb.QueueMember {

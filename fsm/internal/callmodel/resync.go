@@ -33,6 +33,10 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	src.audit = d.Audit
 	defer func() { src.audit = false }()
 	r := &resync{Source: src, device: d.Id, began: s.Began, detailed: make(map[uint64]bool), ambiguous: make(map[uint64]bool), outdated: make(map[string]bool)}
+	if src.Server != "" {
+		r.ofServer(s)
+		return
+	}
 	if s.CallsKnown {
 		defer r.storeDoubts()
 	}
@@ -108,7 +112,7 @@ func (r *resync) compare(list []*fsmpb.SnapshotCall) {
 	}
 	reported := r.read(list)
 	for _, c := range r.match(reported) {
-		if !r.ambiguous[c.Id] && r.believesAbsence(c, reported) {
+		if !r.ambiguous[c.Id] && r.ServerOf(c) == r.Server && r.believesAbsence(c, reported) {
 			r.drop(c)
 		}
 	}
@@ -348,7 +352,7 @@ func (r *resync) conclude() {
 	r.devices.Put(d)
 	for _, id := range d.Calls {
 		c, ok := r.Calls.Get(id)
-		if !ok || c.Epoch == r.Epoch || r.ambiguous[id] {
+		if !ok || c.Epoch == r.Epoch || r.ambiguous[id] || r.ServerOf(c) != "" {
 			continue
 		}
 		if r.detailed[id] || r.allVerified(c) {

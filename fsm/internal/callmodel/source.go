@@ -19,6 +19,8 @@ type Source struct {
 	Ordinal   uint64
 	Inherited uint64 // Switch.NameEpoch
 
+	Server string // the link of the fact's server, if the switch has separate servers
+
 	RanksCalls    bool // Switch.RanksCalls: the rules in the legacy files do not apply
 	ReusesCallIDs bool // an equal ID proves nothing after a gap
 

@@ -145,7 +145,7 @@ func (t *Journals) onCall(d *fsmpb.Device) bool {
 	return slices.ContainsFunc(d.Calls, func(id uint64) bool {
 		switch state.ConnOf(t.Calls.At(id), d.Id).GetState() {
 		case fsmpb.ConnectionState_INITIATED, fsmpb.ConnectionState_CONNECTED, fsmpb.ConnectionState_HOLD:
-			return true
+			return !t.OnLostServer(t.Calls.At(id))
 		}
 		return false
 	})

@@ -66,6 +66,9 @@ func fold(s *state.Data, calls store, x *fsmpb.Record) {
 	case *fsmpb.Record_Status:
 		if k.Status.Status == state.StatusMessagesLost {
 			for _, c := range calls.at(x.Switch, k.Status.Device) {
+				if isOnOtherServer(s, c, k.Status.Server) {
+					continue
+				}
 				r := edit(s, c, lastChange(c))
 				r.Gap = true
 				calls.put(r)

@@ -64,6 +64,7 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 	case *fsmpb.Command_Fact:
 		sw := t.Links.At(k.Fact.Link).GetSwitch()
 		t.followFact(sw, k.Fact)
+		t.followServer(sw, k.Fact)
 		switch {
 		case t.HasJournal(sw) && t.reportsGap(sw, k.Fact.GetLost()):
 			t.noteGap(sw)
@@ -267,6 +268,7 @@ func (t *Journals) end(r record) {
 	if r.Sequence == 0 {
 		r = t.emit(r, fsmpb.JournalEvent_STARTED, "")
 	}
+	t.linkAcrossTrunk(r)
 	r.end()
 	t.keep(t.emit(r, fsmpb.JournalEvent_ENDED, "").CallRecord)
 }

@@ -24,17 +24,18 @@ func (r record) noteReferences(ch *fsmpb.CallChange) {
 		return
 	}
 	c := r.s.Calls.At(r.Id)
+	r.noteEarlierRecord(c)
 	if ch.Named != nil {
-		r.SwitchCallIds = withReference(r.SwitchCallIds, ch.Named.Call)
+		r.SwitchCallIds = withReference(r.SwitchCallIds, r.plainID(ch.Named.Call))
 	} else if names := c.GetNames(); r.Sequence == 0 && len(names) > 0 {
-		r.SwitchCallIds = withReference(r.SwitchCallIds, names[0].Call)
+		r.SwitchCallIds = withReference(r.SwitchCallIds, r.plainID(names[0].Call))
 	}
 	switch {
 	case ch.Linkage == "":
 	case state.SpeaksCSTA(r.s.Switches.At(r.Switch)):
 		r.LinkageIds = withReference(r.LinkageIds, textOf(ch.Linkage))
 	default: // the drivers of other switches use the call ID
-		r.SwitchCallIds = withReference(r.SwitchCallIds, ch.Linkage)
+		r.SwitchCallIds = withReference(r.SwitchCallIds, r.plainID(ch.Linkage))
 	}
 	if r.ConsultedFrom == 0 && r.Sequence == 0 && ch.ResultCall == 0 {
 		if r.ConsultedFrom = c.GetConsultedFrom(); r.ConsultedFrom == 0 && originates(ch.Type) {
@@ -66,6 +67,7 @@ func (r record) takeReferences(old *fsmpb.CallRecord) {
 	for _, id := range old.LinkageIds {
 		r.LinkageIds = withReference(r.LinkageIds, id)
 	}
+	r.addDialogs(old.Dialogs...)
 	if r.ConsultedFrom == old.Id {
 		r.ConsultedFrom = 0
 	}

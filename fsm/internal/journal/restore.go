@@ -50,6 +50,7 @@ func (t *Journals) missingCalls(part *fsmpb.Restore) (rows []datedCall) {
 		c = proto.CloneOf(c)
 		c.Switch, c.Ended = part.Switch, true
 		c.Id, c.Into, c.ConsultedFrom = state.RestoredCall(c.Id), state.RestoredCall(c.Into), state.RestoredCall(c.ConsultedFrom)
+		c.Continues = state.RestoredCall(c.Continues)
 		age := max(t.Now().WallMS-c.ChangedMs, 0)
 		row := &fsmpb.EndedCall{Call: c.Id, Record: state.AppendEncoded(nil, c), Uncounted: uncountedOf(c), StoredMs: max(t.TimeMS-age, 1)}
 		rows = append(rows, datedCall{row, c.ChangedMs})

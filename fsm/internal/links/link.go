@@ -90,7 +90,8 @@ func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 		}
 	}
 	l = t.table.Edit(t.SetUp(t.Links.At(c.Link), true, ""), func(l *fsmpb.Link) { l.Epoch, l.LastOrdinal, l.Node, l.Term = epoch, 0, c.Node, c.Term })
-	s = proto.CloneOf(s)
+	t.convertServers(s, c)
+	s = proto.CloneOf(t.Switches.At(s.Name))
 	s.Interrupted, s.KeptIds = t.Level >= state.LevelContinuity && s.Epoch != 0 && !s.LinkUp && t.TimeMS-s.SinceMs > reconnectMS, 0
 	s.Epoch, s.Link, s.LinkUp, s.LinkStatus, s.Ready, s.DownReason = epoch, l.Name, true, "", false, ""
 	s.MonitorEpoch, s.NameEpoch = 0, 0

@@ -32,6 +32,8 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 		t.Calls.ExpireDeferred(id)
 	case fsmpb.DeadlineKind_LINGER:
 		t.Links.LingerExpired(c.Key)
+	case fsmpb.DeadlineKind_SERVER_LINGER:
+		t.Links.ServerLingerExpired(c.Key)
 	case fsmpb.DeadlineKind_FAILOVER:
 		t.Links.FailoverExpired(c.Key)
 		t.Journals.NoteLink(c.Key, t.Txn.LinkUp(c.Key))

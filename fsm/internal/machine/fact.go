@@ -16,6 +16,7 @@ func (t *Layers) fact(f *fsmpb.Fact) state.Result {
 	t.Links.StoreNotes(l.Switch, f.Notes)
 	t.src = t.Calls.Source(l.Switch, l, l.Epoch, f.Ordinal)
 	t.src.HasEventID, t.src.Sequenced = f.Event != "", f.Subscription != ""
+	t.src.Server = t.Links.ServerOfFact(l.Switch, f)
 	t.Relay.SetSource(&t.src)
 	switch {
 	case t.Links.Obsolete(l.Switch, f):
@@ -53,6 +54,12 @@ func (t *Layers) dispatchFact(src *callmodel.Source, f *fsmpb.Fact) callmodel.Ve
 		return src.CallEvent(k.Call)
 	case *fsmpb.Fact_Followed:
 		src.FollowedCalls(k.Followed)
+	case *fsmpb.Fact_ServerReport:
+		t.Links.ServerReport(src, k.ServerReport)
+	case *fsmpb.Fact_Recovered:
+		src.CallRecovered(k.Recovered)
+	case *fsmpb.Fact_Dialog:
+		t.Journals.NoteDialog(src, k.Dialog)
 	case *fsmpb.Fact_Agent:
 		src.AgentEvent(k.Agent)
 	case *fsmpb.Fact_Feature:
@@ -61,6 +68,7 @@ func (t *Layers) dispatchFact(src *callmodel.Source, f *fsmpb.Fact) callmodel.Ve
 		src.PrivateEvent(k.Private)
 	case *fsmpb.Fact_DeviceSnapshot:
 		src.DeviceSnapshot(k.DeviceSnapshot)
+		t.Links.ServerCompared(src)
 	case *fsmpb.Fact_Monitor:
 		t.Links.MonitorChanged(src, k.Monitor)
 		t.Devices.EndUnwatchedCalls(src.Switch, src.DeviceID(src.Switch, k.Monitor.Device))

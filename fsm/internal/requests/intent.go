@@ -280,6 +280,7 @@ func (t *Intents) settle(i *fsmpb.Intent, result fsmpb.OutcomeResult, category, 
 	} else if result == fsmpb.OutcomeResult_DONE && (i.Session != 0 || i.Request.GetService() != fsmpb.Service_ASSOCIATE_DATA) {
 		t.claimCall(i, done.GetConnection().GetCall())
 		t.claimEffect(i)
+		t.devices.NoteAgentRequest(i.Switch, i.Request)
 		for _, call := range t.affectedCalls(i.Request, done) {
 			t.calls.AddRequestData(call, i.Request.GetData(), callingDevice(i.Request) != "")
 		}

@@ -277,6 +277,12 @@ const (
 	// LevelQueueMembers: a softswitch's agent follows its queues' state, whichever phone it uses.
 	LevelQueueMembers = 14
 
+	// LevelReservedIDs: a new call does not take an ID from the relay that a live call still has.
+	LevelReservedIDs = 14
+
+	// LevelServers: each link of a softswitch can be a server with calls of its own.
+	LevelServers = 14
+
 	// LevelRestore: a backup's tokens and call records can be restored.
 	LevelRestore = 14
 

@@ -164,6 +164,9 @@ func (t *Relay) ReservedID(src *callmodel.Source, name string) uint64 {
 	if c == nil || c.Model != 0 || c.Name.Epoch != src.NameEpoch() || !src.RanksCalls && src.TracksGaps() && t.endedUnmodelled(c) {
 		return 0
 	}
+	if t.Level >= state.LevelReservedIDs && t.Calls.At(c.Id) != nil {
+		return 0
+	}
 	t.edit(c, func(c *fsmpb.RelayedCall) { c.Model = c.Id })
 	return c.Id
 }

@@ -4,12 +4,13 @@ import (
 	"crypto/rand"
 	"fmt"
 	"maps"
+	"strings"
 
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/ami"
 )
 
-// All links of a switch must lead to one Asterisk: another server has none of its calls. Names and
+// All links of a switch must lead to one Asterisk, or with separate_servers each to its own. Names and
 // entity IDs may be equal on two servers, so a connection sets a global variable instead, which every
 // connection to the same server receives.
 
@@ -71,5 +72,42 @@ func (c *Conn) sameServer(o *Conn) (same, known bool) {
 func (c *Conn) probed(m *ami.Message) {
 	if _, awaited := c.probes[m.Get("Value")]; awaited {
 		c.probes[m.Get("Value")] = true
+	}
+}
+
+// SameServer reports whether another connection leads to the same Asterisk.
+func (c *Conn) SameServer(other driver.Conn) (same, known bool) {
+	o, ok := other.(*Conn)
+	if !ok {
+		return false, true
+	}
+	return c.sameServer(o)
+}
+
+// ReadCallID implements graphlink.DialogReader. Asterisk would log a warning for another technology than PJSIP.
+func (c manager) ReadCallID(channel string) string {
+	isPJSIP := false
+	c.InTurn(func() {
+		x := c.Picture.Channels[channel]
+		isPJSIP = x != nil && strings.HasPrefix(x.Name, "PJSIP/")
+	})
+	if !isPJSIP {
+		return ""
+	}
+	result := make(chan string, 1)
+	err := c.ask(ami.NewAction("Getvar", "Channel", channel, "Variable", "CHANNEL(pjsip,call-id)"), func(a ami.Answer, err error) {
+		if err == nil {
+			result <- a.Response.Get("Value")
+		}
+		close(result)
+	})
+	if err != nil {
+		return ""
+	}
+	select {
+	case id := <-result:
+		return id
+	case <-c.Done():
+		return ""
 	}
 }

@@ -134,8 +134,9 @@ func (c *Conn) event(e esl.Event) {
 }
 
 // recovery is graphlink.Traits.Recovery. Calls wait for sofia recover as long as they would for a link.
+// With separate servers they do not, because another one may be recovering them.
 func (c *Conn) recovery(eventID string) time.Duration {
-	if strings.HasPrefix(eventID, c.last["Core-UUID"]+"/") {
+	if c.tenant.servers != nil || strings.HasPrefix(eventID, c.last["Core-UUID"]+"/") {
 		return 0
 	}
 	linger := setting.Of[struct {

@@ -44,7 +44,7 @@ var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State C
 	dialed_user dialed_domain sip_gateway_name sip_req_user sip_term_status sip_hangup_disposition originator ent_originate_aleg_uuid
 	other_loopback_leg_uuid group_confirm_key endpoint_disposition originate_disposition transfer_destination transfer_disposition transfer_to refer_uuid
 	att_xfer_kill_uuid soft_holding_uuid bridge_uuid last_bridge_hangup_cause current_application current_application_data
-	cc_member_session_uuid cc_queue cc_agent cc_side transfer_history loopback_hangup_cause`)...)
+	recovered cc_member_session_uuid cc_queue cc_agent cc_side transfer_history loopback_hangup_cause`)...)
 
 func variables(names ...string) (list []string) {
 	for _, name := range strings.Fields(strings.Join(names, " ")) {
@@ -57,7 +57,8 @@ func variables(names ...string) (list []string) {
 type tenant struct {
 	names           callgraph.Directory
 	domain, context string
-	scope           driver.Scope // may be nil
+	scope           driver.Scope      // may be nil
+	servers         callgraph.Servers // nil: the switch has one server
 }
 
 // wholeGraph is the scope of a graph that has only its tenant's channels.
@@ -71,6 +72,7 @@ func newTenant(state driver.State, own *Settings) *tenant {
 		Parse: parseName, IsEndpoint: func(string) bool { return true }, Compare: strings.Compare, Predates: func(_, _ string) bool { return false },
 		Namespace: "urn:holdline:freeswitch", ListsHolds: true, ListsRegistered: true,
 	})}
+	t.servers, _ = state.(callgraph.Servers)
 	t.names.Owner, t.names.Neighbours = t.ownerOf, callgraph.NewNeighbours(state, contextOf)
 	if t.names.Variables, t.scope = own.Variables.Items(), t.names.Scope; t.scope != nil {
 		t.names.Scope = wholeGraph{t.scope}

@@ -42,6 +42,7 @@ func (p *picture) TakeQueues(drawn *picture) {
 // Take implements graphlink.Picture.
 func (p *picture) Take(e esl.Event) {
 	p.Apply(e.Time(), func() {
+		p.takeRecovered(e)
 		c := p.see(e)
 		if p.concerned = c != nil; c != nil && hasEnded(e) {
 			p.hangUp(c, e)

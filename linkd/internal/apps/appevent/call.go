@@ -31,6 +31,7 @@ type Call struct {
 	HungUpBy        string            `json:"hung_up_by,omitempty"`
 	Cause           string            `json:"cause,omitempty"`
 	Into            string            `json:"into,omitempty"`
+	Continues       string            `json:"continues,omitempty"`
 	ConsultedFrom   string            `json:"consulted_from,omitempty"`
 	Began           string            `json:"began"`
 	Answered        string            `json:"answered,omitempty"`
@@ -123,6 +124,7 @@ func (w Viewer) Call(v *fsm.State, c *fsmpb.CallRecord) *Call {
 		CallingWithheld: c.CallingWithheld || slices.Contains(c.Withheld, c.Calling), Called: name(c.Called), Queue: name(c.Queue),
 		Parties: []Party{}, AnsweredBy: name(c.AnsweredBy), Began: Time(c.BeganMs), Answered: Time(c.AnsweredMs),
 		WaitMS: c.WaitMs, TalkMS: c.TalkMs, HoldMS: c.HoldMs, Gap: c.Gap, Switch: c.Switch,
+		Continues:     CallID(v.PublicCallID(c.Continues)),
 		ConsultedFrom: CallID(v.PublicCallID(c.ConsultedFrom)), SwitchCallIDs: c.SwitchCallIds, LinkageIDs: c.LinkageIds,
 	}
 	for _, x := range c.Visits {

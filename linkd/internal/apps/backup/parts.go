@@ -71,6 +71,7 @@ func (s Cluster) journal(j *fsmpb.Journal, yield func(*fsmpb.Restore) bool) bool
 			continue
 		}
 		c.Id, c.Into, c.ConsultedFrom = v.PublicCallID(c.Id), v.PublicCallID(c.Into), v.PublicCallID(c.ConsultedFrom)
+		c.Continues = v.PublicCallID(c.Continues)
 		part.Calls, coverage.OldestCall = append(part.Calls, c), c.Id
 		size += c.SizeVT()
 		if size >= partBytes {

@@ -90,6 +90,8 @@ type Cluster struct {
 	Others   []Member
 	Switches []Switch
 	Tunnels  bool // a leader can use another node's path to a switch
+	// Returning has the links of the separate servers that the leader is about to read after a gap.
+	Returning []string
 }
 
 // HasQuorum reports whether the leader and the voters that have responded are a majority.
@@ -153,6 +155,9 @@ func (p *Policy) Spend(now time.Time, m Move) bool {
 func (p *Policy) Decide(now time.Time, c *Cluster) (Move, bool) {
 	p.observe(now, c)
 	if m, ok := p.urgent(now, c); ok {
+		return m, true
+	}
+	if m, ok := p.forServers(now, c); ok {
 		return m, true
 	}
 	m, wait := p.optional(c)

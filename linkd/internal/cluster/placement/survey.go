@@ -71,6 +71,8 @@ type Path struct {
 	Tunnelled bool `json:",omitempty"` // through another node
 	// Links names the links that work. Release 0.13 omits it.
 	Links []string `json:",omitempty"`
+	// Servers has the links of the separate servers that the node reads, or could read without a gap.
+	Servers []string `json:",omitempty"`
 	// Starting says that the hot standby is still starting its monitors.
 	Starting bool `json:",omitempty"`
 	// Standby is how long a hot standby has had its monitors; 0: there is none.

@@ -59,6 +59,10 @@ type Switch struct {
 	Active Connection
 	// Standbys are the other working connections, including the leader's spares.
 	Standbys []Connection
+	// SeparateServers means that each link is a server with events of its own. Servers then has the active
+	// connection of each, and Active is one of those.
+	SeparateServers bool
+	Servers         []Connection
 }
 
 // Link is one of a switch's CTI ports.
@@ -96,7 +100,9 @@ func Configured(v *fsm.State) *Layout {
 			continue
 		}
 		slices.SortStableFunc(own, func(a, b Link) int { return cmp.Compare(b.Priority, a.Priority) })
-		layout.Switches = append(layout.Switches, Switch{Name: sw.Name, Recovery: recoveryOf(sw), Island: sw.Island, Links: own})
+		layout.Switches = append(layout.Switches, Switch{
+			Name: sw.Name, Recovery: recoveryOf(sw), Island: sw.Island, Links: own, SeparateServers: fsm.SeparateServers(sw),
+		})
 	}
 	return layout
 }

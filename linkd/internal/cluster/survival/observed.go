@@ -53,6 +53,9 @@ func (sw *Switch) observe(r *apipb.StatusResponse) {
 		switch {
 		case l.State == "active" && l.Node == r.Leader:
 			sw.Active = c
+			if sw.SeparateServers {
+				sw.Servers = append(sw.Servers, c)
+			}
 		case l.Standby != "" && l.SilentMs == 0:
 			if !l.CoversAll {
 				c.Uncovered = max(sw.Devices-int(l.Covered), 0)

@@ -109,18 +109,26 @@ func (l *Layout) hasQuorum(candidate Node, loss Loss) bool {
 // gapsUnder returns the gaps after a loss if the given node leads.
 func (l *Layout) gapsUnder(leader string, loss Loss) (gaps []Gap) {
 	for _, sw := range l.Switches {
-		if loss.spares(sw.Active) { // it stays active, or is read until a planned switchover is complete
-			continue
-		}
-		next, ok := sw.bestStandby(leader, loss)
-		switch {
-		case !ok:
-			gaps = append(gaps, Gap{Switch: sw.Name, Devices: sw.Devices})
-		case next.Uncovered > 0:
-			gaps = append(gaps, Gap{Switch: sw.Name, Devices: next.Uncovered})
+		if gap, ok := sw.gapUnder(leader, loss); ok {
+			gaps = append(gaps, gap)
 		}
 	}
 	return gaps
+}
+
+// gapUnder is gapsUnder for one switch, and reports whether it has a gap.
+func (sw *Switch) gapUnder(leader string, loss Loss) (Gap, bool) {
+	if sw.SeparateServers {
+		return sw.gapOfServers(leader, loss)
+	}
+	if loss.spares(sw.Active) { // it stays active, or is read until a planned switchover is complete
+		return Gap{}, false
+	}
+	next, ok := sw.bestStandby(leader, loss)
+	if !ok {
+		return Gap{Switch: sw.Name, Devices: sw.Devices}, true
+	}
+	return Gap{Switch: sw.Name, Devices: next.Uncovered}, next.Uncovered > 0
 }
 
 // bestStandby returns the connection on which a leader would recover the most events after a loss.

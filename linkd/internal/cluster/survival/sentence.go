@@ -20,6 +20,9 @@ func (l *Layout) Sentence(outcomes []Outcome) string {
 	if slices.ContainsFunc(l.Switches, func(sw Switch) bool { return sw.Recovery == FromSwitch }) {
 		promise += " (except that a lost path to BroadWorks can cause a gap)"
 	}
+	if slices.ContainsFunc(l.Switches, func(sw Switch) bool { return sw.SeparateServers }) {
+		promise += " (except those of a lost server)"
+	}
 	if len(failed) == 0 {
 		return promise + "."
 	}
@@ -118,6 +121,8 @@ func (l *Layout) gapRemedy(sw *Switch, loss Loss) string {
 		return "add a link at another site"
 	case len(links) == 0:
 		return "add a second link, if the switch has one"
+	case sw.losesAllServers(loss):
+		return "bring back server " + list(links, "or")
 	case slices.Contains(loss.Nodes, sw.Island):
 		return "remove the setting island, if other nodes can reach the switch"
 	case sw.Recovery == NoRecovery:

@@ -45,7 +45,7 @@ func (t *Transcript) AddApplicationEvent(body string) {
 		if ids, ok := call["switch_call_ids"].([]any); ok && t.IDsPerLink { // two calls may share an ID on one link only
 			call["switch_call_ids"] = len(ids) > 0
 		}
-		for _, field := range []string{"id", "into", "consulted_from"} {
+		for _, field := range []string{"id", "into", "continues", "consulted_from"} {
 			if id, ok := call[field].(string); ok {
 				m.Calls, call[field] = append(m.Calls, id), "#"
 			}

@@ -70,6 +70,7 @@ type Conn[E, L any, P Picture[E, P]] struct {
 	facts      []*fsmpb.Fact // of the present event
 	kept       kept
 	checkpoint checkpoint[E, L]
+	dialogs    map[string]bool // the channels whose Call-IDs were read; nil: the switch has one server
 
 	reading, next *reading[E] // the one under way, and the one that waits for it
 	round         round
@@ -85,6 +86,9 @@ func New[E, L any, P Picture[E, P]](l *driver.Link, pbx PBX[E, L, P], empty P, t
 	c := &Conn[E, L, P]{Line: driver.NewLine(l.Limits), pbx: pbx, traits: t, o: l, log: l.Logger.With("link", l.Name), monitors: driver.NewMonitors()}
 	c.Tasks = Tasks{line: c.Line, timeout: l.RequestTimeout, turns: make(map[string]chan struct{})}
 	c.Notebook, _ = l.State.(driver.Notebook)
+	if _, ok := l.State.(callgraph.Servers); ok {
+		c.dialogs = make(map[string]bool)
+	}
 	c.use(empty)
 	c.followsQueues = c.graph().FollowsQueues()
 	return c
@@ -175,6 +179,7 @@ func (c *Conn[E, L, P]) Tick() {
 		c.followRevision(func() {})
 		c.Uncommitted() // notes what is committed while the state still has its ID
 	}
+	c.reviewDialogs()
 	followsQueues := c.graph().FollowsQueues() // an upgrade changes agents' states without an event
 	if time.Since(c.listed) >= c.traits.MembersEvery || followsQueues != c.followsQueues {
 		c.followsQueues = followsQueues

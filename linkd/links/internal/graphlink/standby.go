@@ -172,6 +172,7 @@ func (c *Conn[E, L, P]) Forward(facts []*fsmpb.Fact) {
 		}
 		if !outdated[f] {
 			c.Tell(f)
+			c.readDialogs(f.GetCall().GetSubject().GetCall())
 		}
 	}
 }

@@ -68,7 +68,8 @@ func (e *eventIDs) MayLose(v *fsm.State, c Claim, _ placement.Path) bool { retur
 
 func (e *eventIDs) Open(before *fsm.State, c Claim) (o Opening) {
 	sw, _ := before.Switch(e.link.Switch)
-	if e.lacksEvents(before, c) && before.Level() >= fsm.LevelContinuity && sw.GetEpoch() != 0 {
+	_, reportsGaps := e.keeper.(interface{ ReportsGaps() })
+	if !reportsGaps && e.lacksEvents(before, c) && before.Level() >= fsm.LevelContinuity && sw.GetEpoch() != 0 {
 		o.Backlog = []*fsmpb.Fact{driver.MissedFact("", "no standby connection overlapped the last active link")}
 	}
 	e.overlapped.Store(true)

@@ -1,0 +1,82 @@
+package callgraph
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// Servers is implemented by the state of one of a switch's separate servers.
+type Servers interface {
+	// OtherServers returns the checkpoints of the others, by link.
+	OtherServers() map[string]driver.Notebook
+}
+
+// Registered reports whether one of a device's phones is known to be registered.
+func (g *Graph) Registered(device string) bool {
+	endpoint := g.Endpoint(g.Resolve(device))
+	return g.DialStrings[endpoint] != "" && !g.Unregistered[endpoint]
+}
+
+// TakeRecovered precedes the first event of a channel that the PBX has recovered. If another server's
+// checkpoint has the channel, its calls move here, and their channels are dormant for wait.
+func (g *Graph) TakeRecovered(id string, from Servers, wait time.Duration) {
+	others := from.OtherServers()
+	for _, server := range slices.Sorted(maps.Keys(others)) {
+		if others[server].Note(channelKey+id) != "" {
+			known, _ := Restore(others[server].Notes(), g.Directory)
+			g.takeDormant(known.groupOf(id), known, server, wait)
+			return
+		}
+	}
+}
+
+// groupOf returns a channel with all that are grouped with it, the oldest first.
+func (g *Graph) groupOf(id string) (group []*Channel) {
+	s := make(groups)
+	s.link(g)
+	for _, c := range g.Channels {
+		if s.root(c.ID) == s.root(id) {
+			group = append(group, c)
+		}
+	}
+	return g.sortedByAge(group)
+}
+
+func (g *Graph) takeDormant(group []*Channel, known *Graph, server string, wait time.Duration) {
+	if slices.ContainsFunc(group, func(c *Channel) bool { return g.Channels[c.ID] != nil }) {
+		return
+	}
+	for _, c := range group {
+		if c.Call != nil && g.Calls[c.Call.Name] == nil {
+			g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Recovered{Recovered: &fsmpb.CallRecovered{Call: c.Call.Name, FromServer: server}}})
+		}
+		g.insert(c, known)
+	}
+	g.reindex()
+	g.changed = nil
+	for _, c := range group {
+		c.HoldEvent, c.MoveEvent = 0, 0
+		if c.Phase != PhaseUp || !c.Talks() {
+			g.Hangup(c, 0)
+			continue
+		}
+		c.presence = dormant
+		g.later(wait, timer{kind: recoveryTimer, subject: c.ID})
+		if g.Agents[c.agent] != nil {
+			g.serves(c, c.agent)
+		}
+	}
+}
+
+// ExternalChannels returns the channels of a call's external parties, once the call has a record.
+func (g *Graph) ExternalChannels(call string) []*Channel {
+	c := g.Calls[call]
+	if c == nil || !c.followed || c.tentative {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.Channels), func(x *Channel) bool { return !x.isExternal() || x.IsForeign() || c.Part(x.Device) == nil })
+}

@@ -1,0 +1,238 @@
+package servers
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// Connection is a driver's connection to one server.
+type Connection interface {
+	driver.Conn
+	driver.Keeper
+	// End ends the connection without waiting for its goroutines.
+	End(error)
+	WatchProgress(func() uint64)
+	// SameServer reports whether another connection leads to the same process. It may wait for both.
+	SameServer(driver.Conn) (same, known bool)
+	// Registered reports whether a device's phone is registered at the server.
+	Registered(device string) bool
+}
+
+// Options give a Conn access to its node.
+type Options struct {
+	Switch string
+	Limits driver.Limits
+	// Grace is how long a server may be without a connection before it is reported lost.
+	Grace  time.Duration
+	Logger hclog.Logger
+	View   func() *fsm.State
+	// Connections returns the open connections by link, and a channel that is closed when they may have changed.
+	Connections func() (map[string]Connection, <-chan struct{})
+	// Consult moves leadership to a node that has a server's missing events, if there is one. It reports
+	// whether this node still leads.
+	Consult func(link string) bool
+	// Joined is called when Reads has become true for a connection.
+	Joined func()
+}
+
+// ErrNoServer ends a Conn whose last server is lost.
+var ErrNoServer = errors.New("no server of the switch is connected")
+
+// Conn is a driver.Conn and a driver.Keeper for all servers of a switch. Locks are taken in this order: a
+// member's turn, the turn of Line, mu.
+type Conn struct {
+	*driver.Line
+	o        Options
+	monitors *driver.Monitors
+	wake     chan struct{} // of supervise; it has one slot
+
+	mu      sync.Mutex
+	members map[string]*member // by link
+	epoch   *epoch             // nil: the connection stands by
+	halted  bool
+}
+
+// New returns a connection that lasts while any server is connected.
+func New(o Options) *Conn {
+	c := &Conn{
+		Line: driver.NewLine(o.Limits), o: o, monitors: driver.NewMonitors(),
+		wake: make(chan struct{}, 1), members: make(map[string]*member),
+	}
+	c.updateMembers()
+	c.Go(c.supervise)
+	return c
+}
+
+// server returns the replicated state of a link's server, or nil.
+func (c *Conn) server(link string) *fsmpb.Server {
+	sw, _ := c.o.View().Switch(c.o.Switch)
+	return fsm.ServerNamed(sw, link)
+}
+
+// Lead implements driver.Conn. The servers join in the background, because a dead one may still seem connected.
+func (c *Conn) Lead(sink driver.Sink) {
+	c.InTurn(func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.Sink, c.epoch = sink, nil
+		if sink != nil {
+			c.epoch = newEpoch()
+		}
+	})
+	c.poke()
+}
+
+// Halt implements driver.Conn. No further server joins.
+func (c *Conn) Halt() { c.setHalted(true, Connection.Halt) }
+
+// Resume implements driver.Conn.
+func (c *Conn) Resume() { c.setHalted(false, Connection.Resume) }
+
+func (c *Conn) setHalted(halted bool, each func(Connection)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.halted = halted
+	for _, m := range c.members {
+		each(m.Connection)
+	}
+	c.poke()
+}
+
+// Close implements driver.Conn. It closes the servers' connections, which cannot stand by again.
+func (c *Conn) Close() {
+	c.End(driver.ErrClosed)
+	for _, m := range c.all() {
+		m.End(driver.ErrClosed)
+	}
+	c.Wait()
+}
+
+// Redelivers implements driver.Conn.
+func (c *Conn) Redelivers() bool { return true }
+
+// ReportsGaps tells package standbyproof that a gap is reported for its server, and not for the switch.
+func (c *Conn) ReportsGaps() {}
+
+// Overlapped implements driver.Keeper. A server without a connection does not count, because it may be dead.
+func (c *Conn) Overlapped() bool {
+	return !slices.ContainsFunc(c.all(), func(m *member) bool { return c.server(m.link).GetReachable() && !m.continues() })
+}
+
+// Uncommitted implements driver.Keeper.
+func (c *Conn) Uncommitted() (oldest time.Time) {
+	for _, m := range c.all() {
+		at := m.Uncommitted()
+		if at.IsZero() || !c.server(m.link).GetReachable() {
+			continue
+		}
+		if oldest.IsZero() || at.Before(oldest) {
+			oldest = at
+		}
+	}
+	return oldest
+}
+
+// Continued lists the links whose servers this connection reads, or could read without a gap.
+func (c *Conn) Continued() (links []string) {
+	for _, m := range c.all() {
+		if m.continues() {
+			links = append(links, m.link)
+		}
+	}
+	return links
+}
+
+// Reads reports whether the events of a server's connection are being committed.
+func (c *Conn) Reads(conn driver.Conn) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, m := range c.members {
+		if m.Connection == conn {
+			return m.read.Load()
+		}
+	}
+	return false
+}
+
+// AskStatus implements driver.Conn. The response of any server will do.
+func (c *Conn) AskStatus(passed func()) {
+	if passed == nil {
+		return
+	}
+	passed = sync.OnceFunc(passed)
+	limit := c.After(c.o.Limits.RequestTimeout, passed)
+	for _, m := range c.all() {
+		m.AskStatus(func() {
+			if m.Err() == nil {
+				limit.Stop()
+				passed()
+			}
+		})
+	}
+}
+
+// Watch implements driver.Conn. The servers report every device without a monitor.
+func (c *Conn) Watch(device string, done func(answered bool)) {
+	c.InTurn(func() {
+		c.monitors.Put(device, device)
+		c.Tell(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Up: true, Existing: true}))
+		done(true)
+	})
+}
+
+// Unwatch implements driver.Conn.
+func (c *Conn) Unwatch(device string, done func()) {
+	for _, m := range c.all() {
+		m.Unwatch(device, func() {})
+	}
+	c.InTurn(func() {
+		c.monitors.Drop(device)
+		c.Tell(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device}))
+		done()
+	})
+}
+
+// Watches implements driver.Conn.
+func (c *Conn) Watches(device string) bool { return c.monitors.Watches(device) }
+
+// Info implements driver.Conn.
+func (c *Conn) Info() driver.Info {
+	n := c.Line.Info()
+	n.Monitors = c.monitors.Count()
+	return n
+}
+
+// Snapshot implements driver.Conn. A snapshot without a server follows the servers' own, and verifies the device.
+func (c *Conn) Snapshot(device string, ask driver.Ask, done func(ok bool)) {
+	c.Go(func() {
+		ok := true
+		for _, m := range c.awaitCurrent() {
+			answered := c.snapshot(m, device, ask)
+			ok = ok && (answered || m.Err() != nil)
+		}
+		c.InTurn(func() {
+			ok = ok && c.Err() == nil
+			if ok {
+				c.Tell(driver.SnapshotFact(&fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, Began: c.Last()}))
+			}
+			done(ok)
+		})
+	})
+}
+
+// snapshot commits one server's view of a device, and reports whether that has succeeded.
+func (c *Conn) snapshot(m *member, device string, ask driver.Ask) bool {
+	ask.Continuous = ask.Continuous && !c.server(m.link).GetGap()
+	ok := m.await(func(done func(bool)) { m.Snapshot(device, ask, done) })
+	if ok {
+		m.Watch(device, func(bool) {}) // which reports its service state
+	}
+	return ok
+}
