@@ -217,7 +217,7 @@ func (src *Source) effectOn(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) Class
 		return Impossible
 	case x != nil && x.State == to && !src.isNewsInSameState(c, e, x):
 		return Redundant
-	case src.originatesLate(c, e, x, gone), src.lagsBehind(e, x), src.precedesOwnMerger(c, e, dev):
+	case src.originatesLate(c, e, x, gone), src.lagsBehind(e, x), src.precedesOwnMerger(c, e, dev), src.repeatsEarlierEpoch(c, e, x):
 		return Overtaken
 	}
 	return Transition

@@ -153,6 +153,22 @@ func (src *Source) findTransition(c *fsmpb.Call, typ fsmpb.EventType, dev, via s
 	})
 }
 
+// repeatsEarlierEpoch reports whether the previous link has already delivered an event that would take
+// connection x back. A standby cannot skip such events of a device that it had not anchored.
+func (src *Source) repeatsEarlierEpoch(c *fsmpb.Call, e *fsmpb.CallEvent, x *fsmpb.Connection) bool {
+	if src.Level < state.LevelRepeatedEvents {
+		return false
+	}
+	ringsAgain := e.Type == fsmpb.EventType_DELIVERED && x.GetState() == fsmpb.ConnectionState_CONNECTED
+	answersAgain := e.Type == fsmpb.EventType_ESTABLISHED && x.GetState() == fsmpb.ConnectionState_HOLD
+	if !ringsAgain && !answersAgain {
+		return false
+	}
+	return slices.ContainsFunc(c.Recent, func(tr *fsmpb.Transition) bool {
+		return tr.Type == e.Type && tr.Device == x.Device && tr.Epoch != src.Epoch && src.expectsCopies(tr)
+	})
+}
+
 // supersedesReconstructed reports whether an event is new although one of its type was reconstructed.
 func (src *Source) supersedesReconstructed(c *fsmpb.Call, typ fsmpb.EventType, dev string) bool {
 	switch now := state.ConnOf(c, dev).GetState(); typ {

@@ -38,3 +38,25 @@ func TestSoftswitchCallKeepsItsIDOnAnotherLink(t *testing.T) {
 		}
 	})
 }
+
+func TestLaggingMonitorOfANewLinkDoesNotRewindACall(t *testing.T) {
+	const (
+		delivered   = ": Delivered x/B calling=A called=B\n"
+		established = ": Established x/B calling=A called=B\n"
+	)
+	for _, tc := range []struct{ name, oldLink, repeated, state string }{
+		{"answered", "A" + established, "B" + delivered, "connected"},
+		{"held", "A" + established + "B" + established + "A: Held x/B", "B" + established, "hold"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			r := fsmtest.NewRig(t, "A", "B")
+			r.Raise(fsm.MaxLevel)
+			r.Say("A: Originated x/A calling=A called=B\nA" + delivered + "B" + delivered + tc.oldLink)
+			r.Claim("two")
+			r.Snapshot("A", r.Ordinal, "x:connected parties=A:connected,B:"+tc.state)
+			r.Snapshot("B", r.Ordinal, "x:"+tc.state).Seen()
+			r.Say(tc.repeated).Want("")
+			r.WantCalls("1 A=connected B=" + tc.state)
+		})
+	}
+}

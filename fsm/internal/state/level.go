@@ -259,6 +259,9 @@ const (
 	// LevelRepeatedConferences: a conference that adds another party is no copy of the one before.
 	LevelRepeatedConferences = 14
 
+	// LevelRepeatedEvents: a new link's lagging monitor does not take a connection back to an earlier state.
+	LevelRepeatedEvents = 14
+
 	// LevelUnmonitoredQueues: a call that waits at an unmonitored queue stays live until it returns.
 	LevelUnmonitoredQueues = 14
 
