@@ -67,10 +67,7 @@ func (s *Subscriber) Hold(client, sw, id string) (release func(), ok bool) {
 		h = &hold{client: client}
 		s.held[client]++
 		s.devices[device{sw, id}] = h
-		select {
-		case s.changed <- struct{}{}:
-		default:
-		}
+		s.Refresh()
 	}
 	h.streams++
 	return func() {
@@ -80,17 +77,21 @@ func (s *Subscriber) Hold(client, sw, id string) (release func(), ok bool) {
 	}, true
 }
 
+// Refresh has the subscriptions checked at once.
+func (s *Subscriber) Refresh() {
+	select {
+	case s.changed <- struct{}{}:
+	default:
+	}
+}
+
 // Run keeps the subscriptions until ctx ends. Call it once the node is registered.
 func (s *Subscriber) Run(ctx context.Context) {
 	_, err := replica.WaitFor(ctx, s.state, func(v *fsm.State) bool { return v.Level() >= fsm.LevelJournal && !v.Seeding() })
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
 	for err == nil {
-		v := s.state.View()
-		stored := s.propose(ctx, v)
-		if stored && s.fixed == nil && len(s.wanted(v)) == 0 {
-			return // it has no listener, so nothing can change
-		}
+		s.propose(ctx, s.state.View())
 		select {
 		case <-s.changed:
 		case <-tick.C:
@@ -100,11 +101,11 @@ func (s *Subscriber) Run(ctx context.Context) {
 	}
 }
 
-// propose reports whether the state has the node's subscriptions.
-func (s *Subscriber) propose(ctx context.Context, v *fsm.State) bool {
+// propose commits the node's subscriptions, unless the state has them.
+func (s *Subscriber) propose(ctx context.Context, v *fsm.State) {
 	want := s.wanted(v)
 	if slices.EqualFunc(want, v.Subscriptions(s.node).GetItems(), func(a, b *fsmpb.Subscription) bool { return proto.Equal(a, b) }) {
-		return true
+		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, proposeFor)
 	defer cancel()
@@ -112,7 +113,6 @@ func (s *Subscriber) propose(ctx context.Context, v *fsm.State) bool {
 	if err != nil {
 		s.logger.Debug("application subscriptions not committed yet", "error", err)
 	}
-	return err == nil
 }
 
 // wanted lists the subscriptions to the switches that exist.

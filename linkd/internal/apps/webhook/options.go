@@ -73,7 +73,7 @@ func (o *Options) filter() *fsmpb.EventFilter {
 	return f
 }
 
-// Hold has the single DNs of dns monitored for good, provisioned or not: see subscriber.Subscriber.Hold.
+// Hold has the single DNs of dns monitored, provisioned or not: see subscriber.Subscriber.Hold.
 // It does nothing for several switches, because a DN may exist on only one of them.
 func (o *Options) Hold(hold func(client, sw, device string) (release func(), ok bool)) error {
 	if o.Switches != nil {

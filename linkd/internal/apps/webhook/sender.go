@@ -37,6 +37,7 @@ type sender struct {
 	sending  int
 	retrying int  // how many of those are retries
 	retried  bool // the last request was a retry
+	retiring bool // no further request starts
 	accepted uint64
 	logged   time.Time // when dropped events were last logged
 }
@@ -57,9 +58,10 @@ type attempt struct {
 	response
 }
 
-// run delivers until ctx ends or the queue is deleted.
-func (s *sender) run(ctx context.Context, term uint64) {
-	v, err := replica.WaitFor(ctx, s.d.Replica, s.hasQueue)
+// run delivers until ctx ends or the queue is deleted. Once inUse ends, it finishes its requests, commits
+// their results and returns, so that a sender with new settings continues without duplicates.
+func (s *sender) run(ctx, inUse context.Context, term uint64) {
+	v, err := replica.WaitFor(inUse, s.d.Replica, s.hasQueue)
 	if err != nil {
 		return
 	}
@@ -78,6 +80,7 @@ func (s *sender) run(ctx context.Context, term uint64) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	var settled *attempt
+	retired := inUse.Done()
 	for {
 		changed, v := s.d.Replica.Changed(), s.d.Replica.View()
 		if ctx.Err() != nil || !s.hasQueue(v) {
@@ -102,6 +105,9 @@ func (s *sender) run(ctx context.Context, term uint64) {
 				commits <- struct{}{}
 			})
 		}
+		if s.retiring && s.sending == 0 && !committing {
+			return
+		}
 		timer.Stop()
 		if due, ok := s.nextDue(); ok {
 			timer.Reset(time.Until(due))
@@ -114,6 +120,8 @@ func (s *sender) run(ctx context.Context, term uint64) {
 		case settled = <-attempts:
 		case <-commits:
 			committing = false
+		case <-retired:
+			s.retiring, retired = true, nil
 		case <-changed:
 		case <-timer.C:
 		case <-ctx.Done():
@@ -149,7 +157,7 @@ func (s *sender) deliver(ctx context.Context, client *http.Client, m message) re
 func (s *sender) timetables() []*timetable {
 	q := s.queue
 	switch {
-	case s.sending >= s.o.Concurrency, s.breaker.open() && s.sending > 0, len(q.changes) >= maxChanges:
+	case s.retiring, s.sending >= s.o.Concurrency, s.breaker.open() && s.sending > 0, len(q.changes) >= maxChanges:
 		return nil
 	case s.retrying >= max(s.o.Concurrency/2, 1):
 		return []*timetable{&q.fresh}
@@ -172,7 +180,7 @@ func (s *sender) nextDue() (due time.Time, ok bool) {
 // next starts an attempt, or returns nil if none is due.
 func (s *sender) next(v *fsm.State) *attempt {
 	q, now := s.queue, time.Now()
-	for {
+	for !s.retiring {
 		q.fill(v)
 		l, from := s.take(now)
 		if l == nil {
@@ -191,6 +199,7 @@ func (s *sender) next(v *fsm.State) *attempt {
 			return &attempt{lane: l, event: e, isRetry: s.retried}
 		}
 	}
+	return nil
 }
 
 // take removes a lane that is due from its timetable.

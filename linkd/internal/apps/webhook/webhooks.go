@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -28,7 +30,7 @@ const (
 	maxDelay   = 5 * time.Minute
 )
 
-// switchPoll is how often the leader looks for new switches of its webhooks.
+// switchPoll is how often the leader looks for changed webhooks and switches.
 const switchPoll = time.Second
 
 // Deps is what Webhooks needs of its node.
@@ -36,6 +38,8 @@ type Deps struct {
 	Replica replica.Changing
 	Log     proposer.Log
 	Dial    func(ctx context.Context, address string) (net.Conn, error)
+	// Hold has an unprovisioned device monitored: see subscriber.Subscriber.Hold. It may be nil.
+	Hold    func(client, sw, device string) (release func(), ok bool)
 	Metrics prometheus.Registerer
 	Logger  hclog.Logger
 
@@ -44,35 +48,78 @@ type Deps struct {
 
 // Webhooks are those of a node's file.
 type Webhooks struct {
-	all        []Options
 	d          Deps
 	deliveries *prometheus.CounterVec
 
 	mu       sync.Mutex
+	all      []Options                          // replaced, never changed
+	releases []func()                           // of the devices that all holds
 	failures map[string]*atomic.Pointer[report] // by queue
 }
 
 // New registers the webhooks' metrics.
 func New(all []Options, d Deps) (*Webhooks, error) {
-	w := &Webhooks{all: all, d: d, failures: make(map[string]*atomic.Pointer[report]), deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{
+	w := &Webhooks{d: d, failures: make(map[string]*atomic.Pointer[report]), deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "holdline", Subsystem: "webhook", Name: "attempts_total", Help: "Attempts to deliver a webhook, by result.",
 	}, []string{"webhook", "result"})}
-	err := d.Metrics.Register(w.deliveries)
-	for _, o := range all {
-		err = errors.Join(err, d.Metrics.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Namespace: "holdline", Subsystem: "webhook", Name: "backlog", ConstLabels: prometheus.Labels{"webhook": o.Name}, Help: "Events queued for a webhook's receiver.",
-		}, func() (events float64) {
-			v := d.Replica.View()
-			for _, part := range o.Parts(v) {
-				events += float64(backlog(v, part.Name))
-			}
-			return events
-		})))
-	}
-	if err != nil {
+	if err := errors.Join(d.Metrics.Register(w.deliveries), d.Metrics.Register(backlogGauges{w})); err != nil {
 		return nil, fmt.Errorf("set up webhook metrics: %w", err)
 	}
+	w.Configure(all)
 	return w, nil
+}
+
+// Configure replaces the webhooks. Those that stay the same are not interrupted.
+func (w *Webhooks) Configure(all []Options) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, release := range w.releases { // a device stays monitored for some minutes
+		release()
+	}
+	w.all, w.releases = all, nil
+	if w.d.Hold == nil {
+		return
+	}
+	hold := func(client, sw, device string) (func(), bool) {
+		release, ok := w.d.Hold(client, sw, device)
+		if ok {
+			w.releases = append(w.releases, release)
+		}
+		return release, ok
+	}
+	for _, o := range all {
+		if err := o.Hold(hold); err != nil {
+			w.d.Logger.Warn("cannot monitor the unprovisioned DNs that applications requested", "error", err)
+		}
+	}
+}
+
+func (w *Webhooks) configured() []Options {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.all
+}
+
+// backlogGauges has one gauge for each configured webhook.
+type backlogGauges struct{ w *Webhooks }
+
+var backlogDesc = desc("backlog", "Events queued for a webhook's receiver.")
+
+func desc(name, help string) *prometheus.Desc {
+	return prometheus.NewDesc("holdline_webhook_"+name, help, []string{"webhook"}, nil)
+}
+
+func (backlogGauges) Describe(out chan<- *prometheus.Desc) { out <- backlogDesc }
+
+func (g backlogGauges) Collect(out chan<- prometheus.Metric) {
+	v := g.w.d.Replica.View()
+	for _, o := range g.w.configured() {
+		var events uint64
+		for _, part := range o.Parts(v) {
+			events += backlog(v, part.Name)
+		}
+		out <- prometheus.MustNewConstMetric(backlogDesc, prometheus.GaugeValue, float64(events), o.Name)
+	}
 }
 
 func backlog(v *fsm.State, name string) uint64 {
@@ -106,30 +153,51 @@ func BacklogMemory(v *fsm.State) (total uint64) {
 	return total
 }
 
+// delivery is the goroutine that sends one queue. A queue has one at a time.
+type delivery struct {
+	part   Options
+	retire context.CancelFunc
+	ended  atomic.Bool
+}
+
 // Lead sends the webhooks until ctx ends. It is a duty of the leader of a term.
 func (w *Webhooks) Lead(ctx context.Context, term uint64) error {
 	var running sync.WaitGroup
 	defer running.Wait()
-	started := make(map[string]bool) // by queue
+	started := make(map[string]*delivery) // by queue
 	for ; ctx.Err() == nil; clock.Sleep(ctx, switchPoll) {
-		for _, o := range w.all {
+		maps.DeleteFunc(started, func(_ string, d *delivery) bool { return d.ended.Load() })
+		wanted := make(map[string]Options)
+		for _, o := range w.configured() {
 			for _, part := range o.Parts(w.d.Replica.View()) {
-				if !started[part.Name] {
-					started[part.Name] = true
-					running.Go(func() { w.send(ctx, term, o.Name, &part) })
+				wanted[part.Name] = part
+				if started[part.Name] != nil {
+					continue
 				}
+				inUse, retire := context.WithCancel(ctx)
+				d := &delivery{part: part, retire: retire}
+				started[part.Name] = d
+				running.Go(func() {
+					w.send(ctx, inUse, term, o.Name, &part)
+					d.ended.Store(true)
+				})
+			}
+		}
+		for queue, d := range started {
+			if !reflect.DeepEqual(d.part, wanted[queue]) {
+				d.retire()
 			}
 		}
 	}
 	return nil
 }
 
-// send delivers one part of a webhook until ctx ends.
-func (w *Webhooks) send(ctx context.Context, term uint64, name string, part *Options) {
+// send delivers one part of a webhook: see sender.run.
+func (w *Webhooks) send(ctx, inUse context.Context, term uint64, name string, part *Options) {
 	deliveries := w.deliveries.MustCurryWith(prometheus.Labels{"webhook": name})
-	for ctx.Err() == nil {
+	for inUse.Err() == nil {
 		s := &sender{o: part, d: w.d, log: w.d.Logger.With("webhook", part.Name), deliveries: deliveries, report: w.failure(part.Name)}
-		s.run(ctx, term)
+		s.run(ctx, inUse, term)
 	}
 }
 
@@ -150,7 +218,7 @@ type Trouble struct{ Webhook, Condition, Remedy string }
 func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 	v := w.d.Replica.View()
 	var own []Options
-	for _, o := range w.all {
+	for _, o := range w.configured() {
 		own = append(own, o.Parts(v)...)
 		for _, sw := range o.Switches {
 			if _, ok := v.Switch(sw); !ok && sw != clients.AllSwitches {
@@ -191,7 +259,7 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 	for q := range v.Webhooks() {
 		if leading && isConfigured(v, q) && !slices.ContainsFunc(own, func(o Options) bool { return o.Name == q.Name && o.Switch == q.Switch }) {
 			all = append(all, Trouble{q.Name, fmt.Sprintf("(leader) lacks webhook %s, which other nodes have, so its events are not delivered", q.Name),
-				"put the webhook block into every voter's file, or remove it from all, and restart those nodes"})
+				"put the webhook block into every voter's file, or remove it from all, and reload those nodes"})
 		}
 	}
 	return all

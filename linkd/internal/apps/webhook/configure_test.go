@@ -1,0 +1,41 @@
+package webhook
+
+import (
+	"testing"
+	"time"
+)
+
+func TestChangedWebhookContinuesWithoutLossOrDuplicates(t *testing.T) {
+	inBubble(t, func(*Options) {}, func(r *rig) {
+		delivered := func() int {
+			r.after(time.Minute)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			return len(r.bodies)
+		}
+		base := delivered()
+		r.call("first")
+		perCall := delivered() - base
+		want := func(when string, calls int) {
+			if got := delivered() - base; got != calls*perCall || got == 0 {
+				r.T.Errorf("%s: %d events, want %d calls of %d", when, got, calls, perCall)
+			}
+		}
+
+		r.mu.Lock()
+		r.delay = 2500 * time.Millisecond
+		r.mu.Unlock()
+		r.call("during a change")
+		o := r.hooks.configured()[0]
+		o.Concurrency++
+		r.hooks.Configure([]Options{o})
+		want("changed", 2)
+
+		r.hooks.Configure(nil)
+		r.after(time.Minute)
+		r.call("while removed")
+		want("removed", 2)
+		r.hooks.Configure([]Options{o})
+		want("added again", 3)
+	})
+}
