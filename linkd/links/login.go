@@ -67,3 +67,12 @@ func (l *link) loginDue() time.Time {
 	}
 	return l.rejection.at.Add(loginRetries[count-1])
 }
+
+// RetryFailed has the links that are down log in at once, because the node's credentials may have changed.
+func (m *Manager) RetryFailed() {
+	for _, l := range m.all() {
+		if l.failedNow() {
+			l.hurry(despiteLogins)
+		}
+	}
+}

@@ -15,7 +15,7 @@ import (
 
 // Protocol is Asterisk's Manager Interface.
 func Protocol() driver.Protocol {
-	return driver.Protocol{Name: "asterisk", Level: fsm.LevelSites, Softswitch: true, GlobalQueues: true, Settings: (*Settings)(nil), Open: open, Said: said}
+	return driver.Protocol{Name: "asterisk", Level: fsm.LevelSites, Softswitch: true, GlobalQueues: true, Settings: (*Settings)(nil), Open: open, Discover: discover, Said: said}
 }
 
 // Settings are what an Asterisk has of its own.

@@ -38,6 +38,9 @@ type Protocol struct {
 	Settings any
 	// Open connects and associates.
 	Open func(ctx context.Context, l *Link) (Conn, error)
+	// Discover lists the phones and queues over a connection of its own. contexts may select another
+	// tenant than the switch's. Nil: the protocol has no such lists.
+	Discover func(ctx context.Context, l *Link, contexts []string) (Inventory, error)
 	// Said reads what the driver had Link.Trace keep, for people. Nil: nothing.
 	Said *trace.Protocol
 }

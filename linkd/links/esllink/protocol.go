@@ -18,7 +18,7 @@ import (
 // Protocol is FreeSWITCH's event socket.
 func Protocol() driver.Protocol {
 	return driver.Protocol{
-		Name: "freeswitch", Level: fsm.LevelFreeSWITCH, Softswitch: true, NoRoutePoints: true, Settings: (*Settings)(nil), Open: open, Said: traced,
+		Name: "freeswitch", Level: fsm.LevelFreeSWITCH, Softswitch: true, NoRoutePoints: true, Settings: (*Settings)(nil), Open: open, Discover: discover, Said: traced,
 	}
 }
 
