@@ -26,16 +26,19 @@ func dnDiscoverCommand() *cli.Command {
 		Name:      "discover",
 		Usage:     "export the phones and queues of an Asterisk or a FreeSWITCH as CSV",
 		ArgsUsage: "[FILE]",
-		Description: "Logs in to the PBX itself, and needs no cluster. On Asterisk, a numeric extension with a hint is a station,\n" +
+		Description: "The leader queries the PBX with the address and login of each link. With --ami or --esl, linkctl\n" +
+			"logs in itself, and needs no cluster.\n" +
+			"On Asterisk, a numeric extension with a hint is a station,\n" +
 			"and its endpoints are aliases. An endpoint with a numeric name is a station too. A queue is an ACD device.\n" +
 			"If tenants have the same extensions, select one tenant's contexts with --context.\n" +
 			"On FreeSWITCH, a numeric user is a station if the directory lists it, it is registered, or it is an agent's\n" +
 			"contact. FusionPBX's directory may list none, so its unregistered phones are missing.\n" +
 			"Review the file, because a trunk may have a numeric name, and then run linkctl dn import.\n\n" +
-			examples("linkctl dn discover --switch pbx --ami 10.0.0.5:5038 --user holdline --password-file asterisk.password dns.csv",
+			examples("linkctl dn discover dns.csv",
+				"linkctl dn discover --switch pbx --ami 10.0.0.5:5038 --user holdline --password-file asterisk.password dns.csv",
 				"linkctl dn discover --switch pbx --esl 10.0.0.5:8021 --domain acme.example --password-file freeswitch.password dns.csv"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "switch", Usage: "name of the switch, for the first column"},
+			&cli.StringFlag{Name: "switch", Usage: "name of the switch (default: the cluster's only one)"},
 			&cli.StringFlag{Name: "ami", Usage: "`ADDRESS` of the Manager Interface"},
 			&cli.StringFlag{Name: "user", Usage: "AMI user, as named in manager.conf"},
 			&cli.StringFlag{Name: "password-file", Usage: "`FILE` with the user's secret, or the event socket's password"},
@@ -52,33 +55,19 @@ func dnDiscoverCommand() *cli.Command {
 }
 
 func dnDiscover(ctx context.Context, c *cmd) error {
-	discover, needed, foreign := c.asteriskDevices, []string{"switch", "ami", "user", "password-file"}, []string{"domain", "esl-tls", "esl-ca-file"}
-	if c.String("esl") != "" {
-		discover, needed, foreign = c.freeswitchDevices, []string{"switch", "esl", "password-file"}, []string{"ami", "user", "ami-tls", "ami-ca-file"}
-	}
-	for _, flag := range needed {
-		if c.String(flag) == "" {
-			return usagef("dn discover needs --%s", strings.Replace(flag, "ami", "ami or --esl", 1))
-		}
-	}
-	if i := slices.IndexFunc(foreign, c.IsSet); i >= 0 {
-		return usagef("--%s does not apply with --%s", foreign[i], needed[1])
-	}
 	file := c.Args().First()
 	if (file == "" || file == "-") && c.out.json {
 		return usagef("dn discover writes CSV: name a FILE")
 	}
-	ctx, cancel := context.WithTimeout(ctx, holder(c.Context, "timeout").Duration("timeout"))
-	defer cancel()
-	password, err := textfile.ReadPassword(c.String("password-file"))
+	discover := c.discoverByLink
+	if c.IsSet("ami") || c.IsSet("esl") {
+		discover = c.discoverDirectly
+	}
+	sw, devices, err := discover(ctx)
 	if err != nil {
 		return err
 	}
-	devices, err := discover(ctx, password)
-	if err != nil {
-		return err
-	}
-	table := deviceTable(c.String("switch"), devices)
+	table := deviceTable(sw, devices)
 	write := func(w io.Writer) error { return csv.NewWriter(w).WriteAll(table) }
 	if file == "" || file == "-" {
 		return write(c.std.Out)
@@ -90,6 +79,47 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 		object{{"file", file}, {"devices", len(table) - 1}},
 		func(s *screen) { s.linef("%s: %s", file, plural(len(table)-1, "device")) },
 	})
+}
+
+// discoverByLink has the cluster list a switch's devices.
+func (c *cmd) discoverByLink(ctx context.Context) (sw string, devices []inventory.Device, err error) {
+	direct := []string{"user", "password-file", "domain", "ami-tls", "ami-ca-file", "esl-tls", "esl-ca-file"}
+	if i := slices.IndexFunc(direct, c.IsSet); i >= 0 {
+		return "", nil, usagef("--%s needs --ami or --esl: omit it to use the cluster's link", direct[i])
+	}
+	r, err := c.api.Discover(ctx, &apipb.DiscoverRequest{Read: c.read(), Switch: c.String("switch"), Contexts: c.StringSlice("context")})
+	if err != nil {
+		return "", nil, err
+	}
+	c.warn(each(r.Warnings, func(text string) string { return "linkctl: warning: " + text }))
+	for _, d := range r.Devices {
+		devices = append(devices, inventory.Device{Number: d.Id, Kind: d.Kind, Aliases: d.Aliases, DisplayName: d.DisplayName})
+	}
+	return r.Switch, devices, nil
+}
+
+// discoverDirectly logs in to the PBX that the flags name.
+func (c *cmd) discoverDirectly(ctx context.Context) (sw string, devices []inventory.Device, err error) {
+	discover, needed, foreign := c.asteriskDevices, []string{"switch", "ami", "user", "password-file"}, []string{"domain", "esl-tls", "esl-ca-file"}
+	if c.String("esl") != "" {
+		discover, needed, foreign = c.freeswitchDevices, []string{"switch", "esl", "password-file"}, []string{"ami", "user", "ami-tls", "ami-ca-file"}
+	}
+	for _, flag := range needed {
+		if c.String(flag) == "" {
+			return "", nil, usagef("dn discover needs --%s", strings.Replace(flag, "ami", "ami or --esl", 1))
+		}
+	}
+	if i := slices.IndexFunc(foreign, c.IsSet); i >= 0 {
+		return "", nil, usagef("--%s does not apply with --%s", foreign[i], needed[1])
+	}
+	ctx, cancel := context.WithTimeout(ctx, holder(c.Context, "timeout").Duration("timeout"))
+	defer cancel()
+	password, err := textfile.ReadPassword(c.String("password-file"))
+	if err != nil {
+		return "", nil, err
+	}
+	devices, err = discover(ctx, password)
+	return c.String("switch"), devices, err
 }
 
 // dialPBX connects to the address of the flag ami or esl, with TLS if that flag's companions ask for it.

@@ -24,26 +24,26 @@ import (
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/health"
 	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/linkd/internal/apps/subscriber"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
 	"github.com/holdline/holdline/linkd/internal/cluster/partition"
 	"github.com/holdline/holdline/linkd/internal/diagnose"
 	"github.com/holdline/holdline/linkd/internal/host"
+	"github.com/holdline/holdline/linkd/internal/listeners"
 	"github.com/holdline/holdline/linkd/internal/process"
 	"github.com/holdline/holdline/linkd/internal/vault"
-	"github.com/holdline/holdline/linkd/ivr"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/provision"
-	"github.com/holdline/holdline/linkd/registrar"
 	"github.com/holdline/holdline/linkd/signon"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/api"
-	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/raftnet"
 	"github.com/holdline/holdline/transport/tlsfiles"
 	"github.com/prometheus/client_golang/prometheus"
@@ -52,35 +52,40 @@ import (
 
 // Daemon is one linkd process: a node with its listeners and links.
 type Daemon struct {
-	c         *config.Config
-	host      host.Host
-	known     []string // where other nodes were
-	log       hclog.Logger
-	book      *logbook.Book
-	trace     *trace.Ring
-	registry  *prometheus.Registry
-	store     *store.Store
-	disk      *diskhealth.Monitor
-	node      *node.Node
-	vault     *vault.Vault
-	plane     atomic.Pointer[dataPlane]
-	driving   chan struct{}       // one slot: for whoever drives switches from this process, the cluster's leader or an island
-	writing   *semaphore.Weighted // into the log that is served: many at once, or an island that hands over
-	service   *operator.Service
-	alarms    *alarms.Alarms
-	webhooks  *webhook.Webhooks
-	failover  *failover.Recorder
-	reload    Reload
-	faults    Faults
-	probes    probes
-	names     names.Cache
-	activity  activity.Register
-	crossings clients.Crossings
-	monitors  diagnose.MonitorResponses
-	checks    *diagnose.Checks
-	shown     *tlsfiles.Latest[[]tls.Certificate] // to operators; nil: nothing
-	secrets   access.Secrets
-	inbox     *api.Inbox // of the operators' API, for the other nodes
+	c          *config.Config                // as the node was started
+	current    atomic.Pointer[config.Config] // c after the last reload
+	host       host.Host
+	known      []string // where other nodes were
+	log        hclog.Logger
+	book       *logbook.Book
+	trace      *trace.Ring
+	registry   *prometheus.Registry
+	store      *store.Store
+	disk       *diskhealth.Monitor
+	node       *node.Node
+	vault      *vault.Vault
+	plane      atomic.Pointer[dataPlane]
+	driving    chan struct{}       // one slot: for whoever drives switches from this process, the cluster's leader or an island
+	writing    *semaphore.Weighted // into the log that is served: many at once, or an island that hands over
+	service    *operator.Service
+	alarms     *alarms.Alarms
+	webhooks   *webhook.Webhooks
+	failover   *failover.Recorder
+	reload     Reload
+	reloads    chan chan<- *apipb.ReloadResponse // requests of the operator API
+	reloaded   chan struct{}                     // wakes readvertise
+	listeners  *listeners.Set
+	subscriber *subscriber.Subscriber
+	faults     Faults
+	probes     probes
+	names      names.Cache
+	activity   activity.Register
+	crossings  clients.Crossings
+	monitors   diagnose.MonitorResponses
+	checks     *diagnose.Checks
+	shown      *tlsfiles.Latest[[]tls.Certificate] // to operators; nil: nothing
+	secrets    access.Secrets
+	inbox      *api.Inbox // of the operators' API, for the other nodes
 
 	damage  string                  // why the data can't be read
 	again   context.CancelCauseFunc // ends this run, with errRejoin
@@ -89,8 +94,6 @@ type Daemon struct {
 	ending  atomic.Bool             // fatal was called
 	mu      sync.Mutex
 	waiting []string // why the node is not ready yet
-
-	ivrs []*ivr.Server
 }
 
 // Faults are planted to prove that the drill finds them. They are never on by
@@ -132,7 +135,7 @@ func RunOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Logger,
 		if err := d.run(ctx); !errors.Is(err, errRejoin) {
 			return err
 		}
-		known = d.known
+		known, c = d.known, d.current.Load()
 		to, err := store.SetAside(c.Node.DataDir)
 		if err != nil {
 			return err
@@ -151,10 +154,13 @@ func RunOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Logger,
 const all = math.MaxInt64
 
 func newDaemon(c *config.Config, log hclog.Logger, book *logbook.Book, said *trace.Ring, faults Faults) *Daemon {
-	return &Daemon{
+	d := &Daemon{
 		c: c, host: host.System(), log: log, book: book, trace: said, faults: faults,
 		names: names.Cache{Lookup: net.DefaultResolver.LookupHost}, failed: make(chan error, 1), driving: make(chan struct{}, 1), writing: semaphore.NewWeighted(all),
+		reloads: make(chan chan<- *apipb.ReloadResponse), reloaded: make(chan struct{}, 1),
 	}
+	d.current.Store(c)
+	return d
 }
 
 func (d *Daemon) run(ctx context.Context) (err error) {
@@ -211,6 +217,11 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer ports.close()
+	d.listeners = listeners.NewSet(d.host.Listen, d.registry)
+	defer d.listeners.ClosePorts()
+	if err := d.listeners.Update(listeners.Blocks(d.c)); err != nil {
+		return err
+	}
 	status := health.Start(d.https(ports.http), d.notReady, d.registry, d.log.Named("health"))
 	status.Serving(d.notServing)
 	defer func() { err = errors.Join(err, status.Close()) }()
@@ -231,7 +242,8 @@ func (d *Daemon) newRegistry() (*prometheus.Registry, error) {
 // serve starts the node on its open ports and keeps it running.
 func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	o := d.nodeOptions(p.raft)
-	d.advertise(o.Self, p)
+	o.Self.ApiAddress, o.Self.HttpAddress = d.advertised(p.api), d.advertised(p.http)
+	o.Listeners = d.advertisedListeners
 	if file := d.faults.CutOff; file != "" {
 		c := partition.New(ctx, d.host, file)
 		o.Dial, o.Listener = c.Dial, c.Listener(o.Listener)
@@ -258,7 +270,7 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	if err := d.registry.Register(&operator.Gauges{Replica: served{d}, Leading: d.node.Role().Leading, Hears: d.node.Role().LeaderKnown, NoLeader: d.alarms.NoLeader, DiskStalled: d.alarms.DiskStalled}); err != nil {
 		return errors.Join(err, d.node.Stop())
 	}
-	if err := d.openWebhooks(); err != nil {
+	if err := d.openApps(); err != nil {
 		return errors.Join(err, d.node.Stop())
 	}
 	d.checks = d.newChecks()
@@ -303,7 +315,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	// Operators are answered before the cluster is formed: it may wait for somebody.
 	running.Go(func() { failed("operator API", d.serveAPI(work, p)) })
 	running.Go(func() { d.notifyService(work) })
-	running.Go(func() { d.reread(work, d.reload) })
+	running.Go(func() { d.serveReloads(work) })
 	running.Go(func() { d.service.CountRates(work) })
 	running.Go(func() { d.disk.Run(work) })
 	running.Go(func() { d.alarms.RunDiskStalled(work, d.stalledDisk, d.disk.Changed) })
@@ -318,17 +330,18 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 		})
 	}
 	running.Go(func() { d.alarms.RunNoLeader(work) })
-	subscriber := d.serveApps(work, p, &running, failed)
+	d.listeners.Serve(work, d.appServers(), &running, failed)
 	running.Go(func() {
 		d.register(work)
-		subscriber.Run(work)
+		running.Go(func() { d.readvertise(work) })
+		d.subscriber.Run(work)
 	})
 	running.Go(func() { d.crossings.Watch(work, n.Replica()) })
-	running.Go(func() { d.serveSwitches(work, p, &running, failed) })
+	running.Go(func() { d.serveSwitches(work, &running, failed) })
 	desk := signon.New(served{d}, d.c.Node.Site, d.log.Named("signon"))
 	running.Go(func() { desk.Run(work) })
-	d.serveIVRs(work, p, desk, &running, failed)
-	d.serveSIP(work, p, desk, &running, failed)
+	d.listeners.Serve(work, d.ivrServers(desk), &running, failed)
+	d.listeners.Serve(work, d.sipServers(desk), &running, failed)
 	var failure error
 	select {
 	case failure = <-d.failed:
@@ -362,7 +375,7 @@ func (d *Daemon) register(ctx context.Context) {
 
 func (d *Daemon) newChecks() *diagnose.Checks {
 	return &diagnose.Checks{
-		Config: d.c, File: diagnose.File{Name: d.reload.File, Read: d.reload.Read}, Node: d.node, Store: d.store, Disk: d.disk,
+		Config: d.c, Reloaded: d.current.Load, File: diagnose.File{Name: d.reload.File, Read: d.reload.Read}, Node: d.node, Store: d.store, Disk: d.disk,
 		Monitors: &d.monitors, Names: &d.names, Alarms: d.alarms, Webhooks: d.webhooks, Served: served{d}.View,
 		Links:     func() []links.LinkInfo { return d.plane.Load().links.Status() },
 		Listeners: func() []*clients.Listener { return d.plane.Load().ports() },
@@ -459,17 +472,6 @@ func (d *Daemon) nodeOptions(raft net.Listener) node.Options {
 	return o
 }
 
-// advertise adds the node's ports to what it registers with the cluster.
-func (d *Daemon) advertise(self *fsmpb.Node, p *ports) {
-	self.ApiAddress, self.HttpAddress = d.advertised(p.api), d.advertised(p.http)
-	for _, l := range d.c.ClientPorts() {
-		self.Listeners = append(self.Listeners, l.Name+" "+l.Switch+" "+l.Address)
-	}
-	for i, l := range d.c.IVRs {
-		self.Listeners = append(self.Listeners, l.Name+" "+l.Switch+" "+l.URL(d.advertised(p.ivr[i])))
-	}
-}
-
 // advertised is how others reach a port of this node: its own address, or where
 // it listens on all addresses, the host of its Raft address.
 func (d *Daemon) advertised(l net.Listener) string {
@@ -483,51 +485,4 @@ func (d *Daemon) advertised(l net.Listener) string {
 		}
 	}
 	return net.JoinHostPort(name, port)
-}
-
-// serveIVRs answers IVRs and load balancers, and lets agents sign on.
-func (d *Daemon) serveIVRs(ctx context.Context, p *ports, desk *signon.Desk, running *sync.WaitGroup, failed func(string, error)) {
-	deps := ivr.Deps{
-		Activity: &d.activity,
-		Node:     d.c.Node.ID, Replica: served{d}, Role: roleServed{d}, Log: served{d}, Desk: desk, Known: d.c.Clients,
-		Failover: d.failover.Last, Notices: crowd.NewNotices(4096), Metrics: d.registry, Logger: d.log.Named("ivr"),
-	}
-	if o := d.c.SIPCheck; o != nil {
-		deps.Phones = registrar.NewChecker(*o)
-	}
-	for i, l := range d.c.IVRs {
-		server, err := ivr.New(l, deps)
-		if err != nil {
-			failed("ivr_listener "+l.Name, err)
-			continue
-		}
-		d.mu.Lock()
-		d.ivrs = append(d.ivrs, server)
-		d.mu.Unlock()
-		running.Go(func() { failed("ivr_listener "+l.Name, server.Serve(ctx, p.ivr[i])) })
-	}
-}
-
-// serveSIP hears whose phones are registered.
-func (d *Daemon) serveSIP(ctx context.Context, p *ports, desk *signon.Desk, running *sync.WaitGroup, failed func(string, error)) {
-	notices := crowd.NewNotices(4096)
-	var key []byte
-	if s := d.c.Secret(); s != nil && len(d.c.SIP) > 0 {
-		var err error
-		if key, err = s.ForSIP(); err != nil {
-			failed("SIP", err)
-			return
-		}
-	}
-	for i, o := range d.c.SIP {
-		name, _, _ := net.SplitHostPort(d.advertised(p.sip[i].TCP))
-		l, err := registrar.New(o, p.sip[i], registrar.Deps{
-			Host: name, Key: key, Desk: desk, State: served{d}.View, Live: roleServed{d}.Live, Notices: notices, Metrics: d.registry, Logger: d.log.Named("sip"),
-		})
-		if err != nil {
-			failed("SIP", err)
-			continue
-		}
-		running.Go(func() { failed("SIP", l.Serve(ctx)) })
-	}
 }

@@ -227,7 +227,7 @@ func TestANodeAlone(t *testing.T) {
 
 	t.Run("the log level changes while it runs", func(t *testing.T) {
 		d.again <- syscall.SIGHUP
-		d.log.wait(t, "log level and certificates reloaded")
+		d.log.wait(t, "configuration reloaded")
 	})
 }
 

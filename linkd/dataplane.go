@@ -2,6 +2,7 @@ package linkd
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/holdline/holdline/linkd/clients"
@@ -10,6 +11,7 @@ import (
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/internal/host"
+	"github.com/holdline/holdline/linkd/internal/listeners"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/transport/crowd"
@@ -23,14 +25,14 @@ type dataPlane struct {
 	failover *failover.Recorder
 	links    *links.Manager
 	pressure *clients.Pressure
-	metrics  *scopedRegistry
+	metrics  *listeners.Metrics
 
 	mu        sync.Mutex
 	listeners []*clients.Listener
 }
 
 func (d *Daemon) newDataPlane(g *group.Group, trace *failover.Recorder) *dataPlane {
-	s := &dataPlane{group: g, failover: trace, metrics: &scopedRegistry{Registerer: d.registry}}
+	s := &dataPlane{group: g, failover: trace, metrics: &listeners.Metrics{Registerer: d.registry}}
 	s.pressure = clients.NewPressure(g.Lag, g.Role().LeaderKnown)
 	s.pressure.ApplyLoad = g.Replica().ApplyLoad
 	s.links = links.New(d.linkOptions(s))
@@ -41,27 +43,40 @@ func (d *Daemon) newDataPlane(g *group.Group, trace *failover.Recorder) *dataPla
 func (s *dataPlane) ports() []*clients.Listener {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.listeners
+	return slices.Clone(s.listeners)
+}
+
+func (s *dataPlane) addListener(l *clients.Listener) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.listeners = append(s.listeners, l)
+}
+
+func (s *dataPlane) removeListener(l *clients.Listener) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.listeners = slices.DeleteFunc(s.listeners, func(o *clients.Listener) bool { return o == l })
 }
 
 // runDataPlane runs s until end is called. After that it sends nothing to a switch, but may still
 // write to clients.
-func (d *Daemon) runDataPlane(ctx context.Context, s *dataPlane, p *ports, running *sync.WaitGroup, failed func(string, error)) (end func()) {
+func (d *Daemon) runDataPlane(ctx context.Context, s *dataPlane, running *sync.WaitGroup, failed func(string, error)) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	closed := make(chan struct{})
 	running.Go(func() {
 		defer close(closed)
 		failed("links", s.links.Run(ctx))
 	})
-	d.serveClients(ctx, s, p, running, failed)
+	endClients := d.serveClients(ctx, s, running, failed)
 	return func() {
 		cancel()
 		<-closed
-		s.metrics.unregisterAll()
+		endClients()
+		s.metrics.UnregisterAll()
 	}
 }
 
-func (d *Daemon) serveClients(ctx context.Context, s *dataPlane, p *ports, running *sync.WaitGroup, failed func(string, error)) {
+func (d *Daemon) serveClients(ctx context.Context, s *dataPlane, running *sync.WaitGroup, failed func(string, error)) (end func()) {
 	logger, g := d.log.Named("clients"), s.group
 	progress := clients.NewProgress(g.Log(), logger)
 	running.Go(func() { progress.Run(ctx) })
@@ -71,57 +86,29 @@ func (d *Daemon) serveClients(ctx context.Context, s *dataPlane, p *ports, runni
 	}
 	deps := clients.Deps{
 		Node: d.c.Node.ID, Site: d.c.Node.Site, Edge: d.c.IsEdge(), Boot: d.node.Port().BootID(), Log: g.Log(), Replica: g.Replica(), Role: g.Role(), Nodes: d.node, Excluded: d.node.Excluded, Offline: d.node.Offline, Crossings: &d.crossings, Known: d.c.Clients,
-		Progress: progress, Pressure: s.pressure, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(), Turns: clients.NewTurns(), Failover: s.failover, Notices: crowd.NewNotices(4096), Metrics: s.metrics, Forgets: protocols.All.Forgets, Vault: d.vault, Trace: d.trace, Activity: &d.activity, Logger: logger,
+		Progress: progress, Pressure: s.pressure, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(), Turns: clients.NewTurns(), Failover: s.failover, Notices: crowd.NewNotices(4096), Forgets: protocols.All.Forgets, Vault: d.vault, Trace: d.trace, Activity: &d.activity, Logger: logger,
 	}
 	events := new(cstaserver.Events)
-	speak := make([]func() (*clients.Listener, error), 0, len(p.clients))
-	for _, l := range d.c.Listeners {
-		speak = append(speak, func() (*clients.Listener, error) { return cstaserver.New(l, deps, events) })
-	}
-	for _, l := range d.c.Cisco {
-		speak = append(speak, func() (*clients.Listener, error) { return ciscoserver.New(l, deps) })
-	}
-	for i, l := range d.c.ClientPorts() {
-		listener, err := speak[i]()
-		if err != nil {
-			failed("listener "+l.Name, err)
-			continue
+	return d.listeners.Serve(ctx, func(l *listeners.Listener, metrics prometheus.Registerer) (_ *listeners.Server, err error) {
+		deps.Metrics = metrics
+		var server *clients.Listener
+		switch o := l.Options.(type) {
+		case cstaserver.Options:
+			server, err = cstaserver.New(o, deps, events)
+		case ciscoserver.Options:
+			server, err = ciscoserver.New(o, deps)
 		}
-		port, err := host.Lend(p.clients[i])
-		if err != nil {
-			failed("listener "+l.Name, err)
-			continue
+		if server == nil || err != nil {
+			return nil, err
 		}
-		s.mu.Lock()
-		s.listeners = append(s.listeners, listener)
-		s.mu.Unlock()
-		running.Go(func() { failed("listener "+l.Name, listener.Serve(ctx, port)) })
-	}
-}
-
-// scopedRegistry can unregister everything that was registered through it.
-type scopedRegistry struct {
-	prometheus.Registerer
-	mu  sync.Mutex
-	all []prometheus.Collector
-}
-
-// Register implements prometheus.Registerer.
-func (l *scopedRegistry) Register(c prometheus.Collector) error {
-	err := l.Registerer.Register(c)
-	if err == nil {
-		l.mu.Lock()
-		l.all = append(l.all, c)
-		l.mu.Unlock()
-	}
-	return err
-}
-
-func (l *scopedRegistry) unregisterAll() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, c := range l.all {
-		l.Unregister(c)
-	}
-	l.all = nil
+		port, err := host.Lend(l.Port)
+		if err != nil {
+			return nil, err
+		}
+		s.addListener(server)
+		return &listeners.Server{ReadTLS: server.ReadTLS, Serve: func(ctx context.Context) error {
+			defer s.removeListener(server)
+			return server.Serve(ctx, port)
+		}}, nil
+	}, running, failed)
 }

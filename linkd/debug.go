@@ -16,5 +16,5 @@ func (d *Daemon) files() map[string][]byte {
 	for _, f := range families {
 		_, _ = expfmt.MetricFamilyToText(&metrics, f)
 	}
-	return map[string][]byte{"metrics.txt": metrics.Bytes(), "settings.hcl": []byte(d.c.String())}
+	return map[string][]byte{"metrics.txt": metrics.Bytes(), "settings.hcl": []byte(d.current.Load().String())}
 }

@@ -52,14 +52,10 @@ func (d *Daemon) turn(to *dataPlane) {
 }
 
 // serveSwitches serves clients until ctx ends: from the cluster, and when that can't be, from an island.
-func (d *Daemon) serveSwitches(ctx context.Context, p *ports, running *sync.WaitGroup, failed func(string, error)) {
-	defer func() {
-		for _, port := range p.clients {
-			_ = port.Close()
-		}
-	}()
+func (d *Daemon) serveSwitches(ctx context.Context, running *sync.WaitGroup, failed func(string, error)) {
+	defer d.listeners.ClosePorts()
 	for {
-		end := d.runDataPlane(ctx, d.plane.Load(), p, running, failed)
+		end := d.runDataPlane(ctx, d.plane.Load(), running, failed)
 		from, behind := d.cutOff(ctx)
 		end()
 		if from == nil {
@@ -69,7 +65,7 @@ func (d *Daemon) serveSwitches(ctx context.Context, p *ports, running *sync.Wait
 		i, err := d.begin(ctx, from, behind)
 		back := func() {}
 		if err == nil {
-			back = d.serveAlone(ctx, i, p, running, failed)
+			back = d.serveAlone(ctx, i, running, failed)
 		} else if ctx.Err() == nil {
 			d.log.Error("cannot start serving as an island", "error", err)
 			d.awaitOthers(ctx)
@@ -144,12 +140,12 @@ func (d *Daemon) begin(ctx context.Context, from *fsm.State, behind bool) (*isla
 
 // serveAlone serves clients from the island until the cluster has taken in its calls, or ctx ends. The caller calls
 // back once the node serves from the cluster again.
-func (d *Daemon) serveAlone(ctx context.Context, i *island.Island, p *ports, running *sync.WaitGroup, failed func(string, error)) (back func()) {
+func (d *Daemon) serveAlone(ctx context.Context, i *island.Island, running *sync.WaitGroup, failed func(string, error)) (back func()) {
 	back = func() {}
 	for ctx.Err() == nil {
 		s := d.newDataPlane(i.Group, i.Failover)
 		d.turn(s)
-		end := d.runDataPlane(ctx, s, p, running, failed)
+		end := d.runDataPlane(ctx, s, running, failed)
 		leading, resign := context.WithCancel(ctx)
 		var leads sync.WaitGroup
 		leads.Go(func() { failed("links", s.links.Lead(leading, i.Late().CurrentTerm())) })

@@ -14,7 +14,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/diagnose"
+	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/page"
@@ -38,7 +40,11 @@ func (d *Daemon) operators(others *others) *operator.Service {
 		DiskStalled: func() *apipb.AlarmInfo { return d.alarms.DiskStalled() },
 		Links:       d.linkInfos, SwitchLink: func(link string) error { return d.plane.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.plane.Load().links.Restart(link) }, Failover: d.failover.Last,
 		Timing: d.c.Node.Timing, Placement: d.c.Cluster.Placement, PreferredSite: d.c.Cluster.PreferredSite, EntryBytes: d.c.Limits.EntryBytes,
-		Trace: d.trace, Logbook: d.book, Files: d.files, NotApplied: d.c.NotApplied,
+		Trace: d.trace, Logbook: d.book, Files: d.files, Reload: d.requestReload,
+		NotApplied: func(file *config.Shared) []string { return d.current.Load().NotApplied(file) },
+		Discover: func(ctx context.Context, sw string, contexts []string) (driver.Inventory, error) {
+			return d.plane.Load().links.Discover(ctx, sw, contexts)
+		},
 		Dial: others.operator, Pin: d.pin, Secrets: d.secrets, Activity: &d.activity, Logger: d.log.Named("api"),
 	})
 }

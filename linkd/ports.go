@@ -3,7 +3,6 @@ package linkd
 import (
 	"fmt"
 	"net"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,16 +11,12 @@ import (
 	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/sipnet"
 )
 
-// ports are all the ports of a node: opened before anything else, so that a
-// port that is taken is said at once.
+// ports are a node's own ports. They are opened first, so that a port in use is reported at once.
 type ports struct {
-	raft, api, http    net.Listener
-	clients, ivr, apps []net.Listener // of Config.ClientPorts, and so on
-	socket             net.Listener   // for operators on this host; nil: there is none
-	sip                []*sipnet.Sockets
+	raft, api, http net.Listener
+	socket          net.Listener // for operators on this host; nil: there is none
 }
 
 func (d *Daemon) open() (_ *ports, err error) {
@@ -52,46 +47,15 @@ func (d *Daemon) open() (_ *ports, err error) {
 			d.log.Warn("local API socket unavailable, so linkctl needs a token on this host too: set node.api_socket to a usable path", "error", err)
 		}
 	}
-	for _, l := range d.c.ClientPorts() {
-		listener, err := d.host.Listen(l.Address)
-		if err != nil {
-			return nil, fmt.Errorf("open %s %q: %w", l.Block, l.Name, err)
-		}
-		p.clients = append(p.clients, listener)
-	}
-	for _, l := range d.c.IVRs {
-		listener, err := d.host.Listen(l.Address)
-		if err != nil {
-			return nil, fmt.Errorf("open ivr_listener %q: %w", l.Name, err)
-		}
-		p.ivr = append(p.ivr, listener)
-	}
-	for _, l := range d.c.Apps {
-		listener, err := d.host.Listen(l.Address)
-		if err != nil {
-			return nil, fmt.Errorf("open app_listener %q: %w", l.Name, err)
-		}
-		p.apps = append(p.apps, listener)
-	}
-	for _, l := range d.c.SIP {
-		sockets, err := sipnet.Listen(l.Address, l.Secure())
-		if err != nil {
-			return nil, fmt.Errorf("open sip_listener %q: %w", l.Name, err)
-		}
-		p.sip = append(p.sip, sockets)
-	}
 	return p, nil
 }
 
 // close closes what is still open; each server has closed its own by then.
 func (p *ports) close() {
-	for _, l := range slices.Concat([]net.Listener{p.raft, p.api, p.http, p.socket}, p.clients, p.ivr, p.apps) {
+	for _, l := range []net.Listener{p.raft, p.api, p.http, p.socket} {
 		if l != nil {
 			_ = l.Close()
 		}
-	}
-	for _, s := range p.sip {
-		s.Close()
 	}
 }
 
@@ -99,11 +63,14 @@ func (d *Daemon) linkOptions(s *dataPlane) links.Options {
 	g := s.group
 	return links.Options{
 		NodeID: d.c.Node.ID, Boot: d.node.Port().BootID(), Log: g.Log(), Secrets: g.Log(), Replica: g.Replica(), Clock: d.host.Clock, Drivers: protocols.All, Edge: d.c.IsEdge(),
-		Dial: d.dialer(), TokenFile: d.c.TokenFile,
-		Logger: d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Late: g.Replica().Late, LogTime: g.Replica(), SteadyMS: g.Replica().SteadyMS, Ended: d.node.Ended, Follows: g.Role().LeaderKnown, Busy: s.pressure.Busy, SlowDisk: d.slowDisk,
+		Dial:      d.dialer(),
+		TokenFile: func(sw string) string { return d.current.Load().TokenFile(sw) },
+		Password:  func(sw string) (string, error) { return d.current.Load().Password(sw) },
+		Files:     func(sw string) map[string]string { return d.current.Load().Files(sw) },
+		Logger:    d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Late: g.Replica().Late, LogTime: g.Replica(), SteadyMS: g.Replica().SteadyMS, Ended: d.node.Ended, Follows: g.Role().LeaderKnown, Busy: s.pressure.Busy, SlowDisk: d.slowDisk,
 		Vital: d.node.Vital, Relay: d.relay, Reach: d.reach, HandOver: d.handOver, Mark: s.failover.Mark, Gaps: s.failover.Gaps, SkipResync: d.faults.SkipResync,
 		Survey: d.survey, Votes: d.votes, Unheard: d.node.Unheard, Nearest: d.c.Cluster.Placement != "stay", PreferredSite: d.c.Cluster.PreferredSite,
-		Password: d.c.Password, Files: d.c.Files, MayOverhear: clients.Overhearers(d.c.Clients), Vault: d.vault, Trace: d.trace,
+		MayOverhear: clients.Overhearers(d.c.Clients), Vault: d.vault, Trace: d.trace,
 	}
 }
 

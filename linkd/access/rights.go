@@ -52,6 +52,8 @@ var rights = map[string]right{
 
 	"Export":   {operator, false},
 	"LogLevel": {operator, false}, // which has to work without a leader, too
+	"Discover": {operator, false},
+	"Reload":   {admin, false}, // it must work without a leader
 	"Debug":    {operator, false},
 
 	"Apply":        {admin, true},

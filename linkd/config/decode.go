@@ -23,6 +23,7 @@ type decoder struct {
 	ctx     context.Context
 	file    string
 	lenient bool          // see doubt
+	seeded  bool          // see seedMismatch
 	at      map[any]place // by pointer to the field
 
 	errs, warnings Errors

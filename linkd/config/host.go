@@ -24,7 +24,9 @@ func (d *decoder) host(c *Config) {
 	data := d.checkDataDir(c)
 	d.checkAuthentication(c, data.Used)
 	d.checkPorts(c, data.Running)
-	d.checkAdmission(c)
+	if !data.Used { // afterwards the cluster has the clients
+		d.checkAdmission(c)
+	}
 	d.checkFileModes(c)
 	d.checkCertificateNames(c)
 	d.checkTokenTransport(c, data.Used)

@@ -40,7 +40,7 @@ func (c *Config) NotApplied(file *Shared) (warnings []string) {
 		wanted, own := sw.nodeFiles(), c.Files(sw.Name)
 		for _, name := range slices.Sorted(maps.Keys(wanted)) {
 			if wanted[name] != "" && wanted[name] != own[name] {
-				warnings = append(warnings, fmt.Sprintf("switch %q: %s is not applied and differs on %s; set it in each node's own file, and restart the node", sw.Name, name, c.Node.ID))
+				warnings = append(warnings, fmt.Sprintf("switch %q: %s is not applied and differs on %s; set it in each node's own file, and run linkd reload", sw.Name, name, c.Node.ID))
 			}
 		}
 	}

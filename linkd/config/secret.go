@@ -89,7 +89,7 @@ func (c *Config) Password(sw string) (string, error) {
 	if text, ok := os.LookupEnv(PasswordVariable(sw)); ok {
 		return text, nil
 	}
-	return "", fmt.Errorf("no password on this node: set password_file in switch %q%s in this node's linkd.hcl, or %s in its environment, and restart linkd", sw, block, PasswordVariable(sw))
+	return "", fmt.Errorf("no password on this node: run linkd edit --set-password %s on its host, or set password_file in switch %[1]q%s in its linkd.hcl, or %s in its environment", sw, block, PasswordVariable(sw))
 }
 
 // OpensAPI reports whether other hosts reach the operator API without a credential although the Raft

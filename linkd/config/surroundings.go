@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet"
 	"github.com/holdline/holdline/transport/syslog"
 )
@@ -23,8 +24,8 @@ func Check(path string) (*Config, error) { return load(path, (*decoder).surround
 func Review(path string, prepare func(*Config) error) (c *Config, warnings []string, err error) {
 	c, err = load(path, func(d *decoder, c *Config) {
 		d.wrong(d.at[&c.Node.DataDir], prepare(c))
-		d.surroundings(c)
 		d.warnings, d.warned = nil, 0 // Config.Warnings has those so far
+		d.surroundings(c)
 		d.host(c)
 		for _, w := range d.allWarnings() {
 			warnings = append(warnings, w.Text)
@@ -36,7 +37,19 @@ func Review(path string, prepare func(*Config) error) (c *Config, warnings []str
 	return c, append(warnings, c.Warnings()...), nil
 }
 
+// seedMismatch reports a conflict with the file's switches or clients. It is only a warning once the node
+// has been in a cluster, which may have others by now.
+func (d *decoder) seedMismatch(at place, format string, args ...any) {
+	if d.seeded {
+		d.warnf(at, format+" (ignore this if the cluster has been changed since)", args...)
+	} else {
+		d.errorf(at, format, args...)
+	}
+}
+
 func (d *decoder) surroundings(c *Config) {
+	data, _ := store.Inspect(c.Node.DataDir) // checkDataDir reports the error
+	d.seeded = data.Used
 	if t := c.TLS; t != nil {
 		if err := (raftnet.TLSFiles{Cert: t.Cert, Key: t.Key, CA: t.CA}).Check(c.Node.ID); err != nil {
 			d.errorf(d.at[t], "invalid tls block: %v", err)
@@ -80,7 +93,7 @@ func (d *decoder) surroundings(c *Config) {
 			asked = asked || t.CA != ""
 		}
 		if len(names) > 0 && l.Switch != "" && !slices.Contains(names, l.Switch) {
-			d.errorf(d.at[&l.Switch], "%s %q serves switch %q, which is not in this file%s", block, l.Name, l.Switch, hint(l.Switch, names))
+			d.seedMismatch(d.at[&l.Switch], "%s %q serves switch %q, which is not in this file%s", block, l.Name, l.Switch, hint(l.Switch, names))
 		}
 	}
 	for _, l := range c.ClientPorts() {
@@ -99,7 +112,7 @@ func (d *decoder) surroundings(c *Config) {
 	for i := range c.Webhooks {
 		d.checkSwitchesExist("webhook", c.Webhooks[i].Name, &c.Webhooks[i].Switches, names)
 		if w := &c.Webhooks[i]; len(names) > 0 && w.Switch != "" && !slices.Contains(names, w.Switch) {
-			d.errorf(d.at[&w.Switch], "webhook %q is for switch %q, which is not in this file%s", w.Name, w.Switch, hint(w.Switch, names))
+			d.seedMismatch(d.at[&w.Switch], "webhook %q is for switch %q, which is not in this file%s", w.Name, w.Switch, hint(w.Switch, names))
 		}
 	}
 	for i := range c.Clients {
@@ -113,14 +126,14 @@ func (d *decoder) surroundings(c *Config) {
 		at := slices.IndexFunc(c.Switches, func(s Switch) bool { return s.Name == l.Switch })
 		switch {
 		case len(names) > 0 && at < 0:
-			d.errorf(d.at[&l.Switch], "sip_listener %q is for switch %q, which is not in this file%s", l.Name, l.Switch, hint(l.Switch, names))
+			d.seedMismatch(d.at[&l.Switch], "sip_listener %q is for switch %q, which is not in this file%s", l.Name, l.Switch, hint(l.Switch, names))
 		case at >= 0 && !c.Switches[at].registers():
-			d.errorf(d.at[&l.Switch], "sip_listener %q has no effect: no DN of switch %q has service_from = \"register\"", l.Name, l.Switch)
+			d.seedMismatch(d.at[&l.Switch], "sip_listener %q has no effect: no DN of switch %q has service_from = \"register\"", l.Name, l.Switch)
 		}
 	}
 	for i := range c.Clients {
 		if cl := &c.Clients[i]; len(cl.Certificates) > 0 && !asked {
-			d.errorf(d.at[&cl.Certificates], "client %q is identified by certificate, but no listener requests one: add tls { ... } with a ca to a listener", cl.Name)
+			d.seedMismatch(d.at[&cl.Certificates], "client %q is identified by certificate, but no listener requests one: add tls { ... } with a ca to a listener", cl.Name)
 		}
 	}
 }
@@ -129,7 +142,7 @@ func (d *decoder) surroundings(c *Config) {
 func (d *decoder) checkSwitchesExist(block, name string, list *[]string, names []string) {
 	for _, sw := range *list {
 		if len(names) > 0 && sw != clients.AllSwitches && !slices.Contains(names, sw) {
-			d.errorf(d.at[list], "%s %q lists switch %q, which is not in this file%s", block, name, sw, hint(sw, names))
+			d.seedMismatch(d.at[list], "%s %q lists switch %q, which is not in this file%s", block, name, sw, hint(sw, names))
 		}
 	}
 }

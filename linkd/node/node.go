@@ -48,6 +48,8 @@ type Options struct {
 	Logger hclog.Logger
 	// Self is what the node tells the cluster about itself.
 	Self *fsmpb.Node
+	// Listeners returns the present value of Self.Listeners. It may be nil.
+	Listeners func() []string
 	// Seed is proposed to a new cluster, after its Bootstrap, by one leader after the
 	// other until all of it is there.
 	Seed []*fsmpb.Command
@@ -258,6 +260,9 @@ func (n *Node) Register(ctx context.Context) error {
 func (n *Node) Self() *fsmpb.Node {
 	self := proto.CloneOf(n.o.Self)
 	self.BootId, self.Disk, self.Age = n.port.BootID(), cmp.Or(n.disk, "-"), n.age.Load()
+	if n.o.Listeners != nil {
+		self.Listeners = n.o.Listeners()
+	}
 	return self
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/provision"
@@ -98,6 +99,10 @@ type Options struct {
 	Files func() map[string][]byte
 	// NotApplied warns of the per-node settings in a file. It may be nil.
 	NotApplied func(*config.Shared) []string
+	// Reload reads the node's file again. It may be nil.
+	Reload func(context.Context, *apipb.ReloadRequest) (*apipb.ReloadResponse, error)
+	// Discover lists a switch's devices from this node. It may be nil.
+	Discover func(ctx context.Context, sw string, contexts []string) (driver.Inventory, error)
 	// Dial gives a client for another node's operators' API.
 	Dial func(*fsm.Node) apipbconnect.OperatorClient
 	// Pin is what new tokens have of the key that the nodes show; nil: they show a
@@ -124,6 +129,8 @@ type Service struct {
 	traceTurn chan struct{} // one slot: for who looks through the trace
 	fileTurn  chan struct{} // one slot: files are parsed one at a time, which bounds memory
 	draining  iolock.Mutex  // two drains must not each count on the other's node
+
+	discovering iolock.Mutex // a node has one extra login at a time
 }
 
 // New makes the service.

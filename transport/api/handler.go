@@ -61,6 +61,9 @@ func NewHandler(svc Service, opts ...connect.HandlerOption) http.Handler {
 	if backups, ok := svc.(apipbconnect.BackupsHandler); ok {
 		mux.Handle(apipbconnect.NewBackupsHandler(backups, opts...))
 	}
+	if configuration, ok := svc.(apipbconnect.ConfigurationHandler); ok {
+		mux.Handle(apipbconnect.NewConfigurationHandler(configuration, opts...))
+	}
 	return mux
 }
 

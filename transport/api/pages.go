@@ -19,6 +19,7 @@ func withPages(api, pages http.Handler) http.Handler {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/"+apipbconnect.OperatorName+"/", forPages(api))
+	mux.Handle("/"+apipbconnect.ConfigurationName+"/", forPages(api))
 	mux.Handle("/"+apipbconnect.BackupsName+"/", forPages(api))
 	mux.Handle("/"+apipbconnect.RecordsName+"/", forPages(api))
 	mux.Handle("/"+apipbconnect.ClientsName+"/", forPages(api))

@@ -17,7 +17,11 @@ func NewNodeClient(c connect.HTTPClient, url string, opts ...connect.ClientOptio
 		apipbconnect.RecordsClient
 		apipbconnect.BackupsClient
 		apipbconnect.ClientsClient
-	}{apipbconnect.NewOperatorClient(c, url, opts...), apipbconnect.NewRecordsClient(c, url, opts...), apipbconnect.NewBackupsClient(c, url, opts...), apipbconnect.NewClientsClient(c, url, opts...)}
+		apipbconnect.ConfigurationClient
+	}{
+		apipbconnect.NewOperatorClient(c, url, opts...), apipbconnect.NewRecordsClient(c, url, opts...), apipbconnect.NewBackupsClient(c, url, opts...),
+		apipbconnect.NewClientsClient(c, url, opts...), apipbconnect.NewConfigurationClient(c, url, opts...),
+	}
 }
 
 // EraseCallsAt sends the request to one node, whose client must come from NewNodeClient.

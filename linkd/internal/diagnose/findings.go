@@ -17,9 +17,10 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// Checks examines one running node. All exported fields but File, AppShares and Overload must be set.
+// Checks examines one running node. All exported fields but Reloaded, File, AppShares and Overload must be set.
 type Checks struct {
-	Config   *config.Config // as the node was started
+	Config   *config.Config        // as the node was started
+	Reloaded func() *config.Config // Config after the last reload
 	File     File
 	Node     *node.Node
 	Store    *store.Store
@@ -38,6 +39,14 @@ type Checks struct {
 	Overload  func() clients.Overload
 
 	compared comparison
+}
+
+// running is the configuration that is in effect.
+func (d *Checks) running() *config.Config {
+	if d.Reloaded == nil {
+		return d.Config
+	}
+	return d.Reloaded()
 }
 
 // Findings runs every check.
@@ -73,7 +82,7 @@ func (d *Checks) LogAdvice(v *fsm.State, log hclog.Logger) {
 	if text, todo := d.unknownClients(v); text != "" {
 		log.Warn("a listener accepts unknown clients, which can control the switch", "advice", todo)
 	}
-	if text, todo := d.drift(v); text != "" {
-		log.Warn("this node's configuration file "+text, "advice", todo)
+	for _, edit := range d.IneffectiveEdits(v) {
+		log.Warn("this node's configuration file "+edit.Condition, "advice", edit.Remedy)
 	}
 }

@@ -13,9 +13,9 @@ import (
 
 func (d *Checks) listenerFindings() (out []*apipb.Finding) {
 	v := d.Node.Replica().View()
-	for _, l := range d.Config.ClientPorts() {
+	for _, l := range d.running().ClientPorts() {
 		if _, ok := v.Switch(l.Switch); !ok && v.ClusterID() != "" && !v.Seeding() {
-			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add switch \""+l.Switch+"\" with linkctl apply, or correct the node's "+l.Block+" block and restart linkd",
+			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add switch \""+l.Switch+"\" with linkctl apply, or correct the node's "+l.Block+" block and run linkd reload",
 				"has listener %s for switch %s, which is not configured in the cluster: it serves no clients", l.Name, l.Switch))
 		}
 		if l.Scope != clients.LocalScope {
@@ -27,7 +27,7 @@ func (d *Checks) listenerFindings() (out []*apipb.Finding) {
 		}
 	}
 	for _, name := range missingListeners(v, d.Config.Node.ID) {
-		out = append(out, operator.FileDiffers.Finding(operator.OK, name, "if that is unintended, add the listener to the node's configuration file and restart linkd",
+		out = append(out, operator.FileDiffers.Finding(operator.OK, name, "if that is unintended, add the listener to the node's configuration file and run linkd reload",
 			"lacks listener %s, which all other nodes have: its clients cannot fail over to this node", name))
 	}
 	return out
@@ -83,7 +83,7 @@ func (d *Checks) refusals() (out []*apipb.Finding) {
 
 func (d *Checks) appFindings() (out []*apipb.Finding) {
 	v := d.Node.Replica().View()
-	for _, l := range d.Config.Apps {
+	for _, l := range d.running().Apps {
 		for _, sw := range l.Served() {
 			if _, ok := v.Switch(sw); !ok && sw != clients.AllSwitches && v.ClusterID() != "" && !v.Seeding() {
 				out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add the switch with linkctl apply, or correct the app_listener block",

@@ -60,8 +60,8 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 	if text, todo := d.unknownClients(v); text != "" {
 		say(operator.StrangersServed, operator.OK, todo, "%s", text)
 	}
-	if text, todo := d.drift(v); text != "" {
-		say(operator.FileDiffers, operator.OK, todo, "has a configuration file that %s", text)
+	for _, edit := range d.IneffectiveEdits(v) {
+		say(operator.FileDiffers, operator.OK, edit.Remedy, "has a configuration file that %s", edit.Condition)
 	}
 	if !d.Node.Role().LeaderKnown() {
 		for _, why := range ForeignAddress(d.Config) {

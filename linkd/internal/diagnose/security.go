@@ -29,7 +29,7 @@ func Unauthenticated(c *config.Config) (text, todo string) {
 // client blocks.
 func (d *Checks) unknownClients(v *fsm.State) (text, todo string) {
 	var open []string
-	for _, l := range d.Config.ClientPorts() {
+	for _, l := range d.running().ClientPorts() {
 		if l.Strangers == "" && v.ClusterID() != "" && l.ServesStrangers(v) {
 			open = append(open, l.Block+" "+l.Name)
 		}
@@ -38,7 +38,7 @@ func (d *Checks) unknownClients(v *fsm.State) (text, todo string) {
 		return "", ""
 	}
 	return "accepts unknown clients on " + strings.Join(open, " and ") + ": they can monitor and clear all calls",
-		`add a client block for each T-Server with linkctl apply, then set strangers = "refuse" on the listener and restart linkd; strangers = "serve" keeps it open`
+		`add a client block for each T-Server with linkctl apply, then set strangers = "refuse" on the listener and run linkd reload; strangers = "serve" keeps it open`
 }
 
 // secretFile checks the cluster secret's file.
@@ -77,7 +77,7 @@ func (d *Checks) certificates() (out []*apipb.Finding) {
 	if t := d.Config.TLS; t != nil {
 		look("tls", t.Cert, t.Key, t.CA)
 	}
-	for _, cert := range d.Config.ServerCertificates() {
+	for _, cert := range d.running().ServerCertificates() {
 		look(cert.Block, cert.Cert, cert.Key, "")
 		mismatch := cert.Mismatch()
 		if mismatch == "" {

@@ -8930,6 +8930,306 @@ func (x *DebugFile) GetError() string {
 	return ""
 }
 
+type ReloadRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	File          string                 `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"` // if set, the node must run with this file
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReloadRequest) Reset() {
+	*x = ReloadRequest{}
+	mi := &file_api_proto_msgTypes[114]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReloadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReloadRequest) ProtoMessage() {}
+
+func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[114]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReloadRequest.ProtoReflect.Descriptor instead.
+func (*ReloadRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{114}
+}
+
+func (x *ReloadRequest) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+type ReloadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Errors        []string               `protobuf:"bytes,1,rep,name=errors,proto3" json:"errors,omitempty"` // why nothing was changed
+	Changes       []string               `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`
+	Warnings      []string               `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`       // faults in parts that stay the same
+	Ineffective   []string               `protobuf:"bytes,4,rep,name=ineffective,proto3" json:"ineffective,omitempty"` // edits that no reload puts into effect
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReloadResponse) Reset() {
+	*x = ReloadResponse{}
+	mi := &file_api_proto_msgTypes[115]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReloadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReloadResponse) ProtoMessage() {}
+
+func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[115]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReloadResponse.ProtoReflect.Descriptor instead.
+func (*ReloadResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{115}
+}
+
+func (x *ReloadResponse) GetErrors() []string {
+	if x != nil {
+		return x.Errors
+	}
+	return nil
+}
+
+func (x *ReloadResponse) GetChanges() []string {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *ReloadResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *ReloadResponse) GetIneffective() []string {
+	if x != nil {
+		return x.Ineffective
+	}
+	return nil
+}
+
+type DiscoverRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Read          *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`         // chooses the node that logs in
+	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`     // empty: the only one
+	Contexts      []string               `protobuf:"bytes,3,rep,name=contexts,proto3" json:"contexts,omitempty"` // of an Asterisk's hints; empty: the switch's own
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscoverRequest) Reset() {
+	*x = DiscoverRequest{}
+	mi := &file_api_proto_msgTypes[116]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscoverRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscoverRequest) ProtoMessage() {}
+
+func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[116]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscoverRequest.ProtoReflect.Descriptor instead.
+func (*DiscoverRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{116}
+}
+
+func (x *DiscoverRequest) GetRead() *Read {
+	if x != nil {
+		return x.Read
+	}
+	return nil
+}
+
+func (x *DiscoverRequest) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *DiscoverRequest) GetContexts() []string {
+	if x != nil {
+		return x.Contexts
+	}
+	return nil
+}
+
+type DiscoverResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Devices       []*DiscoveredDevice    `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
+	Warnings      []string               `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscoverResponse) Reset() {
+	*x = DiscoverResponse{}
+	mi := &file_api_proto_msgTypes[117]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscoverResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscoverResponse) ProtoMessage() {}
+
+func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[117]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscoverResponse.ProtoReflect.Descriptor instead.
+func (*DiscoverResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{117}
+}
+
+func (x *DiscoverResponse) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *DiscoverResponse) GetDevices() []*DiscoveredDevice {
+	if x != nil {
+		return x.Devices
+	}
+	return nil
+}
+
+func (x *DiscoverResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+type DiscoveredDevice struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	Aliases       []string               `protobuf:"bytes,3,rep,name=aliases,proto3" json:"aliases,omitempty"`
+	DisplayName   string                 `protobuf:"bytes,4,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscoveredDevice) Reset() {
+	*x = DiscoveredDevice{}
+	mi := &file_api_proto_msgTypes[118]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscoveredDevice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscoveredDevice) ProtoMessage() {}
+
+func (x *DiscoveredDevice) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[118]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscoveredDevice.ProtoReflect.Descriptor instead.
+func (*DiscoveredDevice) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{118}
+}
+
+func (x *DiscoveredDevice) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *DiscoveredDevice) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *DiscoveredDevice) GetAliases() []string {
+	if x != nil {
+		return x.Aliases
+	}
+	return nil
+}
+
+func (x *DiscoveredDevice) GetDisplayName() string {
+	if x != nil {
+		return x.DisplayName
+	}
+	return ""
+}
+
 var File_api_proto protoreflect.FileDescriptor
 
 const file_api_proto_rawDesc = "" +
@@ -9695,7 +9995,27 @@ const file_api_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
 	"\acontent\x18\x03 \x01(\fR\acontent\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05error2\xa3\x12\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\"#\n" +
+	"\rReloadRequest\x12\x12\n" +
+	"\x04file\x18\x01 \x01(\tR\x04file\"\x80\x01\n" +
+	"\x0eReloadResponse\x12\x16\n" +
+	"\x06errors\x18\x01 \x03(\tR\x06errors\x12\x18\n" +
+	"\achanges\x18\x02 \x03(\tR\achanges\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12 \n" +
+	"\vineffective\x18\x04 \x03(\tR\vineffective\"p\n" +
+	"\x0fDiscoverRequest\x12)\n" +
+	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x16\n" +
+	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
+	"\bcontexts\x18\x03 \x03(\tR\bcontexts\"\x83\x01\n" +
+	"\x10DiscoverResponse\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12;\n" +
+	"\adevices\x18\x02 \x03(\v2!.holdline.api.v1.DiscoveredDeviceR\adevices\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"s\n" +
+	"\x10DiscoveredDevice\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
+	"\aaliases\x18\x03 \x03(\tR\aaliases\x12!\n" +
+	"\fdisplay_name\x18\x04 \x01(\tR\vdisplayName2\xa3\x12\n" +
 	"\bOperator\x12I\n" +
 	"\x06Status\x12\x1e.holdline.api.v1.StatusRequest\x1a\x1f.holdline.api.v1.StatusResponse\x12I\n" +
 	"\x06Alarms\x12\x1e.holdline.api.v1.AlarmsRequest\x1a\x1f.holdline.api.v1.AlarmsResponse\x12a\n" +
@@ -9738,7 +10058,10 @@ const file_api_proto_rawDesc = "" +
 	"RenewToken\x12\".holdline.api.v1.RenewTokenRequest\x1a#.holdline.api.v1.RenewTokenResponse2\xa0\x01\n" +
 	"\aBackups\x12G\n" +
 	"\x06Backup\x12\x1e.holdline.api.v1.BackupRequest\x1a\x1b.holdline.api.v1.BackupPart0\x01\x12L\n" +
-	"\aRestore\x12\x1f.holdline.api.v1.RestoreRequest\x1a .holdline.api.v1.RestoreResponseB2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
+	"\aRestore\x12\x1f.holdline.api.v1.RestoreRequest\x1a .holdline.api.v1.RestoreResponse2\xab\x01\n" +
+	"\rConfiguration\x12I\n" +
+	"\x06Reload\x12\x1e.holdline.api.v1.ReloadRequest\x1a\x1f.holdline.api.v1.ReloadResponse\x12O\n" +
+	"\bDiscover\x12 .holdline.api.v1.DiscoverRequest\x1a!.holdline.api.v1.DiscoverResponseB2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
 
 var (
 	file_api_proto_rawDescOnce sync.Once
@@ -9753,7 +10076,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 114)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 119)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -9870,6 +10193,11 @@ var file_api_proto_goTypes = []any{
 	(*NodeLogLevel)(nil),           // 112: holdline.api.v1.NodeLogLevel
 	(*DebugRequest)(nil),           // 113: holdline.api.v1.DebugRequest
 	(*DebugFile)(nil),              // 114: holdline.api.v1.DebugFile
+	(*ReloadRequest)(nil),          // 115: holdline.api.v1.ReloadRequest
+	(*ReloadResponse)(nil),         // 116: holdline.api.v1.ReloadResponse
+	(*DiscoverRequest)(nil),        // 117: holdline.api.v1.DiscoverRequest
+	(*DiscoverResponse)(nil),       // 118: holdline.api.v1.DiscoverResponse
+	(*DiscoveredDevice)(nil),       // 119: holdline.api.v1.DiscoveredDevice
 }
 var file_api_proto_depIdxs = []int32{
 	3,   // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
@@ -9947,81 +10275,87 @@ var file_api_proto_depIdxs = []int32{
 	106, // 72: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
 	109, // 73: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
 	112, // 74: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	4,   // 75: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	13,  // 76: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	16,  // 77: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	18,  // 78: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	20,  // 79: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	22,  // 80: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	27,  // 81: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	30,  // 82: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	34,  // 83: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	36,  // 84: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	42,  // 85: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	48,  // 86: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	52,  // 87: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	64,  // 88: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	67,  // 89: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	70,  // 90: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	73,  // 91: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	54,  // 92: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	57,  // 93: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	76,  // 94: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	78,  // 95: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	81,  // 96: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	83,  // 97: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	86,  // 98: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	90,  // 99: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	92,  // 100: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	97,  // 101: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	110, // 102: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	113, // 103: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	102, // 104: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
-	59,  // 105: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
-	62,  // 106: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
-	88,  // 107: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
-	104, // 108: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
-	107, // 109: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
-	5,   // 110: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	14,  // 111: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	17,  // 112: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	19,  // 113: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	21,  // 114: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	23,  // 115: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	28,  // 116: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	31,  // 117: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	35,  // 118: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	37,  // 119: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	43,  // 120: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	50,  // 121: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	53,  // 122: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	65,  // 123: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	68,  // 124: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	71,  // 125: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	74,  // 126: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	55,  // 127: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	58,  // 128: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	77,  // 129: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	79,  // 130: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	82,  // 131: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	84,  // 132: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	87,  // 133: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	91,  // 134: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	93,  // 135: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	98,  // 136: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	111, // 137: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	114, // 138: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	103, // 139: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	60,  // 140: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
-	63,  // 141: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
-	89,  // 142: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
-	105, // 143: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
-	108, // 144: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
-	110, // [110:145] is the sub-list for method output_type
-	75,  // [75:110] is the sub-list for method input_type
-	75,  // [75:75] is the sub-list for extension type_name
-	75,  // [75:75] is the sub-list for extension extendee
-	0,   // [0:75] is the sub-list for field type_name
+	2,   // 75: holdline.api.v1.DiscoverRequest.read:type_name -> holdline.api.v1.Read
+	119, // 76: holdline.api.v1.DiscoverResponse.devices:type_name -> holdline.api.v1.DiscoveredDevice
+	4,   // 77: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	13,  // 78: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	16,  // 79: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	18,  // 80: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	20,  // 81: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	22,  // 82: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	27,  // 83: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	30,  // 84: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	34,  // 85: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	36,  // 86: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	42,  // 87: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	48,  // 88: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	52,  // 89: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	64,  // 90: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	67,  // 91: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	70,  // 92: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	73,  // 93: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	54,  // 94: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	57,  // 95: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	76,  // 96: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	78,  // 97: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	81,  // 98: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	83,  // 99: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	86,  // 100: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	90,  // 101: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	92,  // 102: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	97,  // 103: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	110, // 104: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	113, // 105: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	102, // 106: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
+	59,  // 107: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
+	62,  // 108: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
+	88,  // 109: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
+	104, // 110: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
+	107, // 111: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
+	115, // 112: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
+	117, // 113: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
+	5,   // 114: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	14,  // 115: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	17,  // 116: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	19,  // 117: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	21,  // 118: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	23,  // 119: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	28,  // 120: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	31,  // 121: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	35,  // 122: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	37,  // 123: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	43,  // 124: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	50,  // 125: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	53,  // 126: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	65,  // 127: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	68,  // 128: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	71,  // 129: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	74,  // 130: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	55,  // 131: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	58,  // 132: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	77,  // 133: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	79,  // 134: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	82,  // 135: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	84,  // 136: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	87,  // 137: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	91,  // 138: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	93,  // 139: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	98,  // 140: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	111, // 141: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	114, // 142: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	103, // 143: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	60,  // 144: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
+	63,  // 145: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
+	89,  // 146: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
+	105, // 147: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
+	108, // 148: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
+	116, // 149: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
+	118, // 150: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
+	114, // [114:151] is the sub-list for method output_type
+	77,  // [77:114] is the sub-list for method input_type
+	77,  // [77:77] is the sub-list for extension type_name
+	77,  // [77:77] is the sub-list for extension extendee
+	0,   // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -10035,9 +10369,9 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   114,
+			NumMessages:   119,
 			NumExtensions: 0,
-			NumServices:   4,
+			NumServices:   5,
 		},
 		GoTypes:           file_api_proto_goTypes,
 		DependencyIndexes: file_api_proto_depIdxs,

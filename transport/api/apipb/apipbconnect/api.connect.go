@@ -29,6 +29,8 @@ const (
 	ClientsName = "holdline.api.v1.Clients"
 	// BackupsName is the fully-qualified name of the Backups service.
 	BackupsName = "holdline.api.v1.Backups"
+	// ConfigurationName is the fully-qualified name of the Configuration service.
+	ConfigurationName = "holdline.api.v1.Configuration"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -109,6 +111,10 @@ const (
 	BackupsBackupProcedure = "/holdline.api.v1.Backups/Backup"
 	// BackupsRestoreProcedure is the fully-qualified name of the Backups's Restore RPC.
 	BackupsRestoreProcedure = "/holdline.api.v1.Backups/Restore"
+	// ConfigurationReloadProcedure is the fully-qualified name of the Configuration's Reload RPC.
+	ConfigurationReloadProcedure = "/holdline.api.v1.Configuration/Reload"
+	// ConfigurationDiscoverProcedure is the fully-qualified name of the Configuration's Discover RPC.
+	ConfigurationDiscoverProcedure = "/holdline.api.v1.Configuration/Discover"
 )
 
 // OperatorClient is a client for the holdline.api.v1.Operator service.
@@ -1195,4 +1201,100 @@ func (UnimplementedBackupsHandler) Backup(context.Context, *connect.Request[apip
 
 func (UnimplementedBackupsHandler) Restore(context.Context, *connect.Request[apipb.RestoreRequest]) (*connect.Response[apipb.RestoreResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Backups.Restore is not implemented"))
+}
+
+// ConfigurationClient is a client for the holdline.api.v1.Configuration service.
+type ConfigurationClient interface {
+	Reload(context.Context, *connect.Request[apipb.ReloadRequest]) (*connect.Response[apipb.ReloadResponse], error)
+	Discover(context.Context, *connect.Request[apipb.DiscoverRequest]) (*connect.Response[apipb.DiscoverResponse], error)
+}
+
+// NewConfigurationClient constructs a client for the holdline.api.v1.Configuration service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewConfigurationClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ConfigurationClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	configurationMethods := apipb.File_api_proto.Services().ByName("Configuration").Methods()
+	return &configurationClient{
+		reload: connect.NewClient[apipb.ReloadRequest, apipb.ReloadResponse](
+			httpClient,
+			baseURL+ConfigurationReloadProcedure,
+			connect.WithSchema(configurationMethods.ByName("Reload")),
+			connect.WithClientOptions(opts...),
+		),
+		discover: connect.NewClient[apipb.DiscoverRequest, apipb.DiscoverResponse](
+			httpClient,
+			baseURL+ConfigurationDiscoverProcedure,
+			connect.WithSchema(configurationMethods.ByName("Discover")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// configurationClient implements ConfigurationClient.
+type configurationClient struct {
+	reload   *connect.Client[apipb.ReloadRequest, apipb.ReloadResponse]
+	discover *connect.Client[apipb.DiscoverRequest, apipb.DiscoverResponse]
+}
+
+// Reload calls holdline.api.v1.Configuration.Reload.
+func (c *configurationClient) Reload(ctx context.Context, req *connect.Request[apipb.ReloadRequest]) (*connect.Response[apipb.ReloadResponse], error) {
+	return c.reload.CallUnary(ctx, req)
+}
+
+// Discover calls holdline.api.v1.Configuration.Discover.
+func (c *configurationClient) Discover(ctx context.Context, req *connect.Request[apipb.DiscoverRequest]) (*connect.Response[apipb.DiscoverResponse], error) {
+	return c.discover.CallUnary(ctx, req)
+}
+
+// ConfigurationHandler is an implementation of the holdline.api.v1.Configuration service.
+type ConfigurationHandler interface {
+	Reload(context.Context, *connect.Request[apipb.ReloadRequest]) (*connect.Response[apipb.ReloadResponse], error)
+	Discover(context.Context, *connect.Request[apipb.DiscoverRequest]) (*connect.Response[apipb.DiscoverResponse], error)
+}
+
+// NewConfigurationHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewConfigurationHandler(svc ConfigurationHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	configurationMethods := apipb.File_api_proto.Services().ByName("Configuration").Methods()
+	configurationReloadHandler := connect.NewUnaryHandler(
+		ConfigurationReloadProcedure,
+		svc.Reload,
+		connect.WithSchema(configurationMethods.ByName("Reload")),
+		connect.WithHandlerOptions(opts...),
+	)
+	configurationDiscoverHandler := connect.NewUnaryHandler(
+		ConfigurationDiscoverProcedure,
+		svc.Discover,
+		connect.WithSchema(configurationMethods.ByName("Discover")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/holdline.api.v1.Configuration/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case ConfigurationReloadProcedure:
+			configurationReloadHandler.ServeHTTP(w, r)
+		case ConfigurationDiscoverProcedure:
+			configurationDiscoverHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedConfigurationHandler returns CodeUnimplemented from all methods.
+type UnimplementedConfigurationHandler struct{}
+
+func (UnimplementedConfigurationHandler) Reload(context.Context, *connect.Request[apipb.ReloadRequest]) (*connect.Response[apipb.ReloadResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Configuration.Reload is not implemented"))
+}
+
+func (UnimplementedConfigurationHandler) Discover(context.Context, *connect.Request[apipb.DiscoverRequest]) (*connect.Response[apipb.DiscoverResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Configuration.Discover is not implemented"))
 }
