@@ -3,6 +3,7 @@ package linkd
 import (
 	"context"
 	"io"
+	"os"
 
 	"github.com/holdline/holdline/linkd/internal/setup"
 )
@@ -22,8 +23,14 @@ func Init(ctx context.Context, o InitOptions, in io.Reader, out io.Writer) error
 // EditOptions are the flags of linkd edit.
 type EditOptions = setup.Changes
 
-// Edit changes a node's configuration file, and prints the next commands. A mistake in the options
-// is an ErrInitInput.
+// Edit changes a node's files, has the node reload them, and prints the next commands. A mistake in the
+// options is an ErrInitInput. A password may come from standard input.
 func Edit(ctx context.Context, o EditOptions, out io.Writer) error {
-	return setup.Edit(ctx, o, setup.NewSystem(nil, out))
+	return setup.Edit(ctx, o, setup.NewSystem(os.Stdin, out))
+}
+
+// RequestReload has the node that runs with a file read it again, and prints the result. An empty name
+// stands for the service's file.
+func RequestReload(ctx context.Context, file string, out io.Writer) error {
+	return setup.Reload(ctx, file, setup.NewSystem(nil, out))
 }

@@ -1,18 +1,14 @@
 package main
 
 import (
+	"slices"
+
 	"github.com/holdline/holdline/linkd"
 	"github.com/urfave/cli/v2"
 )
 
 func initCommand() *cli.Command {
 	var o linkd.InitOptions
-	text := func(to *string, name, usage string) cli.Flag {
-		return &cli.StringFlag{Name: name, Usage: usage, Destination: to}
-	}
-	list := func(to *string, name, usage string) cli.Flag {
-		return &cli.GenericFlag{Name: name, Usage: usage, Value: (*commaList)(to)}
-	}
 	return &cli.Command{
 		Name:  "init",
 		Usage: "generate the cluster secret and each node's configuration file",
@@ -25,44 +21,65 @@ func initCommand() *cli.Command {
 			"  linkd init --hosts east=10.1.0.1,west=10.2.0.1 --witness north=10.3.0.1 --asterisk 10.1.0.5\n" +
 			"  linkd init --from /etc/holdline/linkd.hcl --edges 10.0.1.12 --listeners csta,app\n" +
 			"  linkd init --from /etc/holdline/linkd.hcl --replace n2=10.0.0.9",
-		Flags: []cli.Flag{
-			list(&o.Hosts, "hosts", "run one voting node on each of these `HOSTS`"),
-			list(&o.Witness, "witness", "for two sites: run a node that only votes on this `HOST` at a third site"),
+		Flags: slices.Concat([]cli.Flag{
+			listFlag(&o.Hosts, "hosts", "run one voting node on each of these `HOSTS`"),
+			listFlag(&o.Witness, "witness", "for two sites: run a node that only votes on this `HOST` at a third site"),
 			&cli.IntFlag{Name: "nodes", Usage: "run `N` voting nodes on this host", DefaultText: "1", Destination: &o.Nodes},
-			list(&o.Edges, "edges", "run one edge node (non-voting, serves local clients) on each of these `HOSTS`"),
-			text(&o.From, "from", "add nodes to an existing cluster, given a node's configuration `FILE`"),
-			text(&o.Replace, "replace", "with --from: write the files for a voter's new host, given as `ID[=HOST]`"),
-			text(&o.Site, "site", "`NAME` of the site of the new nodes that name none"),
-			text(&o.Switch, "switch", "with --from: `NAME` of the switch for --listeners, if there are several"),
-			text(&o.Dir, "dir", "write to `DIR` (default: ./holdline; for root and nodes on this host /etc/holdline)"),
-			list(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface"),
-			list(&o.FreeSWITCH, "freeswitch", "`HOST[:PORT]` of FreeSWITCH's event socket"),
-			list(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, in order of priority"),
-			list(&o.BroadWorks, "broadworks", "`HOST[:PORT]` of each XSP; port 443 implies --tls"),
-			text(&o.User, "user", "login `NAME` at the switch (default for Asterisk: holdline)"),
-			text(&o.PasswordFile, "password-file", "`FILE` with the login's password, or - for stdin (default: HOLDLINE_PASSWORD_PBX or a prompt; generated for a new Asterisk user)"),
-			text(&o.LoginFile, "login-file", "`FILE` with the vendor's CSTA login data, instead of --user"),
-			&cli.BoolFlag{Name: "tls", Usage: "connect to the switch with TLS", DisableDefaultText: true, Destination: &o.TLS},
-			text(&o.CAFile, "tls-ca", "`FILE` with the CA of the switch's certificate"),
-			&cli.BoolFlag{Name: "probe", Usage: "connect to the switch without confirmation, to discover DNs or choose CSTA settings; --probe=false never connects", DisableDefaultText: true},
-			text(&o.Profile, "profile", "`NAME` of a CSTA switch's profile"),
-			text(&o.Standby, "standby", "`MODE` of the standby links: hot, warm or cold"),
-			list(&o.Context, "context", "dialplan `CONTEXT` for phones; on Asterisk it selects a tenant"),
-			text(&o.Domain, "domain", "SIP `DOMAIN` of a FreeSWITCH tenant, or that of BroadWorks user IDs (default: that of --user)"),
-			list(&o.DNs, "dns", "`NUMBERS` of phones, such as 1000-1099,2000"),
-			list(&o.Queues, "queues", "`NUMBERS` of ACD queues"),
-			list(&o.Clients, "clients", "`[NAME=]IP` or prefix of each CTI client (default: the edges)"),
-			list(&o.Listeners, "listeners", "the clients' `PROTOCOLS`: csta (default), cisco, app"),
-		},
+			listFlag(&o.Edges, "edges", "run one edge node (non-voting, serves local clients) on each of these `HOSTS`"),
+			textFlag(&o.From, "from", "add nodes to the cluster of the node that runs with this `FILE`"),
+			textFlag(&o.Replace, "replace", "with --from: write the files for a voter's new host, given as `ID[=HOST]`"),
+			textFlag(&o.Site, "site", "`NAME` of the site of the new nodes that name none"),
+			textFlag(&o.Switch, "switch", "with --from: `NAME` of the switch for --listeners, if there are several"),
+			textFlag(&o.Dir, "dir", "write to `DIR` (default: ./holdline; for root and nodes on this host /etc/holdline)"),
+		}, switchFlags(&o), []cli.Flag{
+			listFlag(&o.Clients, "clients", "`[NAME=]IP` or prefix of each CTI client (default: the edges)"),
+			listFlag(&o.Listeners, "listeners", "the clients' `PROTOCOLS`: csta (default), cisco, app"),
+		}),
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
-			if c.IsSet("probe") {
-				o.Probe = new(c.Bool("probe"))
-			}
+			o.Probe = probeFlag(c)
 			return linkd.Init(c.Context, o, c.App.Reader, c.App.Writer)
 		},
 	}
+}
+
+// switchFlags describe a switch, for linkd init and linkd edit.
+func switchFlags(o *linkd.InitOptions) []cli.Flag {
+	return []cli.Flag{
+		listFlag(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface"),
+		listFlag(&o.FreeSWITCH, "freeswitch", "`HOST[:PORT]` of FreeSWITCH's event socket"),
+		listFlag(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, in order of priority"),
+		listFlag(&o.BroadWorks, "broadworks", "`HOST[:PORT]` of each XSP; port 443 implies --tls"),
+		textFlag(&o.User, "user", "login `NAME` at the switch (default for Asterisk: holdline)"),
+		textFlag(&o.PasswordFile, "password-file", "`FILE` with the login's password, or - for stdin (default: HOLDLINE_PASSWORD_PBX, named after the switch, or a prompt; init generates one for a new Asterisk user)"),
+		textFlag(&o.LoginFile, "login-file", "`FILE` with the vendor's CSTA login data, instead of --user"),
+		&cli.BoolFlag{Name: "tls", Usage: "connect to the switch with TLS", DisableDefaultText: true, Destination: &o.TLS},
+		textFlag(&o.CAFile, "tls-ca", "`FILE` with the CA of the switch's certificate"),
+		&cli.BoolFlag{Name: "probe", Usage: "connect to the switch without confirmation, to discover DNs or choose CSTA settings; --probe=false never connects", DisableDefaultText: true},
+		textFlag(&o.Profile, "profile", "`NAME` of a CSTA switch's profile"),
+		textFlag(&o.Standby, "standby", "`MODE` of the standby links: hot, warm or cold"),
+		listFlag(&o.Context, "context", "dialplan `CONTEXT` for phones; on Asterisk it selects a tenant"),
+		textFlag(&o.Domain, "domain", "SIP `DOMAIN` of a FreeSWITCH tenant, or that of BroadWorks user IDs (default: that of --user)"),
+		listFlag(&o.DNs, "dns", "`NUMBERS` of phones, such as 1000-1099,2000"),
+		listFlag(&o.Queues, "queues", "`NUMBERS` of ACD queues"),
+	}
+}
+
+// probeFlag is the value of --probe; nil if it is absent.
+func probeFlag(c *cli.Context) *bool {
+	if !c.IsSet("probe") {
+		return nil
+	}
+	return new(c.Bool("probe"))
+}
+
+func textFlag(to *string, name, usage string) cli.Flag {
+	return &cli.StringFlag{Name: name, Usage: usage, Destination: to}
+}
+
+func listFlag(to *string, name, usage string) cli.Flag {
+	return &cli.GenericFlag{Name: name, Usage: usage, Value: (*commaList)(to)}
 }
 
 // commaList is a flag that collects its values if it is repeated.

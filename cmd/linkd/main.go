@@ -48,7 +48,7 @@ func app() *cli.App {
 		Writer:          os.Stdout,
 		ErrWriter:       journald.Wrap(os.Stderr, hclog.Warn),
 		Description:     "`linkd init` sets up a cluster for your switch, and `linkd dev` runs a demo.\nThe packages install the manual (docs/...) in /usr/share/doc/holdline.",
-		Commands:        []*cli.Command{initCommand(), editCommand(), runCommand(), checkCommand(), probeCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
+		Commands:        []*cli.Command{initCommand(), editCommand(), reloadCommand(), runCommand(), checkCommand(), probeCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
 		// What urfave/cli would print and exit with by itself is decided in main.
 		ExitErrHandler: func(*cli.Context, error) {},
 		OnUsageError:   usageError,
@@ -83,7 +83,7 @@ func runCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "run",
 		Usage: "run a node until SIGTERM or SIGINT",
-		Description: "A leader transfers leadership before it exits. SIGHUP reloads certificates and log_level.\n\n" +
+		Description: "A leader transfers leadership before it exits. SIGHUP reloads the file, as linkd reload does.\n\n" +
 			"Example:\n  linkd run --config /etc/holdline/linkd.hcl",
 		Flags: []cli.Flag{
 			configFlag(),

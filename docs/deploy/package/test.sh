@@ -45,6 +45,12 @@ documented() {
 		docs/getting-started/install.md docs/guides/{changes,upgrade,backup-restore}.md | grep . || fail "the manual has no commands under $1"
 }
 
+# shown prints one of the commands that changes.md shows with their output under a heading.
+shown() {
+	awk -v h="## $1" -v wanted="$2" '/^## /{in_it = $0 == h} in_it && sub(/^\$ /, "") && ++n == wanted' docs/guides/changes.md |
+		grep . || fail "the manual has no command $2 under $1"
+}
+
 boot() {
 	local host=$1
 	mkdir -p "$dir/$host"/{changed,work,root}
@@ -74,7 +80,7 @@ ssh() { on "n${2##*.}" <<<"cd; $3"; }
 
 # add_host runs a linkd init of the manual on n1, and then the command that installs the new node.
 add_host() {
-	{ echo 'cd; rm -rf holdline'; documented "$1" 1; } | on n1 | tee "$dir/init"
+	{ echo 'cd; rm -rf holdline'; documented "$1" 1 | sed -E 's/(east=)?10\.[12]\.0\.4/10.0.0.4/'; } | on n1 | tee "$dir/init"
 	eval "$(sed -n "s|^  scp -rp |scp -rp $dir/n1/root|p" "$dir/init")"
 }
 
@@ -187,10 +193,10 @@ recovered
 
 say "Add an application"
 for host in "${hosts[@]}"; do
-	documented "Add an application" 1 | on "$host"
+	shown "Add an application" 1 | on "$host"
 	until_ok
 done
-token=$(documented "Add an application" 2 | on n1)
+token=$(shown "Add an application" 2 | on n1)
 ip netns exec holdline-pbx curl --fail --silent --noproxy '*' -H "Authorization: Bearer $token" http://10.0.0.3:8480/v1/agents >/dev/null || fail "the application is not served"
 
 say "Add an edge"

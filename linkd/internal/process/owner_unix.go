@@ -43,3 +43,12 @@ func ActAsOwner(dir string, onlyIfSole bool, notes io.Writer) error {
 	fmt.Fprintf(notes, "linkd: running as %s, who owns %s\n", name, dir)
 	return nil
 }
+
+// FileOwner returns the user and the group of a file.
+func FileOwner(info os.FileInfo) (uid, gid int, known bool) {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return 0, 0, false
+	}
+	return int(stat.Uid), int(stat.Gid), true
+}

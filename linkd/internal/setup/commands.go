@@ -2,7 +2,6 @@ package setup
 
 import (
 	"context"
-	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -49,7 +48,7 @@ func (d *draft) printNext(ctx context.Context) {
 	if len(d.dns)+len(d.ranges) == 0 {
 		d.printf("\nThere are no DNs yet, so no calls are reported. Add them%s:\n", l.where())
 		if d.listsDNs() {
-			d.printf("  %s%s\n", d.sudo(!l.inPlace), shell(d.discoverCommand(first)...))
+			d.printf("  %s dn discover dns.csv\n", linkctl)
 		}
 		d.printf("  %s dn import dns.csv\n", linkctl)
 	}
@@ -67,21 +66,6 @@ func (d *draft) printNext(ctx context.Context) {
 	if d.hasAppClient() {
 		d.printf("Create the applications' token%s:\n  %s token create --role application %s\n", l.where(), linkctl, appClient)
 	}
-}
-
-func (d *draft) discoverCommand(n *node) []string {
-	prefix, login := "--ami", []string{"--user", d.User}
-	if d.protocol == freeswitch {
-		prefix, login = "--esl", []string{"--domain", d.Domain}
-	}
-	words := []string{"linkctl", "dn", "discover", "--switch", switchName, prefix, d.links[0], login[0], login[1], "--password-file", path.Join(n.runDir, switchName+".password")}
-	if d.TLS {
-		words = append(words, prefix+"-tls")
-	}
-	if d.CAFile != "" {
-		words = append(words, prefix+"-ca-file", path.Join(n.runDir, switchName+".tls_ca"))
-	}
-	return append(words, "dns.csv")
 }
 
 // printStart prints the commands that start the new nodes.

@@ -105,12 +105,11 @@ func (d *derivation) setNode(body *hclwrite.Body) {
 }
 
 func (d *derivation) setPeers(body *hclwrite.Body) {
-	for _, block := range body.Blocks() {
-		body.RemoveBlock(block)
-	}
+	var peers []config.Peer
 	for _, n := range d.layout.voters() {
-		set(body.AppendNewBlock("peer", []string{n.id}).Body(), "address", n.address())
+		peers = append(peers, config.Peer{ID: n.id, Address: n.address()})
 	}
+	putPeers(body, peers)
 }
 
 // bindHost replaces an address of the base configuration's host with the node's.

@@ -47,11 +47,15 @@ type draft struct {
 	*run
 	layout *layout
 
+	name      string // of the switch
 	protocol  string
 	links     []string        // addresses, the best first
 	linkSites []string        // the site of each link, or empty
 	settings  []probe.Setting // that the probe recommends
 	dialplan  probe.Dialplan  // of an Asterisk
+
+	// needsPassword: none may be generated, because each host would get another.
+	needsPassword bool
 
 	password  string
 	generated bool // password
@@ -69,7 +73,7 @@ func (d *draft) askSwitch(ctx context.Context) error {
 	var given string
 	for protocol, addresses := range map[string]string{asterisk: d.Asterisk, freeswitch: d.FreeSWITCH, csta: d.CSTA, broadworks: d.BroadWorks} {
 		if addresses != "" && given != "" {
-			return invalid("specify only one of --asterisk, --freeswitch, --csta and --broadworks; add more switches later with linkctl apply")
+			return invalid("specify only one of --asterisk, --freeswitch, --csta and --broadworks; add more switches later with linkd edit --add-switch")
 		} else if addresses != "" {
 			d.protocol, given = protocol, addresses
 		}
@@ -308,7 +312,7 @@ func (d *draft) connect(ctx context.Context) error {
 	case d.Probe != nil && !*d.Probe, d.Probe == nil && d.sys.Terminal == nil:
 		return nil
 	case d.Probe != nil && d.generated:
-		return invalid("--probe needs the user's password: %s", passwordSources)
+		return invalid("--probe needs the user's password: %s", d.passwordSources())
 	case d.Probe != nil:
 		return examine(ctx)
 	case d.generated:

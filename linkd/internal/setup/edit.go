@@ -5,9 +5,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -15,6 +14,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/textfile"
 )
 
@@ -25,70 +26,182 @@ type Changes struct {
 	Switch   string // of that listener; empty: the file's only one
 	Port     int    // of that listener; 0: the kind's usual one
 	Peer     string // ID=HOST[:PORT], another node's new address
+
+	AddSwitch string // name of the switch to add, which Seed describes
+	Password  string // name of the switch whose password is replaced with Seed's
+	Seed
 }
 
-// Edit changes a node's file, and keeps its comments. The previous text is saved beside it.
-func Edit(ctx context.Context, o Changes, sys *System) error {
-	if (o.Listener == "") == (o.Peer == "") {
-		return invalid("specify either --add-listener or --move-peer")
-	} else if o.Listener == "" && (o.Switch != "" || o.Port != 0) {
+func (o Changes) check() error {
+	tasks := slices.DeleteFunc([]string{cmp.Or(o.AddSwitch, o.Listener), o.Password, o.Peer}, func(flag string) bool { return flag == "" })
+	unused := o.Seed
+	if o.Password != "" {
+		unused.User, unused.PasswordFile, unused.LoginFile = "", "", ""
+	}
+	switch {
+	case len(tasks) != 1:
+		return invalid("specify either --add-listener, --add-switch, --set-password or --move-peer")
+	case o.Listener == "" && (o.Switch != "" || o.Port != 0):
 		return invalid("--switch and --port apply only with --add-listener")
-	}
-	path, err := filepath.Abs(cmp.Or(o.File, filepath.Join(sys.configDir, fileName)))
-	if err != nil {
-		return err
-	}
-	before, err := textfile.Read(path)
-	if err != nil {
-		return err
-	}
-	c, err := config.Parse(path, before)
-	if err != nil {
-		return err
-	}
-	var after []byte
-	if o.Peer != "" {
-		after, err = movePeer(before, c, o.Peer)
-	} else {
-		after, err = o.addListener(before, c)
-	}
-	if err != nil {
-		return err
-	}
-	r := &run{sys: sys}
-	if bytes.Equal(after, before) {
-		r.printf("%s already has that. Nothing was changed.\n", path)
+	case o.AddSwitch == "" && !reflect.ValueOf(unused).IsZero():
+		return invalid("the flags that describe a switch apply only with --add-switch")
+	case o.AddSwitch == "":
 		return nil
-	}
-	after = hclwrite.Format(after)
-	if c, err = config.Parse(path, after); err != nil {
-		return withoutPositions(err)
-	}
-	if err := rewrite(path, after); err != nil {
-		return err
-	}
-	r.printf("Changed %s. Its previous text is in %[1]s.old.\n", path)
-	if o.Listener != "" {
-		r.printNewListener(ctx, path, c, o.Listener)
+	case !isSiteName(o.AddSwitch):
+		return invalid("--add-switch is %q: a name has letters, digits, '.', '_' and '-'", o.AddSwitch)
+	case o.Switch != "":
+		return invalid("with --add-switch, the listener serves the new switch: omit --switch")
+	case o.Asterisk+o.FreeSWITCH+o.CSTA+o.BroadWorks == "":
+		return invalid("--add-switch needs --asterisk, --freeswitch, --csta or --broadworks")
 	}
 	return nil
 }
 
-func (o Changes) addListener(text []byte, c *config.Config) ([]byte, error) {
-	kinds, err := parseListeners(o.Listener)
+// editor is one execution of linkd edit. It writes nothing before commit.
+type editor struct {
+	*run
+	changes Changes
+	node    *api.Client
+	path    string
+	file    *config.Config // as it is on disk
+
+	before, text []byte
+	credentials  []file
+}
+
+// Edit changes a node's files, and has the node reload them. It keeps the comments, and saves the previous
+// text. If the node rejects the result, the files are restored.
+func Edit(ctx context.Context, o Changes, sys *System) (err error) {
+	if err := o.check(); err != nil {
+		return err
+	}
+	e := &editor{run: &run{Options: Options{Seed: o.Seed}, sys: sys}, changes: o}
+	if err := e.open(); err != nil {
+		return err
+	}
+	defer e.node.Close()
+	switch {
+	case o.AddSwitch+o.Password != "" && e.file.IsEdge():
+		return invalid("an edge opens no links: run this on the voters, and give the edge a listener with --add-listener and --switch")
+	case o.AddSwitch != "":
+		err = e.addSwitch(ctx)
+	case o.Password != "":
+		err = e.setPassword(ctx)
+	default:
+		err = e.editText(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if o.Listener != "" {
+		e.printListeners(ctx)
+	}
+	if len(e.file.Cluster.Peers) > 1 && !e.file.IsEdge() && o.Peer == "" {
+		e.printf("Every voter needs this command.\n")
+	}
+	return nil
+}
+
+func (e *editor) open() (err error) {
+	e.path, err = e.sys.filePath(e.changes.File)
+	if err != nil {
+		return err
+	}
+	e.before, err = textfile.Read(e.path)
+	if err != nil {
+		return err
+	}
+	e.text = e.before
+	e.file, err = config.Parse(e.path, e.text)
+	if err != nil {
+		return err
+	}
+	e.node, err = e.sys.connect(e.file)
+	return err
+}
+
+// editText moves a peer or adds a listener.
+func (e *editor) editText(ctx context.Context) (err error) {
+	if e.changes.Peer != "" {
+		e.text, err = movePeer(e.text, e.file, e.changes.Peer)
+	} else {
+		err = e.addListener(e.changes.Switch)
+	}
+	if err != nil {
+		return err
+	}
+	return e.commit(ctx)
+}
+
+// commit writes the files, and has the node reload them.
+func (e *editor) commit(ctx context.Context) error {
+	files, err := e.changedFiles()
+	if err != nil {
+		return err
+	}
+	written := &replacement{model: cmp.Or(e.file.Cluster.SecretFile, e.path)}
+	if !exists(written.model) {
+		written.model = e.path
+	}
+	for _, f := range files {
+		if err := written.write(f); err != nil {
+			return errors.Join(err, written.undo())
+		}
+	}
+	r, err := e.node.Reload(ctx, &apipb.ReloadRequest{File: e.path})
+	if len(r.GetErrors()) > 0 {
+		return errors.Join(rejection(r.Errors), written.undo())
+	}
+	if len(files) == 0 {
+		e.printf("%s already has that. Nothing was changed.\n", e.path)
+	}
+	e.printFiles(files)
+	if err != nil {
+		e.printf("The node has not reloaded (%v). The change takes effect when it starts:\n  %s\n", asNotRunning(err), e.restart(e.path, e.path+".log"))
+		return nil
+	}
+	if e.changes.AddSwitch != "" {
+		r.Ineffective = nil // the cluster gets the switch next
+	}
+	e.sys.printReload(e.file.Node.ID, r)
+	return nil
+}
+
+// changedFiles validates the new text, and returns the files in the order of writing.
+func (e *editor) changedFiles() ([]file, error) {
+	if bytes.Equal(e.text, e.before) {
+		return e.credentials, nil
+	}
+	text := hclwrite.Format(e.text)
+	c, err := config.Parse(e.path, text)
+	if err != nil {
+		return nil, withoutPositions(err)
+	}
+	e.file = c
+	previous, err := os.ReadFile(e.path) // in its own encoding
+	return append(e.credentials, file{e.path + ".old", previous}, file{e.path, text}), err
+}
+
+// addListener adds the listener that the flags request, if any.
+func (e *editor) addListener(sw string) error {
+	if e.changes.Listener == "" {
+		return nil
+	}
+	kinds, err := parseListeners(e.changes.Listener)
 	if err != nil || len(kinds) != 1 {
-		return nil, cmp.Or(err, invalid("--add-listener takes one of csta, cisco and app"))
+		return cmp.Or(err, invalid("--add-listener takes one of csta, cisco and app"))
 	}
 	// Nodes that share a host differ by one in each port.
-	own, ownPort := splitAddress(c.Node.RaftAdvertise)
+	own, ownPort := splitAddress(e.file.Node.RaftAdvertise)
 	l := kinds[0]
-	for _, p := range c.Cluster.Peers {
+	for _, p := range e.file.Cluster.Peers {
 		if host, port := splitAddress(p.Address); host == own && port < ownPort {
 			l.Port++
 		}
 	}
-	l.Port = cmp.Or(o.Port, l.Port)
-	return addListener(text, l, o.Switch)
+	l.Port = cmp.Or(e.changes.Port, l.Port)
+	e.text, err = addListener(e.text, l, sw)
+	return err
 }
 
 // parsePeer reads ID[=HOST[:PORT]] for another node than c's. What is omitted stays as it is in c.
@@ -128,41 +241,17 @@ func movePeer(text []byte, c *config.Config, flag string) ([]byte, error) {
 	return parsed.Bytes(), nil
 }
 
-// rewrite saves a copy of a file, and then overwrites it in place, so that it keeps its owner and mode.
-func rewrite(path string, content []byte) error {
-	old, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	if err := overwrite(path+".old", old); err != nil {
-		return fmt.Errorf("save the previous file: %w", err)
-	}
-	return overwrite(path, content)
-}
-
-func overwrite(path string, content []byte) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	return errors.Join(err, f.Sync(), f.Close())
-}
-
-func (r *run) printNewListener(ctx context.Context, path string, c *config.Config, kind string) {
-	r.printf("\nRestart the node. Its clients are disconnected meanwhile:\n  %s\n", r.restart(path, path+".log"))
-	if len(c.Cluster.Peers) > 1 && !c.IsEdge() {
-		r.printf("Do the same for the other nodes, one at a time. Wait for ok from linkctl status in between.\n")
+func (e *editor) printListeners(ctx context.Context) {
+	kind := e.changes.Listener
+	own, _ := splitAddress(e.file.Node.RaftAdvertise)
+	for _, l := range listenersOf(e.file) {
+		if l.kind == kind {
+			e.printf("Listener %s is at %s.\n", l.Name, l.addressOn(e.sys.hostFor(ctx, own, nil), 0))
+		}
 	}
 	identity := "--addresses IP"
 	if kind == app {
 		identity = "--token"
 	}
-	r.printf("\nAuthorise each new client once, on any node:\n  %s client add %s NAME\n", r.linkctl(c.Node.APISocket), identity)
-	own, _ := splitAddress(c.Node.RaftAdvertise)
-	for _, l := range listenersOf(c) {
-		if l.kind == kind {
-			r.printf("\nListener %s is at %s.\n", l.Name, l.addressOn(r.sys.hostFor(ctx, own, nil), 0))
-		}
-	}
+	e.printf("Authorise each new client once, on any node:\n  %s client add %s NAME\n", e.linkctl(e.file.Node.APISocket), identity)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/textfile"
 )
 
@@ -17,6 +18,8 @@ import (
 type extension struct {
 	*run
 	from    *config.Config
+	text    []byte          // of from
+	members []*apipb.Member // nil: the cluster has not responded
 	layout  *layout
 	clients []clients.Known // to be authorised
 }
@@ -24,7 +27,7 @@ type extension struct {
 func (r *run) extend(ctx context.Context) (err error) {
 	seed := r.Seed
 	if seed.Clients, seed.Listeners = "", ""; !reflect.ValueOf(seed).IsZero() {
-		return invalid("--from takes the switch from its file: specify only --hosts, --witness, --nodes, --edges, --replace, --site, --listeners, --switch, --clients and --dir")
+		return invalid("--from takes the switch from the cluster: specify only --hosts, --witness, --nodes, --edges, --replace, --site, --listeners, --switch, --clients and --dir")
 	}
 	e := &extension{run: r, clients: parseClients(r.Clients, nameByAddress)}
 	if e.from, err = config.Check(r.From); err != nil {
@@ -33,6 +36,15 @@ func (r *run) extend(ctx context.Context) (err error) {
 	if err := e.checkOptions(); err != nil {
 		return err
 	}
+	e.text, err = textfile.Read(r.From)
+	if err != nil {
+		return err
+	}
+	if err := e.refresh(ctx); err != nil {
+		return err
+	}
+	replaced, _, _ := strings.Cut(r.Replace, "=")
+	r.Site = cmp.Or(r.Site, e.siteOf(replaced))
 	if e.layout, err = newLayout(r.Options, r.sys, e.from); err != nil {
 		return err
 	}
@@ -40,7 +52,7 @@ func (r *run) extend(ctx context.Context) (err error) {
 	for _, sw := range e.from.Switches {
 		for _, link := range sw.Links {
 			if err := l.checkReachable(link.Address); err != nil && l.existing != nil {
-				return invalid("%v: change link %q in %s and in the output of linkctl export, run linkctl apply on that output, and try again", err, link.Name, r.From)
+				return invalid("%v: change link %q on the running node with linkctl links move %[2]s HOST:PORT, and try again", err, link.Name)
 			}
 		}
 	}
@@ -94,17 +106,15 @@ func (e *extension) checkOptions() error {
 // base is the existing node's file with the requested listeners. Edges and clients are useless
 // without one, so they get a CSTA listener by default.
 func (e *extension) base() ([]byte, error) {
-	text, err := textfile.Read(e.From)
-	if err != nil {
-		return nil, err
-	}
+	text := e.text
 	wanted := e.Listeners
 	if wanted == "" && e.Edges+e.Clients != "" && len(listenersOf(e.from)) == 0 {
 		wanted = csta
 	}
 	kinds, err := parseListeners(wanted)
 	for _, kind := range kinds {
-		if err == nil {
+		present := e.Switch == "" && slices.ContainsFunc(listenersOf(e.from), func(l placed) bool { return l.kind == kind.Kind })
+		if err == nil && !present {
 			text, err = addListener(text, kind, e.Switch)
 		}
 	}
@@ -116,6 +126,9 @@ func (e *extension) printNext(ctx context.Context) {
 	e.printf("\n")
 	e.printMissingCertificates(l)
 	if n := l.replaced; n != nil {
+		if n.site != "" {
+			e.printf("The new host of %s is at site %s.\n", n.id, n.site)
+		}
 		e.printf("Switch the old host of %s off, and do not start its node again.\n\n", n.id)
 	}
 	for _, sw := range e.from.Switches {

@@ -57,6 +57,7 @@ func (r *run) write(ctx context.Context, l *layout, base []byte, files []file) (
 	if err != nil {
 		return err
 	}
+	r.printf("\n")
 	r.printFiles(files)
 	for _, warning := range slices.Concat(warnings, l.siteWarnings(), l.certificateWarnings()) {
 		r.printf("Warning: %s\n", warning)
@@ -91,7 +92,6 @@ func (r *run) printFiles(files []file) {
 		}
 		names[dir] = append(names[dir], filepath.Base(f.path))
 	}
-	r.printf("\n")
 	for _, dir := range dirs {
 		slices.Sort(names[dir])
 		r.printf("Wrote %s: %s\n", dir, strings.Join(names[dir], ", "))

@@ -72,5 +72,5 @@ func TestFreeSWITCHWithoutProbePrintsTheDiscovery(t *testing.T) {
 	h := newHost(t)
 	t.Setenv(config.PasswordVariable(switchName), "secret")
 	h.must(Options{Seed: Seed{FreeSWITCH: "192.0.2.50", Domain: "acme.example"}})
-	contains(t, h.out.String(), "dn discover --switch pbx --esl 192.0.2.50:8021 --domain acme.example")
+	contains(t, h.out.String(), "linkd.sock dn discover dns.csv")
 }

@@ -3,12 +3,15 @@ package setup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 const threeHosts = "192.0.2.100,192.0.2.2,192.0.2.3"
@@ -130,6 +133,11 @@ func TestMistakesInLaterChangesChangeNothing(t *testing.T) {
 		`no peer "n9"`:         edit(Changes{Peer: "n9=192.0.2.9"}),
 		"an ID and an address": edit(Changes{Peer: "n2"}),
 		"192.0.2.3":            edit(Changes{Peer: "n2=192.0.2.3"}),
+		"no switch":            edit(Changes{Password: "west"}),
+		"needs its password":   edit(Changes{Password: "pbx"}),
+		"needs --asterisk":     edit(Changes{AddSwitch: "west"}),
+		"a name has":           edit(Changes{AddSwitch: "../west", Seed: lanAsterisk}),
+		"with --add-switch":    edit(Changes{Password: "pbx", Seed: lanAsterisk}),
 		"n1 itself":            from(Options{Replace: "n1=192.0.2.9"}),
 		"listed twice":         from(Options{Replace: "n2=192.0.2.3"}),
 		"cannot be combined":   from(Options{Replace: "n2", Edges: "192.0.2.9"}),
@@ -184,4 +192,67 @@ func TestSecondInitNamesEverythingInItsWay(t *testing.T) {
 		}
 	}
 	h.must(Options{Seed: localAsterisk})
+}
+
+func TestEdgeOfSeveralSwitchesInheritsTheirListeners(t *testing.T) {
+	h := newHost(t)
+	h.installed()
+	west := "switch \"west\" {\nlink \"w\" { address = \"192.0.2.6:1\" }\n}\n"
+	h.write("etc/linkd.hcl", h.files()["etc/linkd.hcl"]+west+listenerKinds[0].Block("desk", "west"))
+	h.must(Options{From: "etc/linkd.hcl", Edges: "192.0.2.9", Seed: Seed{Listeners: "csta"}})
+	contains(t, h.out.String(), "is used as it is", "csta_listener desk serves switch west")
+}
+
+func TestPasswordGetsAPrivateFileOfItsOwn(t *testing.T) {
+	for name, block := range map[string]string{
+		"none so far": `asterisk { user = "cti" }`,
+		"shared":      "asterisk {\nuser = \"cti\"\npassword_file = \"DIR/etc/pbx.password\"\n}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHost(t)
+			h.installed()
+			before := h.files()
+			west := "switch \"west\" {\nprotocol = \"asterisk\"\n" + block + "\nlink \"w\" { address = \"192.0.2.6:1\" }\n}"
+			h.write("etc/linkd.hcl", before["etc/linkd.hcl"]+strings.Replace(west, "DIR", h.dir, 1))
+			h.In = strings.NewReader("new; \"password\"\r\n")
+			if err := Edit(t.Context(), Changes{Password: "west", Seed: Seed{PasswordFile: "-"}}, h.System); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := h.load("etc/linkd.hcl").Password("west"); got != `new; "password"` || h.files()["etc/pbx.password"] != before["etc/pbx.password"] {
+				t.Errorf("west has password %q (%v), or that of pbx has changed", got, err)
+			}
+			if info, err := os.Stat("etc/west.password"); err != nil || info.Mode().Perm()&0o027 != 0 {
+				t.Errorf("the password file: %v, %v", info, err)
+			}
+		})
+	}
+}
+
+func TestCSTALoginIsReplacedInItsProfilesFormat(t *testing.T) {
+	h := newHost(t)
+	h.In = strings.NewReader("old")
+	h.must(Options{Seed: Seed{CSTA: "127.0.0.1:4721", Profile: "avaya-aes", User: "cti", PasswordFile: "-", DNs: "1000"}})
+	h.In = strings.NewReader("a&b")
+	if err := Edit(t.Context(), Changes{File: "holdline/linkd.hcl", Password: "pbx", Seed: Seed{User: "cti", PasswordFile: "-"}}, h.System); err != nil {
+		t.Fatal(err)
+	}
+	contains(t, h.files()["holdline/pbx.login"], "<a:password>a&amp;b</a:password>")
+}
+
+func TestPeersFollowTheClusterWithoutLosingAVoter(t *testing.T) {
+	h := newHost(t)
+	h.installed()
+	c := h.load("etc/linkd.hcl")
+	for voters, want := range map[string]string{
+		"n3 n1 n4": "[{n1 192.0.2.100:7400} {n3 n3:1} {n4 n4:1}]",
+		"n1 n3":    "[{n1 192.0.2.100:7400} {n2 192.0.2.2:7400} {n3 n3:1}]",
+	} {
+		members := []*apipb.Member{{Id: "edge", Address: "edge:1"}}
+		for _, id := range list(voters) {
+			members = append(members, &apipb.Member{Id: id, Address: id + ":1", Voter: true})
+		}
+		if got := fmt.Sprint(currentPeers(c, members)); got != want {
+			t.Errorf("voters %s: got %s, want %s", voters, got, want)
+		}
+	}
 }

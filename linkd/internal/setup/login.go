@@ -16,10 +16,7 @@ import (
 	"github.com/holdline/holdline/transport/textfile"
 )
 
-const (
-	passwordSources = "specify --password-file, or set HOLDLINE_PASSWORD_PBX"
-	maxPassword     = 1024 // bytes
-)
+const maxPassword = 1024 // bytes
 
 // xmlLogins are the profiles' formats of applicationSpecificInfo.
 var xmlLogins = map[string]string{
@@ -96,7 +93,7 @@ func (d *draft) askLoginFormat(ctx context.Context) error {
 			return err
 		}
 		if xmlLogins[name] == "" && !d.profileIsBER() {
-			return invalid("the format of this switch's login is unknown: choose a profile that defines one, or run linkd init with --login-file (docs/guides/switch-login.md)")
+			return invalid("the format of this switch's login is unknown: choose a profile that defines one, or use --login-file (docs/guides/switch-login.md)")
 		}
 		if d.profileIsBER() && strings.Contains(d.User, ":") {
 			return invalid("with BER, a user name cannot contain a colon")
@@ -109,8 +106,12 @@ func (d *draft) profileIsBER() bool {
 	return profile.Of(profile.Name(d.Profile)).Settings["encoding"] == "ber"
 }
 
+func (d *draft) passwordSources() string {
+	return "specify --password-file, or set " + config.PasswordVariable(d.name)
+}
+
 func (d *draft) obtainPassword(ctx context.Context) (err error) {
-	switch text := os.Getenv(config.PasswordVariable(switchName)); {
+	switch text := os.Getenv(config.PasswordVariable(d.name)); {
 	case d.PasswordFile == "-":
 		data, err := interruptible(ctx, func() ([]byte, error) { return io.ReadAll(io.LimitReader(d.sys.In, 2*maxPassword)) })
 		if err != nil {
@@ -124,16 +125,18 @@ func (d *draft) obtainPassword(ctx context.Context) (err error) {
 		return d.setPassword(text)
 	case text != "":
 		return d.setPassword(text)
-	case d.sys.Terminal != nil && d.protocol == asterisk:
+	case d.sys.Terminal != nil && d.protocol == asterisk && !d.needsPassword:
 		err = d.askPassword(ctx, "AMI secret (empty: generate one for a new user)")
 	case d.sys.Terminal != nil:
 		for err == nil && d.password == "" {
 			err = d.askPassword(ctx, "Password")
 		}
+	case d.needsPassword:
+		return invalid("switch %s needs its password: %s", d.name, d.passwordSources())
 	case d.protocol == freeswitch:
-		return invalid("the event socket needs its password: %s", passwordSources)
+		return invalid("the event socket needs its password: %s", d.passwordSources())
 	case d.protocol != asterisk:
-		return invalid("user %s needs a password: %s", d.User, passwordSources)
+		return invalid("user %s needs a password: %s", d.User, d.passwordSources())
 	}
 	if err == nil && d.password == "" {
 		d.password, d.generated = rand.Text(), true

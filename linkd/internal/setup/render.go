@@ -39,7 +39,7 @@ func (d *draft) render() ([]byte, error) {
 	}
 	var links []config.Link
 	for i, address := range d.links {
-		links = append(links, config.Link{Name: fmt.Sprint(switchName, "-", i+1), Address: address, Site: d.linkSites[i], Priority: len(d.links) - i})
+		links = append(links, config.Link{Name: fmt.Sprint(d.name, "-", i+1), Address: address, Site: d.linkSites[i], Priority: len(d.links) - i})
 	}
 	context, domain := d.Context, d.Domain
 	switch d.protocol {
@@ -58,7 +58,7 @@ func (d *draft) render() ([]byte, error) {
 	err = t.Execute(&text, map[string]any{
 		"DataDir": serviceData, "SecretFile": secretFile, "Listeners": d.listeners, "Clients": d.clients,
 		"AppClient": appClient, "HasAppClient": d.hasAppClient(),
-		"Protocol": d.protocol, "Settings": d.switchSettings(), "TLS": d.TLS, "CAFile": d.CAFile,
+		"Name": d.name, "Protocol": d.protocol, "Settings": d.switchSettings(), "TLS": d.TLS, "CAFile": d.CAFile,
 		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": domain,
 		"Links": links, "Ranges": d.ranges, "DNs": d.dns, "Dialplan": d.dialplan,
 	})

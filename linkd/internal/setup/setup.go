@@ -91,7 +91,7 @@ func (r *run) create(ctx context.Context) error {
 	if err := cmp.Or(l.checkServiceUnused(r.sys), r.checkUnused(l)); err != nil {
 		return err
 	}
-	d := &draft{run: r, layout: l}
+	d := &draft{run: r, layout: l, name: switchName}
 	for _, step := range []func(context.Context) error{d.askSwitch, d.askLogin, d.askClients, d.examine, d.askDomain} {
 		if err := step(ctx); err != nil {
 			return err

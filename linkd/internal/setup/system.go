@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/holdline/holdline/transport/api"
 )
 
 // The package's service uses these on every host.
@@ -27,7 +29,8 @@ const (
 type System struct {
 	In       io.Reader
 	Out      io.Writer
-	Terminal Terminal // nil: no questions are asked
+	Terminal Terminal   // nil: no questions are asked
+	Sockets  api.Dialer // reaches the sockets of running nodes; nil: the operating system
 
 	dial   func(ctx context.Context, address string) (net.Conn, error)
 	lookup func(ctx context.Context, host string) []netip.Addr
