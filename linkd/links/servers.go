@@ -94,7 +94,7 @@ func (l *link) provisionServer(ctx context.Context, s *link, stored *fsm.Link) *
 	if s == nil {
 		s = newLink(l.m, stored.Name)
 		s.isServer = true
-		defer l.m.wg.Go(func() { s.run(ctx) })
+		defer l.m.wg.Go(func() { s.run(ctx) }) // once it has its configuration
 	}
 	c := l.config.Load()
 	s.configure(c.sw, stored, c.siblings)

@@ -179,11 +179,13 @@ func TestSurvivingServerLosesNoEventWithTheOtherSite(t *testing.T) {
 	withPair(t, func(t *testing.T, p pair) {
 		east, west := p.talk(p.east, "1900"), p.talk(p.west, "1901")
 		p.nodes["n1"].kill()
+		p.on(p.east, switchsim.Move{Action: "hold", Device: "1900"})
 		p.crash(p.east, time.Hour)
 		p.on(p.west, switchsim.Move{Action: "hold", Device: "1901"})
 		p.nodes["n2"].lead()
 		p.await(5*time.Second, "failover", servedBy("n2"))
 		p.wantCalls(map[uint64]string{east: "l1", west: "l2"})
+		phones{p.rig}.want(east, "+19005551900 connected, 1900 hold")
 		phones{p.rig}.want(west, "+19005551901 connected, 1901 hold")
 		p.allInLine()
 		time.Sleep(35 * time.Second)
@@ -248,8 +250,15 @@ func TestReturningServerGetsTheLastAgentRequest(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		set("1001", "notReady")
 		set("1002", "loggedOff")
+		before := p.state().Feed().Last()
 		p.editLink("l2", func(l *fsmpb.Link) { l.Disabled = false })
 		time.Sleep(5 * time.Second)
+		_ = p.state().Feed().After(before, func(r *fsm.Record) bool {
+			if r.GetAgent() != nil {
+				t.Errorf("the return has caused %v", r.GetAgent())
+			}
+			return true
+		})
 		for device, want := range map[string]fsmpb.AgentState{"1000": fsmpb.AgentState_AGENT_NOT_READY, "1001": fsmpb.AgentState_AGENT_NOT_READY, "1002": 0} {
 			d, _ := p.state().Device("sw", device)
 			if len(d.Views) != 2 || d.Views[0].Agent.GetState() != want || d.Views[1].Agent.GetState() != want {

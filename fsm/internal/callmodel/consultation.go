@@ -37,7 +37,7 @@ func (d *draft) primaryCall(dev *fsmpb.Device) (from *fsmpb.Call) {
 		return c
 	}
 	var best *fsmpb.Connection
-	for _, id := range dev.Calls {
+	for _, id := range d.CallsBeside(dev, d.c) {
 		c := d.Calls.At(id)
 		x := state.ConnOf(c, dev.Id)
 		if id == d.c.Id || x == nil || inProgress(x) || !MayInheritFrom(d.Data, dev, c) {
@@ -59,7 +59,7 @@ func MayInheritFrom(s *state.Data, d *fsmpb.Device, c *fsmpb.Call) bool {
 	switch {
 	case s.Level < state.LevelVerifiedInheritance:
 		return true
-	case isCSTA && hasOnlyVoidIDs(c), hasRivalHold(s, d, c), s.OnLostServer(c):
+	case isCSTA && hasOnlyVoidIDs(c), hasRivalHold(s, d, c):
 		return false
 	case d.EventsLost, isCSTA && s.Wanted(d) && !s.Reported(d):
 		return wasJustHeld(s, d, c)
@@ -79,7 +79,7 @@ func hasOnlyVoidIDs(c *fsmpb.Call) bool {
 // this one. Facts that have waited are applied in one instant, and a snapshot shows no order at all.
 func hasRivalHold(s *state.Data, d *fsmpb.Device, c *fsmpb.Call) bool {
 	own := state.ConnOf(c, d.Id)
-	return slices.ContainsFunc(d.Calls, func(id uint64) bool {
+	return slices.ContainsFunc(s.CallsBeside(d, c), func(id uint64) bool {
 		x := state.ConnOf(s.Calls.At(id), d.Id)
 		return id != c.Id && x.GetState() == fsmpb.ConnectionState_HOLD && x.SinceMs == own.SinceMs && x.Ordinal >= own.Ordinal
 	})

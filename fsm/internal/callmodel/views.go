@@ -102,8 +102,7 @@ func (t *Devices) CombineAllViews(sw string) {
 
 // combineViews brings a device to the state of its reachable servers' views. Without any, it stays as it is.
 func (t *Devices) combineViews(d *fsmpb.Device, reconstructed bool) *fsmpb.Device {
-	sw := t.Switches.At(d.Switch)
-	views := slices.DeleteFunc(slices.Clone(d.Views), func(v *fsmpb.ServerView) bool { return !state.ServerNamed(sw, v.Server).GetReachable() })
+	views := countedViews(t.Switches.At(d.Switch), d)
 	if len(views) == 0 {
 		return d
 	}
@@ -134,6 +133,25 @@ func (t *Devices) combineViews(d *fsmpb.Device, reconstructed bool) *fsmpb.Devic
 		t.emitAgent(d.Switch, ch)
 	}
 	return next
+}
+
+// countedViews returns the views of the reachable servers. That of a returning server waits until the agent's
+// requests have been repeated there, or a paused agent would be ready for a moment.
+func countedViews(sw *fsmpb.Switch, d *fsmpb.Device) []*fsmpb.ServerView {
+	var counted, returning []*fsmpb.ServerView
+	for _, v := range d.Views {
+		switch s := state.ServerNamed(sw, v.Server); {
+		case !s.GetReachable():
+		case s.LostMs != 0 && len(d.AgentRequests) > 0:
+			returning = append(returning, v)
+		default:
+			counted = append(counted, v)
+		}
+	}
+	if len(counted) == 0 {
+		return returning
+	}
+	return counted
 }
 
 // combinedService is in service if any view is.

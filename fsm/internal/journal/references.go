@@ -49,7 +49,7 @@ func (r record) noteReferences(ch *fsmpb.CallChange) {
 func (r record) heldBy(device string) (call uint64) {
 	d, _ := r.s.DeviceByID(r.Switch, device)
 	var sinceMS int64
-	for _, id := range d.GetCalls() {
+	for _, id := range r.s.CallsBeside(d, r.s.Calls.At(r.Id)) {
 		c := r.s.Calls.At(id)
 		x := state.ConnOf(c, device)
 		if id != r.Id && x.GetState() == fsmpb.ConnectionState_HOLD && x.SinceMs >= sinceMS && callmodel.MayInheritFrom(r.s, d, c) {

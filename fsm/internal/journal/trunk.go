@@ -62,6 +62,7 @@ func (t *Journals) linkAcrossTrunk(r record) {
 	switch {
 	case len(r.Dialogs) == 0:
 		return
+	case r.Into == 0 && t.Tombstones.At(r.Id).GetLingered(): // its end was not seen, and the other call may go on
 	case r.Into == 0:
 		t.takeLegs(r)
 		t.joinOrigin(r)
@@ -71,11 +72,8 @@ func (t *Journals) linkAcrossTrunk(r record) {
 	r.Dialogs = nil
 }
 
-// takeLegs links the live legs of an origin that ends. If that end was not seen, a leg may well go on.
+// takeLegs links the live legs of an origin that ends.
 func (t *Journals) takeLegs(origin record) {
-	if t.Tombstones.At(origin.Id).GetLingered() {
-		return
-	}
 	for _, d := range origin.Dialogs {
 		if !d.Outgoing {
 			continue
@@ -118,8 +116,9 @@ func (r record) takeLeg(leg record, trunk string) {
 	leg.endVisits()
 	r.takeVisits(leg)
 	r.takeReferences(leg.CallRecord)
-	r.Queue, r.Gap = cmp.Or(leg.Queue, r.Queue), r.Gap || leg.Gap
-	if r.Direction == fsmpb.CallRecord_OUTBOUND && r.AnsweredBy == trunk && leg.party(leg.AnsweredBy).GetDn() {
+	r.Queue, r.Gap, r.Offered = cmp.Or(leg.Queue, r.Queue), r.Gap || leg.Gap, r.Offered || leg.Offered
+	reachedDN := slices.ContainsFunc(leg.Parties, (*fsmpb.CallParty).GetDn)
+	if r.Direction == fsmpb.CallRecord_OUTBOUND && cmp.Or(r.AnsweredBy, trunk) == trunk && reachedDN {
 		r.Direction = fsmpb.CallRecord_INTERNAL
 	}
 	if r.AnsweredBy == trunk { // which may only have been the other server's menu or queue

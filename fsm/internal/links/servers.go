@@ -34,6 +34,9 @@ func (t *Links) editServer(sw, link string, change func(*fsmpb.Server)) {
 
 func (t *Links) setReachable(sw, link string, reachable bool) {
 	t.editServer(sw, link, func(s *fsmpb.Server) {
+		if s.Reachable && !reachable {
+			s.LostMs = cmp.Or(t.ReceivedMS, t.SteadyMS(t.TimeMS))
+		}
 		if s.Reachable != reachable {
 			s.Reachable, s.SinceMs = reachable, t.TimeMS
 		}
@@ -55,8 +58,7 @@ func (t *Links) ServerReport(src *callmodel.Source, r *fsmpb.ServerReport) {
 		if state.ServerNamed(t.Switches.At(sw), link).GetGap() {
 			src.EmitGap("the events of server "+link+" had a gap", "")
 		}
-		t.editServer(sw, link, func(s *fsmpb.Server) { s.Gap, s.Behind = false, false })
-		return
+		t.editServer(sw, link, func(s *fsmpb.Server) { s.Gap, s.Behind, s.LostMs = false, false, 0 })
 	case fsmpb.ServerReport_JOINED:
 		t.joinServer(sw, link, r)
 	case fsmpb.ServerReport_LOST:

@@ -63,3 +63,12 @@ func (s *Data) OnLostServer(c *fsmpb.Call) bool {
 	server := s.ServerOf(c)
 	return server != "" && !ServerNamed(s.Switches.At(c.Switch), server).Reachable
 }
+
+// CallsBeside returns a device's calls on the server of c. Only those can be joined with it. Either may be nil.
+func (s *Data) CallsBeside(d *fsmpb.Device, c *fsmpb.Call) []uint64 {
+	server := s.ServerOf(c)
+	if server == "" {
+		return d.GetCalls()
+	}
+	return slices.DeleteFunc(slices.Clone(d.GetCalls()), func(id uint64) bool { return s.ServerOf(s.Calls.At(id)) != server })
+}

@@ -117,6 +117,8 @@ func (l *Layout) gapRemedy(sw *Switch, loss Loss) string {
 	}
 	incomplete := slices.IndexFunc(sw.Standbys, func(c Connection) bool { return c.Uncovered > 0 && loss.spares(c) })
 	switch {
+	case len(links) == 0 && sw.SeparateServers && loss.Kind == LinkLoss:
+		return "enable or add the link of another server"
 	case len(links) == 0 && loss.Kind == SiteLoss:
 		return "add a link at another site"
 	case len(links) == 0:

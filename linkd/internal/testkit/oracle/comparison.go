@@ -93,7 +93,18 @@ func (c *Comparison) Compare(t Tolerance) Outcome {
 			r.Difference = describeDifference(s, nil, missing, 0)
 		}
 	}
+	r.compareAgents()
 	return r.Outcome
+}
+
+// compareAgents compares the final states under Transcript.PerCall. A passing state may have reached only one side.
+func (r *round) compareAgents() {
+	for _, name := range slices.Sorted(maps.Keys(r.tested.agents)) {
+		got, want := r.tested.agents[name], r.control.agents[name]
+		if want != "" && got != want && r.GapFrom.IsZero() {
+			r.Difference = cmp.Or(r.Difference, fmt.Sprintf("stream %q ends with %s, and on the control node with %s", name, got, want))
+		}
+	}
 }
 
 // round is one call of Compare.

@@ -42,6 +42,9 @@ type Transcript struct {
 	IDsPerLink bool
 	// FollowsCalls means that the switch reports the end of a call that has left all DNs.
 	FollowsCalls bool
+	// PerCall means that the switch has several servers, whose events have no common order. Each call is then a
+	// stream of its own, and only the last message about an agent counts.
+	PerCall bool
 
 	mu      sync.Mutex
 	streams map[Stream][]receipt // since the last Clear
@@ -50,7 +53,8 @@ type Transcript struct {
 	notices int
 	seen    map[string]bool // call IDs; true if the call began before the last Restart
 
-	unobserved map[string]bool // an application's calls that no DN is in
+	agents     map[string]string // with PerCall: the last message of each stream without calls
+	unobserved map[string]bool   // an application's calls that no DN is in
 }
 
 // Add notes a message that has arrived on a connection. Connections have rising numbers.
@@ -59,12 +63,21 @@ func (t *Transcript) Add(connection int, m Message) {
 	defer t.mu.Unlock()
 	if t.seen == nil {
 		t.seen, t.streams = map[string]bool{}, map[Stream][]receipt{}
+		t.agents = map[string]string{}
 	}
 	now := time.Now()
 	if len(t.spans) == 0 || t.spans[len(t.spans)-1].connection != connection {
 		t.spans = append(t.spans, span{connection: connection, first: now})
 	}
 	t.spans[len(t.spans)-1].last = now
+	switch {
+	case !t.PerCall || m.Stream.Name == SwitchStream:
+	case len(m.Calls) == 0:
+		t.agents[m.Stream.Name] = m.Text
+		return
+	case m.Stream.Call == "":
+		m.Stream.Call = m.Calls[0]
+	}
 	old := slices.ContainsFunc(m.Calls, func(id string) bool { return t.seen[id] })
 	for _, id := range m.Calls {
 		t.seen[id] = old
@@ -116,6 +129,7 @@ func (t *Transcript) Restart() {
 	t.Clear()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	clear(t.agents)
 	for id := range t.seen {
 		t.seen[id] = true
 	}

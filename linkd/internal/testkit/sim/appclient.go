@@ -331,8 +331,8 @@ func (a *appClient) liveCallsDiffer() string {
 
 // callsWithoutStations counts the switch's calls that no station is in.
 func (d *domain) callsWithoutStations() (n int) {
-	d.pbx.Locked(func() {
-		for _, c := range d.pbx.Model.Calls.All() {
+	d.eachModel(func(m *model.Model) {
+		for _, c := range m.Calls.All() {
 			if !slices.ContainsFunc(c.Conns, func(x *model.Connection) bool { return slices.Contains(d.devices, x.Device) }) {
 				n++
 			}

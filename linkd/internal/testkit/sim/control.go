@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing/synctest"
 	"time"
 
@@ -39,6 +40,7 @@ const (
 type control struct {
 	w        *world
 	machine  *machine
+	node     atomic.Pointer[node.Node]
 	settings strings.Builder // the blocks for its clients
 	clients  []func(context.Context)
 	// counterparts are the transcripts of its clients, by kind.
@@ -83,8 +85,9 @@ func (c *control) observe(o *observed, kind string, add func(*streams.Transcript
 	if c == nil {
 		return
 	}
+	o.PerCall = c.w.o.has(Servers)
 	if c.counterparts[kind] == nil {
-		c.counterparts[kind] = new(streams.Transcript)
+		c.counterparts[kind] = &streams.Transcript{PerCall: o.PerCall}
 		settings, run := add(c.counterparts[kind])
 		c.settings.WriteString(settings)
 		c.clients = append(c.clients, run)
@@ -122,7 +125,7 @@ func (o *observed) tap(next func(string, int, []byte)) func(string, int, []byte)
 
 func (c *control) start(ctx context.Context, running *sync.WaitGroup) error {
 	w, m := c.w, c.machine
-	own := fmt.Sprintf("\nlink \"control\" { address = %q }", w.linkAddress(w.o.links()))
+	own := w.controlLinks()
 	if w.o.Protocol == BroadWorks { // a second channel set of one application would end the first
 		own += "\napplication = \"control\""
 	}
@@ -140,7 +143,7 @@ func (c *control) start(ctx context.Context, running *sync.WaitGroup) error {
 		defer context.AfterFunc(ctx, p.kill)()
 		err := linkd.RunOn(life, host.Host{Listen: p.stack.listen, Dial: p.stack.dial, Clock: w.trueClock, Simulation: &host.Simulation{
 			Disk:    func(o *store.Options) { o.SegmentBytes = segmentBytes },
-			Started: func(*node.Node) {},
+			Started: c.node.Store,
 			Exit:    func(err error) { w.fail("the control node exited: %v", err) },
 		}}, parsed, log, linkd.Reload{}, linkd.Faults{})
 		if ctx.Err() == nil {
@@ -210,7 +213,7 @@ func (c *control) disagreement(want *expectation) string {
 			return o.name + ": " + outcome.Difference
 		}
 	}
-	return ""
+	return c.agentsDisagreement()
 }
 
 // check ends an episode without a disagreement, and starts the next. want is nil after the start.
@@ -253,9 +256,9 @@ func (c *control) check(want *expectation) {
 // first clears all calls.
 func (c *control) restart() {
 	w := c.w
-	w.pbx.Locked(func() {
-		for _, call := range w.pbx.Model.Calls.All() {
-			_, _ = w.pbx.Model.Do(model.Move{Action: "clearcall", Call: call.ID.String()}) // it may have ended with another
+	w.eachModel(func(m *model.Model) {
+		for _, call := range m.Calls.All() {
+			_, _ = m.Do(model.Move{Action: "clearcall", Call: call.ID.String()}) // it may have ended with another
 		}
 	})
 	time.Sleep(w.lag + 2*step)

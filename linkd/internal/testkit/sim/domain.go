@@ -43,6 +43,7 @@ type domain struct {
 	number    int // from 0
 	protocol  *protocol
 	pbx       *switchsim.Switch
+	servers   []*switchsim.Switch // pbx, and with the trait Servers a second one
 	client    *tserver.TServer
 	judge     judge
 	devices   []string      // the agents' stations, then those of dialogues
@@ -137,7 +138,7 @@ func (d *domain) makeSwitch() (err error) {
 		if err != nil {
 			return err
 		}
-		if ports = append(ports, port); link == d.o.links() {
+		if ports = append(ports, port); link >= d.o.links() {
 			o.CSTA.ExemptLink = link + 1
 		} else {
 			d.links += fmt.Sprintf("\nlink %q {\naddress = %q\n%s}", d.linkName(link), d.linkAddress(link), d.linkPlace(link))
@@ -146,16 +147,17 @@ func (d *domain) makeSwitch() (err error) {
 	if d.o.Switch != nil {
 		d.o.Switch(&o)
 	}
-	if err = d.protocol.setUp(d, o, ports); err == nil {
-		d.pbx.Locked(d.pbx.Model.Pause) // until the client has its monitors
+	if err := d.makeServers(o, ports); err != nil {
+		return err
 	}
-	return err
+	d.eachModel((*model.Model).Pause) // until the client has its monitors
+	return nil
 }
 
-// ports counts the switch's links. The control node has the last one to itself.
+// ports counts the switch's links. The control node has the last one of each server to itself.
 func (d *domain) ports() int {
 	if d.o.hasControl() {
-		return d.o.links() + 1
+		return d.o.links() + d.o.servers()
 	}
 	return d.o.links()
 }
@@ -199,7 +201,9 @@ func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
 	if d.observed.name, d.observed.connection = d.client.Name(), d.client.Link; d.o.hasControl() {
 		d.w.control.observeTServer(&d.observed, d.monitored, false)
 	}
-	running.Go(func() { _ = d.pbx.Run(ctx) }) // it fails only with an HTTP server
+	for _, s := range d.servers {
+		running.Go(func() { _ = s.Run(ctx) }) // it fails only with an HTTP server
+	}
 	running.Go(func() { d.client.Run(ctx) })
 	running.Go(func() { d.sendRequests(ctx) })
 	if d.o.has(Regulars) {
@@ -218,14 +222,14 @@ func (d *domain) paused() (yes bool) {
 // switchSeq grows with every change at any switch.
 func (w *world) switchSeq() (seq uint64) {
 	for _, d := range w.domains {
-		d.pbx.Locked(func() { seq += d.pbx.Model.Seq })
+		d.eachModel(func(m *model.Model) { seq += m.Seq })
 	}
 	return seq
 }
 
 // connections lists the stations' connections at the switch.
 func (d *domain) connections() (all []string) {
-	for _, p := range d.protocol.truth(d.pbx) {
+	for _, p := range ofAllServers(d, d.protocol.truth) {
 		if slices.Contains(d.devices, p.Device) {
 			all = append(all, fmt.Sprint(p.Device, " ", p.State))
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
 const (
@@ -42,6 +43,8 @@ func (w *world) episode(e Episode) {
 	for _, f := range e {
 		want.targets = append(want.targets, target(f.Node).ip)
 	}
+	want.lostServers = w.lostServers(e, target)
+	defer w.watchSparedServers(want)()
 	for _, d := range w.domains {
 		d.standbys = d.healthyStandbys(e, target)
 	}
@@ -96,7 +99,7 @@ func (w *world) missed(k Kind) {
 // is in flight, and checks. want is nil after the start.
 func (w *world) settle(want *expectation) {
 	for _, d := range w.domains {
-		defer d.pbx.Locked(d.pbx.Model.Resume)
+		defer d.eachModel((*model.Model).Resume)
 	}
 	began := time.Now()
 	whole, quiet, seq, lacks := began, began, uint64(0), "the switch is never quiet"
@@ -114,7 +117,7 @@ func (w *world) settle(want *expectation) {
 		}
 		if paused.IsZero() {
 			for _, d := range w.domains {
-				d.pbx.Locked(d.pbx.Model.Pause)
+				d.eachModel((*model.Model).Pause)
 			}
 			paused = time.Now()
 		}
@@ -243,8 +246,10 @@ func (d *domain) unserved(leader *machine) string {
 		return "the active link lacks monitors"
 	case d.client.WaitReady(now) != nil:
 		return "the client lacks monitors"
-	case len(d.protocol.standbys(d)) < monitoring:
+	case len(d.protocol.standbys(d)) < monitoring*d.o.servers():
 		return "a standby lacks monitors"
+	case d.o.has(Servers) && !readsAllServers(sw):
+		return "a server is not read, or not resynced"
 	case d.recovery.isPending():
 		return "calls wait for sofia recover"
 	}

@@ -83,6 +83,10 @@ func (j *moveJudge) Check(p streams.Promise) streams.Verdict {
 	}
 	for _, device := range j.d.devices[:agents] {
 		moves, received := j.moves[device], j.received[device]
+		if j.d.o.has(Servers) { // their events have no common order
+			slices.Sort(moves)
+			slices.Sort(received)
+		}
 		if isSubsequence(moves, received) {
 			v.Compared += len(moves)
 		} else if v.Lost = true; p.NoLoss || v.Notices == 0 {

@@ -86,7 +86,8 @@ func (d *domain) race(r *host.Request, other string) {
 
 // dropLink has the switch close all associations of one of its links.
 func dropLink(_ context.Context, m *machine, variant int) {
-	if err := m.w.pbx.Break(switchsim.Fault{Kind: "drop", Link: 1 + variant%2, Orderly: variant%4 < 2}); err != nil {
+	link, servers := variant%2, len(m.w.servers)
+	if err := m.w.servers[link%servers].Break(switchsim.Fault{Kind: "drop", Link: 1 + link/servers, Orderly: variant%4 < 2}); err != nil {
 		m.w.fail("drop a link: %v", err)
 	}
 }

@@ -167,9 +167,10 @@ func (d *domain) setUpEmulated(o switchsim.Options, settings string) (err error)
 	if d.pbx, err = switchsim.New(o); err != nil {
 		return err
 	}
-	j := newMoveJudge(d)
-	d.pbx.Add(j)
-	d.judge = j
+	if d.judge == nil { // servers share one
+		d.judge = newMoveJudge(d)
+	}
+	d.pbx.Add(d.judge.(*moveJudge))
 	return nil
 }
 

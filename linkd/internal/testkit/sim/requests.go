@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
@@ -86,8 +87,8 @@ func (d *domain) request(ctx context.Context, number string) {
 
 // hangUp clears all calls of a device at the switch.
 func (d *domain) hangUp(device string) {
-	d.pbx.Locked(func() {
-		for m := d.pbx.Model; len(m.Calls.At(device)) > 0; {
+	d.eachModel(func(m *model.Model) {
+		for len(m.Calls.At(device)) > 0 {
 			_, _ = m.Do(model.Move{Action: "clearcall", Call: m.Calls.At(device)[0].ID.String()}) // it is live
 		}
 	})
@@ -96,7 +97,7 @@ func (d *domain) hangUp(device string) {
 // checkRequests compares every response so far with the switch's request log.
 func (d *domain) checkRequests(want *expectation) {
 	arrived := map[string]host.Request{}
-	for _, r := range d.pbx.Requests() {
+	for _, r := range ofAllServers(d, (*switchsim.Switch).Requests) {
 		for _, number := range r.Devices {
 			if !strings.HasPrefix(number, requestPrefix) {
 				continue

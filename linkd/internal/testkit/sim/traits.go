@@ -29,6 +29,7 @@ const (
 	Races          Trait = "races"          // calls change just before snapshot requests
 	Regulars       Trait = "regulars"       // a few parties call, redial and transfer all the time
 	Edge           Trait = "edge"           // an edge node with a client on its host
+	Servers        Trait = "servers"        // each of two links is a softswitch of its own: see servers.go
 	SlowHeartbeat  Trait = "slow-heartbeat" // BroadWorks' default, which finds a dead path after 37.5 s
 )
 
@@ -74,7 +75,7 @@ func (o *Options) has(traits ...Trait) bool {
 }
 
 func (o *Options) links() int {
-	if _, p := o.product(); o.has(TwoLinks, Sites) || o.has(Relayed) && !p.OneLink {
+	if _, p := o.product(); o.has(TwoLinks, Sites, Servers) || o.has(Relayed) && !p.OneLink {
 		return 2
 	}
 	return 1

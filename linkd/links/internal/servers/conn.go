@@ -52,6 +52,7 @@ type Conn struct {
 	o        Options
 	monitors *driver.Monitors
 	wake     chan struct{} // of supervise; it has one slot
+	remnants []remnant     // only for supervise
 
 	mu      sync.Mutex
 	members map[string]*member // by link

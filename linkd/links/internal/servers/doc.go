@@ -8,6 +8,6 @@
 //	requests.go   chooses the server of a request
 //	agents.go     sends agent requests to all servers, and repeats them for one that returns
 //
-// No server waits for another, and no fact depends on the order of two servers' events: the state machine
+// No fact depends on the order of two servers' events: the state machine
 // combines their views. The package never opens a connection.
 package servers

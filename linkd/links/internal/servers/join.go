@@ -20,6 +20,8 @@ const (
 	joining
 	// current: its snapshots are valid.
 	current
+	// joined: it has also caught up.
+	joined
 )
 
 // stragglerWait is how long an epoch's first snapshots wait for the other servers after one is current.
@@ -42,6 +44,12 @@ func newEpoch() *epoch {
 	}
 }
 
+func (c *Conn) presentEpoch() *epoch {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.epoch
+}
+
 // forget drops a member that has ended. e may be nil.
 func (e *epoch) forget(m *member) {
 	if e != nil {
@@ -61,11 +69,13 @@ func (c *Conn) startJoin(e *epoch, m *member) {
 
 // join is a takeover of one server. It gives up only if the member, the epoch or the leader's term ends.
 func (c *Conn) join(e *epoch, m *member, report *fsmpb.ServerReport) {
-	if !c.consult(m) {
+	leads := c.avoidGap(m)
+	if !leads {
 		return
 	}
 	report.Gap = !m.continues()
-	if !c.commit(e, m, reportFact(m.link, report)) { // the driver must see the new session and all earlier notes
+	applied := c.commit(e, m, reportFact(m.link, report)) // the driver must see the new session and all earlier notes
+	if !applied {
 		return
 	}
 	c.o.Logger.Info("reading a server", "link", m.link, "gap", c.server(m.link).GetGap())
@@ -74,19 +84,36 @@ func (c *Conn) join(e *epoch, m *member, report *fsmpb.ServerReport) {
 		return
 	}
 	late := c.setCurrent(e, m)
-	s := c.server(m.link)
-	missed := s.GetGap() || s.GetBehind()
-	if !late && !missed || !c.resync(e, m) {
-		return
+	if s := c.server(m.link); late || s.GetGap() || s.GetLostMs() != 0 {
+		c.catchUp(e, m)
+	} else {
+		c.setJoined(e, m)
 	}
-	if missed && !c.repeatAgentRequests(m) {
-		return
-	}
-	c.commit(e, m, reportFact(m.link, &fsmpb.ServerReport{Kind: fsmpb.ServerReport_RESYNCED}))
 }
 
-// consult gives leadership away if that avoids a gap, and reports whether the member is to join.
-func (c *Conn) consult(m *member) bool {
+// catchUp resyncs one server, and repeats the agent requests that it may lack. A step fails only if the member
+// has ended or is halted, and the next epoch then starts again.
+func (c *Conn) catchUp(e *epoch, m *member) {
+	ok := c.resync(e, m)
+	if s := c.server(m.link); ok && (s.GetGap() || s.GetBehind()) {
+		ok = c.repeatAgentRequests(m)
+	}
+	if ok {
+		ok = c.commit(e, m, reportFact(m.link, &fsmpb.ServerReport{Kind: fsmpb.ServerReport_RESYNCED}))
+	}
+	if ok {
+		c.setJoined(e, m)
+	}
+}
+
+func (c *Conn) setJoined(e *epoch, m *member) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e.stages[m] = joined
+}
+
+// avoidGap gives leadership away if that avoids a gap, and reports whether the member is to join.
+func (c *Conn) avoidGap(m *member) bool {
 	if s := c.server(m.link); s == nil || s.Gap || m.continues() {
 		return true
 	}
@@ -133,7 +160,7 @@ func (c *Conn) setCurrent(e *epoch, m *member) (late bool) {
 		return true
 	default:
 	}
-	if slices.ContainsFunc(c.ranked(), func(x *member) bool { return e.stages[x] != current && e.stages[x] != duplicate }) {
+	if slices.ContainsFunc(c.ranked(), func(x *member) bool { return e.stages[x] < current && e.stages[x] != duplicate }) {
 		c.After(stragglerWait, e.setReady)
 	} else {
 		e.setReady()
@@ -143,9 +170,7 @@ func (c *Conn) setCurrent(e *epoch, m *member) (late bool) {
 
 // awaitCurrent returns the members whose snapshots are valid.
 func (c *Conn) awaitCurrent() []*member {
-	c.mu.Lock()
-	e := c.epoch
-	c.mu.Unlock()
+	e := c.presentEpoch()
 	if e == nil {
 		return nil
 	}
@@ -155,7 +180,7 @@ func (c *Conn) awaitCurrent() []*member {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.DeleteFunc(c.ranked(), func(m *member) bool { return e.stages[m] != current })
+	return slices.DeleteFunc(c.ranked(), func(m *member) bool { return e.stages[m] < current })
 }
 
 // resync commits one server's view of all monitored devices, those with calls first.

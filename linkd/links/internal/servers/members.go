@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
 )
 
 // reviewEvery is how often the members are compared with the state while no connection changes.
@@ -24,10 +25,10 @@ type member struct {
 	// read is true once the connection's events are committed.
 	read atomic.Bool
 
-	// compared is true once twins has all older members.
+	// compared is true once sameServer has all older members.
 	compared bool
-	// twins are the members that lead to the same server.
-	twins []*member
+	// sameServer has the members that lead to the same server.
+	sameServer []*member
 	// waiting has the requests that came before read, in their order.
 	waiting []func()
 	// withheld has the attempts whose outcomes are combined with other servers', by intent.
@@ -85,6 +86,7 @@ func (c *Conn) supervise() {
 	defer tick.Stop()
 	for c.Err() == nil {
 		changed := c.updateMembers()
+		c.commitRemnants()
 		c.Hear(func() {
 			for _, report := range c.review() {
 				c.Tell(report)
@@ -108,6 +110,7 @@ func (c *Conn) updateMembers() (changed <-chan struct{}) {
 		if m.Err() != nil {
 			delete(c.members, link)
 			c.epoch.forget(m)
+			c.remnants = append(c.remnants, remnant{m, c.server(link).GetSession(), time.Now()})
 		}
 	}
 	for link, conn := range open {
@@ -125,10 +128,35 @@ func (c *Conn) updateMembers() (changed <-chan struct{}) {
 	return changed
 }
 
-// compare finds a new member's twins.
+// remnant is a member that has ended. If the leader has died just before its server, it has the last events.
+type remnant struct {
+	*member
+	session uint64 // of its server
+	ended   time.Time
+}
+
+// remnantLife covers an election. Later, the state may no longer know which of the events it has.
+const remnantLife = 10 * time.Second
+
+// commitRemnants commits their backlogs once there is an epoch, unless another connection has joined since.
+func (c *Conn) commitRemnants() {
+	c.remnants = slices.DeleteFunc(c.remnants, func(r remnant) bool { return r.read.Load() || time.Since(r.ended) > remnantLife })
+	if c.presentEpoch() == nil {
+		return
+	}
+	for _, r := range c.remnants {
+		s := c.server(r.link)
+		if s.GetReachable() && s.Session == r.session && r.Overlapped() {
+			r.Lead(memberSink{c, r.member})
+		}
+	}
+	c.remnants = nil
+}
+
+// compare finds the older members that lead to a new one's server. A silent one delays that until its heartbeat fails.
 func (c *Conn) compare(m *member, older []*member) {
 	defer c.poke()
-	var twins []*member
+	var sameServer []*member
 	for _, other := range older {
 		same, known := m.SameServer(other.Connection)
 		if !known && other.fence() { // so the failure was the new member's
@@ -136,14 +164,14 @@ func (c *Conn) compare(m *member, older []*member) {
 			return
 		}
 		if same {
-			twins = append(twins, other)
+			sameServer = append(sameServer, other)
 		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	m.compared, m.twins = true, append(m.twins, twins...)
-	for _, other := range twins {
-		other.twins = append(slices.DeleteFunc(other.twins, func(x *member) bool { return x.Err() != nil }), m)
+	m.compared, m.sameServer = true, append(m.sameServer, sameServer...)
+	for _, other := range sameServer {
+		other.sameServer = append(slices.DeleteFunc(other.sameServer, func(x *member) bool { return x.Err() != nil }), m)
 	}
 }
 
@@ -152,11 +180,15 @@ func (c *Conn) review() (reports []*fsmpb.Fact) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e := c.epoch
-	if e == nil || c.halted || c.Err() != nil {
+	if e == nil || c.halted || len(c.remnants) > 0 || c.Err() != nil {
 		return nil
 	}
 	for _, m := range c.ranked() {
 		delete(e.absences, m.link)
+		if e.stages[m] == joined && c.server(m.link).GetBehind() {
+			e.stages[m] = current
+			c.Go(func() { c.catchUp(e, m) })
+		}
 		if !m.compared || e.stages[m] >= joining {
 			continue
 		}
@@ -175,10 +207,10 @@ func (c *Conn) review() (reports []*fsmpb.Fact) {
 // originalOf returns the link through which a member's server is read instead; empty if there is none.
 func (c *Conn) originalOf(m *member) string {
 	own := c.server(m.link)
-	for _, twin := range m.twins {
-		hasCalls := c.server(twin.link).GetReachable() && !own.GetReachable()
-		if twin.Err() == nil && (hasCalls || c.epoch.stages[twin] >= joining) {
-			return twin.link
+	for _, other := range m.sameServer {
+		hasCalls := c.server(other.link).GetReachable() && !own.GetReachable()
+		if other.Err() == nil && (hasCalls || c.epoch.stages[other] >= joining) {
+			return other.link
 		}
 	}
 	earlier := c.members[own.GetSameAs()]
@@ -209,7 +241,7 @@ func (c *Conn) reviewAbsent(e *epoch) (reports []*fsmpb.Fact) {
 	}
 	for _, link := range slices.Sorted(maps.Keys(kinds)) {
 		switch a := e.absences[link]; {
-		case c.members[link] != nil:
+		case c.members[link] != nil: // it is not absent
 		case a == nil || a.kind != kinds[link]:
 			e.absences[link] = &absence{since: time.Now(), kind: kinds[link]}
 		case !a.reported && time.Since(a.since) >= c.o.Grace:
@@ -217,7 +249,9 @@ func (c *Conn) reviewAbsent(e *epoch) (reports []*fsmpb.Fact) {
 			if fsm.ServerNamed(sw, link).GetReachable() {
 				c.o.Logger.Warn("server lost: its calls are cleared after the linger time", "link", link)
 			}
-			reports = append(reports, reportFact(link, &fsmpb.ServerReport{Kind: a.kind}))
+			report := reportFact(link, &fsmpb.ServerReport{Kind: a.kind})
+			driver.Received(a.since, report)
+			reports = append(reports, report)
 		}
 	}
 	return reports

@@ -3,7 +3,6 @@ package servers
 import (
 	"cmp"
 	"errors"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -69,11 +68,19 @@ func (c *Conn) target(v *fsm.State, r *fsmpb.Request) (*member, *fsmpb.Outcome) 
 	return candidates[0], nil
 }
 
-// serving returns the members that take requests, by priority.
+// serving returns the members that take requests by priority, but those of returning servers last.
 func (c *Conn) serving() []*member {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return slices.DeleteFunc(c.ranked(), func(m *member) bool { return c.server(m.link).GetSameAs() != "" })
+	var steady, returning []*member
+	for _, m := range c.all() {
+		switch s := c.server(m.link); {
+		case s.GetSameAs() != "":
+		case s.GetLostMs() != 0:
+			returning = append(returning, m)
+		default:
+			steady = append(steady, m)
+		}
+	}
+	return append(steady, returning...)
 }
 
 // whenRead calls start, which must not wait, once a member's responses would be committed.
