@@ -90,7 +90,7 @@ func TestJSONContract(t *testing.T) {
 		}
 	}
 	for section, files := range map[string][]string{
-		"status":            {"status", "status-member-down"},
+		"status":            {"status", "status-member-down", "status-servers"},
 		"alarms":            {"alarms", "alarms-history"},
 		"members":           {"members", "members-member-down"},
 		"leader show":       {"leader-show"},

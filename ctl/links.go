@@ -75,9 +75,12 @@ func changeLink(action apipb.ChangeLinkRequest_Action, name, done, usage, more s
 				} else {
 					s.linef("%s is %s on node %s", r.Link, done, r.Node)
 				}
-				if r.Active == "" {
+				switch {
+				case r.Active == "":
 					s.linef("switch %s has no active link", r.Switch)
-				} else if r.Active != r.Link {
+				case len(r.Servers) > 0:
+					s.linef("servers of switch %s that are up now: %s", r.Switch, strings.Join(r.Servers, ", "))
+				case r.Active != r.Link:
 					s.linef("the active link of switch %s is %s", r.Switch, r.Active)
 				}
 			},

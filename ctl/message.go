@@ -19,7 +19,8 @@ var jsonKeys = map[protoreflect.Name]string{
 	"Unreached":    "id address error",
 	"Finding":      "name object health node text todo edge",
 	"AlarmInfo":    "id name object health text todo raised cleared",
-	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id standby covered",
+	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id standby covered servers",
+	"ServerStatus": "link address priority state since calls same_as",
 	"LinkInfo": "name switch node address priority state system_status since epoch last_error monitors in_flight facts " +
 		"requests round_trip_us mismatches losses failed via silent_ms standby covered site",
 	"Survival":     "survives text losses",

@@ -130,7 +130,7 @@ func tinted(column, cell string) string {
 		return cell
 	}
 	switch cell {
-	case "ok", "leader", "follower", "normal", "active", "standby", "connected", "InSrv", "created", "deleted":
+	case "ok", "leader", "follower", "normal", "active", "up", "standby", "connected", "InSrv", "created", "deleted":
 		return "\x1b[32m" + cell + "\x1b[0m"
 	case "unreachable", "unreachable node", "down", "unhealthy", "refused", "rejected", "failing", "no_leader":
 		return "\x1b[31m" + cell + "\x1b[0m"

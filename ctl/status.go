@@ -165,10 +165,11 @@ func (v *statusView) text(s *screen) {
 	if len(v.Switches) > 0 {
 		s.gap()
 		s.table("SWITCH STATUS LINK EPOCH NODE DEVICES MONITORED STANDBY COVERED UNVERIFIED CALLS SINCE REASON", each(v.Switches, func(w *apipb.SwitchStatus) []string {
-			return []string{w.Name, w.Status, w.Link, unless0(w.Epoch), w.Node, number(w.Devices), number(w.Monitored), w.Standby, number(w.Covered),
+			return []string{w.Name, w.Status, linksInUse(w), unless0(w.Epoch), w.Node, number(w.Devices), number(w.Monitored), w.Standby, number(w.Covered),
 				number(w.Unverified), number(w.Calls), when(w.SinceMs).age(v.applied.now), w.Reason}
 		}))
 	}
+	serversTable(s, v.Switches, v.applied.now)
 	if len(v.Links) > 0 {
 		s.gap()
 		linksTable(s, v.Links, v.applied.now)

@@ -68,6 +68,21 @@ func TestStatusWithAMemberDown(t *testing.T) {
 	golden(t, "members-member-down.json", r.out)
 }
 
+func TestStatusListsSeparateServers(t *testing.T) {
+	f := newFake()
+	f.status.Switches[0].Servers = []*apipb.ServerStatus{
+		{Link: "pbx1-a", Address: "10.1.0.5:5038", Priority: 3, State: "up", SinceMs: now - 60_000, Calls: 2},
+		{Link: "pbx1-b", Address: "10.2.0.5:5038", Priority: 2, State: "up", SinceMs: now - 5000},
+		{Link: "pbx1-c", Address: "10.3.0.5:5038", Priority: 1, State: "disabled"},
+	}
+	addr := serve(t, f)
+	for form, args := range map[string][]string{"txt": {"status"}, "json": {"status", "--json"}} {
+		r := run(t, []string{addr}, args...)
+		r.want(t, exitOK, "")
+		golden(t, "status-servers."+form, r.out)
+	}
+}
+
 func TestStatusCounters(t *testing.T) {
 	r := run(t, []string{serve(t, newFake())}, "status", "--counters")
 	if !strings.Contains(r.out, "facts_applied    90210\n") {

@@ -47,8 +47,9 @@ func initCommand() *cli.Command {
 // switchFlags describe a switch, for linkd init and linkd edit.
 func switchFlags(o *linkd.InitOptions) []cli.Flag {
 	return []cli.Flag{
-		listFlag(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface"),
-		listFlag(&o.FreeSWITCH, "freeswitch", "`HOST[:PORT]` of FreeSWITCH's event socket"),
+		listFlag(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface, on each server of the PBX"),
+		listFlag(&o.FreeSWITCH, "freeswitch", "`HOST[:PORT]` of FreeSWITCH's event socket, on each server of the PBX"),
+		&cli.BoolFlag{Name: "same-server", Usage: "all addresses of --asterisk or --freeswitch lead to one server", DisableDefaultText: true, Destination: &o.SameServer},
 		listFlag(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, in order of priority"),
 		listFlag(&o.BroadWorks, "broadworks", "`HOST[:PORT]` of each XSP; port 443 implies --tls"),
 		textFlag(&o.User, "user", "login `NAME` at the switch (default for Asterisk: holdline)"),

@@ -28,6 +28,8 @@ var (
 	callsDesc    = desc("calls", "Active calls.", "switch")
 	statusDesc   = desc("switch_status", "1 for the switch's current system status.", "switch", "status")
 	doubtDesc    = desc("switch_unverified", "Devices that have not been resynced since the last failover.", "switch")
+	serverDesc   = desc("server_state", "1 for the current state of each of a switch's separate servers.", "switch", "link", "state")
+	onServerDesc = desc("server_calls", "Active calls on each of a switch's separate servers.", "switch", "link")
 	dnsDesc      = desc("site_dns", "DNs currently at the site.", "site")
 	outDesc      = desc("site_dns_out_of_service", "DNs at the site that are out of service.", "site")
 	cutOffDesc   = desc("site_cut_off", "1 if none of the site's nodes is reachable.", "site")
@@ -38,7 +40,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (g *Gauges) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{leadingDesc, hearsDesc, appliedDesc, sessionsDesc, callsDesc, statusDesc, doubtDesc, dnsDesc, outDesc, cutOffDesc, alarmDesc, raisedDesc, untoldDesc} {
+	for _, d := range []*prometheus.Desc{leadingDesc, hearsDesc, appliedDesc, sessionsDesc, callsDesc, statusDesc, doubtDesc, serverDesc, onServerDesc, dnsDesc, outDesc, cutOffDesc, alarmDesc, raisedDesc, untoldDesc} {
 		out <- d
 	}
 }
@@ -81,6 +83,10 @@ func (g *Gauges) Collect(out chan<- prometheus.Metric) {
 		set(callsDesc, s.Calls, s.Name)
 		set(statusDesc, 1, s.Name, s.Status)
 		set(doubtDesc, s.Unverified, s.Name)
+		for _, server := range s.Servers {
+			set(serverDesc, 1, s.Name, server.Link, server.State)
+			set(onServerDesc, server.Calls, s.Name, server.Link)
+		}
 	}
 	for _, i := range sitesOf(v, false) {
 		set(dnsDesc, uint64(i.Dns), i.Name)

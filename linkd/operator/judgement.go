@@ -49,6 +49,8 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 	j.groups(s.o.Replica.View())
 	j.records(s.o.Replica.View(), r.Applied.NowMs)
 	j.preferredSite(s.o.Replica.View(), s.o.PreferredSite)
+	j.servers()
+	j.pauses(s.o.Replica.View(), s.o.Replica.NowMS())
 	if r.Leader == "" {
 		j.say("", NoLeader.Finding(Unhealthy, "", "start the nodes that are down, or restore the network between them", "no leader: changes are blocked until a quorum of voters is up"))
 		r.Health = leaderless
@@ -328,7 +330,7 @@ func (j *judgement) switches() {
 			j.say("", SwitchOutOfService.Finding(Unhealthy, s.Name, j.backToLinks(s.Name), "switch %s is out of service (%s)%s", s.Name, status, because(s.Reason)))
 		}
 		if i := slices.IndexFunc(j.Links, func(l *apipb.LinkInfo) bool { return l.Switch == s.Name && leadsElsewhere(l) }); i >= 0 {
-			j.say("", ServersDiffer.Finding(Degraded, s.Name, "configure each server as its own switch",
+			j.say("", ServersDiffer.Finding(Degraded, s.Name, "if the servers are one PBX, set separate_servers = true (docs/guides/redundant-pbx.md); otherwise configure each as its own switch",
 				"switch %s has %s; a link change between them clears all calls", s.Name, j.Links[i].LastError))
 		}
 		if len(s.Unheard) > 0 {
@@ -370,6 +372,7 @@ func (j *judgement) links() {
 		return l.State == "connecting" && l.LastError == "" ||
 			slices.ContainsFunc(j.Members, func(m *apipb.Member) bool { return m.Id == l.Node && m.State == "drained" })
 	})
+	links = slices.DeleteFunc(links, func(l *apipb.LinkInfo) bool { return j.isLostServer(l.Name) }) // it has its own finding
 	for i, l := range links {
 		if l.SilentMs > 0 {
 			f := LinkSilent.Finding(Degraded, l.Name, "linkctl links", "link %s of switch %s on %s is silent: no response for %s", l.Name, l.Switch, l.Node, (time.Duration(l.SilentMs) * time.Millisecond).Truncate(100*time.Millisecond))
@@ -405,6 +408,9 @@ func (j *judgement) links() {
 func (j *judgement) spares() {
 	const idle, lost, works = 0, 1, 2 // on any node, the highest counts: one that nobody tried may work
 	for _, s := range j.Switches {
+		if len(s.Servers) > 0 { // no server is another's spare
+			continue
+		}
 		links := make(map[string]int)
 		for _, l := range j.Links {
 			if l.Switch != s.Name || l.State == "disabled" {

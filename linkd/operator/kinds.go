@@ -66,6 +66,9 @@ const (
 	DiskSlow
 	DiskStalled
 	CertificateMismatch
+	serverLost
+	serverDuplicate
+	pauseDiffers
 	recordsShort
 	archiveBehind
 	tokenRejected
@@ -118,6 +121,9 @@ var kinds = [...]struct{ name, cause string }{
 	SiteUnknown:          {"site_unknown", "configurationOrCustomizationError"},
 	MonitorsRefused:      {"monitors_refused", "informationMissing"},
 	ServersDiffer:        {"servers_differ", "configurationOrCustomizationError"},
+	serverLost:           {"server_lost", "lossOfRedundancy"},
+	serverDuplicate:      {"server_duplicate", "configurationOrCustomizationError"},
+	pauseDiffers:         {"pause_differs", "databaseInconsistency"},
 	WebhookFailing:       {"webhook_failing", "communicationsSubsystemFailure"},
 	EdgeUnreachable:      {"edge_unreachable", "unavailable"},
 	EdgeOutdated:         {"edge_outdated", "versionMismatch"},

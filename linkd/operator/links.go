@@ -91,16 +91,17 @@ func (s *Service) ChangeLink(ctx context.Context, req *connect.Request[apipb.Cha
 	if err != nil {
 		return nil, err
 	}
-	if sw, ok := s.o.Replica.View().Switch(l.Switch); ok && sw.LinkUp {
-		r.Active = sw.Link
-	}
+	v := s.o.Replica.View()
+	sw, _ := v.Switch(l.Switch)
+	r.Active, r.Servers = cmp.Or(activeLinks(v, sw)...), linksUp(serversOf(v, sw))
 	return connect.NewResponse(r), nil
 }
 
 // lastLink tells whether a switch is driven through a link, and couldn't be through another one.
 func (s *Service) lastLink(l *fsm.Link) bool {
-	sw, _ := s.o.Replica.View().Switch(l.Switch)
-	return sw.GetLinkUp() && sw.GetLink() == l.Name && !slices.ContainsFunc(s.o.Links(), func(o *apipb.LinkInfo) bool {
+	v := s.o.Replica.View()
+	sw, _ := v.Switch(l.Switch)
+	return slices.Contains(activeLinks(v, sw), l.Name) && !slices.ContainsFunc(s.o.Links(), func(o *apipb.LinkInfo) bool {
 		return o.Switch == l.Switch && o.Name != l.Name && open(o)
 	})
 }

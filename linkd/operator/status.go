@@ -95,7 +95,8 @@ func addCover(r *apipb.StatusResponse) {
 			if m := member(r, l.Node); l.Switch != sw.Name || l.Standby == "" || l.Node == sw.Node || !m.Voter || m.State != "follower" {
 				continue
 			}
-			if sw.Covered = max(sw.Covered, min(l.Covered, sw.Monitored)); sw.Standby != "hot" {
+			sw.Covered = max(sw.Covered, coveredBy(l, sw, r.Links))
+			if sw.Standby != "hot" {
 				sw.Standby = l.Standby
 			}
 		}
@@ -260,6 +261,10 @@ func switches(v *fsm.State) []*apipb.SwitchStatus {
 		st := &apipb.SwitchStatus{Name: sw.Name, Protocol: sw.Protocol, Status: sw.Status, Link: sw.Link, Epoch: sw.Epoch, Reason: stored.Text(sw.DownReason), SinceMs: v.WallMS(sw.SinceMs), PeripheralId: sw.PeripheralId}
 		if l, ok := v.Link(sw.Link); ok {
 			st.Node = l.Node
+		}
+		st.Servers = serversOf(v, sw)
+		if up := linksUp(st.Servers); len(up) > 0 { // the server of the claimed link may be down
+			st.Link = up[0]
 		}
 		n := v.Census(sw.Name)
 		st.Calls, st.Devices, st.Monitored, st.Unverified = uint64(n.Calls), uint64(n.Devices), uint64(n.Monitored), uint64(n.Unverified)

@@ -20,7 +20,7 @@ const discoveryTimeout = 20 * time.Second
 
 // discover logs in to Asterisk, and takes its phones and queues unless --dns names the DNs.
 func (d *draft) discover(ctx context.Context) error {
-	lists, err := d.readLists(ctx)
+	lists, err := d.readLists(ctx, d.links[0])
 	if ctx.Err() != nil {
 		return errCancelled
 	} else if err != nil {
@@ -34,8 +34,9 @@ func (d *draft) discover(ctx context.Context) error {
 	tenant, err := d.selectTenant(lists, d.Context)
 	if d.DNs != "" {
 		d.printf("Login succeeded. Using the DNs from --dns.\n")
-		d.recognise(tenant) // empty if the tenant is ambiguous
-		return nil
+		d.recognise(tenant)                     // empty if the tenant is ambiguous
+		_, err = d.asteriskDevices(ctx, tenant) // to try the other logins
+		return err
 	}
 	if err != nil && d.sys.Terminal != nil {
 		d.printf("  %v\n", err)
@@ -44,11 +45,16 @@ func (d *draft) discover(ctx context.Context) error {
 			return err
 		}})
 	}
-	if err == nil {
-		d.adopt(tenant.Devices())
-		d.recognise(tenant)
+	if err != nil {
+		return err
 	}
-	return err
+	devices, err := d.asteriskDevices(ctx, tenant)
+	if err != nil {
+		return err
+	}
+	d.adopt(devices)
+	d.recognise(tenant)
+	return nil
 }
 
 // recognise takes the settings that fit the tenant's dialplan.
@@ -62,7 +68,7 @@ func (d *draft) recognise(tenant inventory.Lists) {
 	}
 }
 
-func (d *draft) readLists(ctx context.Context) (lists inventory.Lists, err error) {
+func (d *draft) readLists(ctx context.Context, address string) (lists inventory.Lists, err error) {
 	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
 	o := ami.Options{User: d.User, Secret: d.password}
@@ -70,9 +76,9 @@ func (d *draft) readLists(ctx context.Context) (lists inventory.Lists, err error
 		if o.TLS, err = tlsfiles.Client(d.CAFile, "", ""); err != nil {
 			return nil, err
 		}
-		o.TLS.ServerName, _ = splitAddress(d.links[0])
+		o.TLS.ServerName, _ = splitAddress(address)
 	}
-	conn, err := d.sys.dial(ctx, d.links[0])
+	conn, err := d.sys.dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}

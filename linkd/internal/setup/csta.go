@@ -27,6 +27,9 @@ func (d *draft) switchSettings() (all []probe.Setting) {
 	if d.protocol == csta {
 		all = append(all, probe.Setting{Name: "relay", Value: "true"})
 	}
+	if d.hasSeparateServers() {
+		all = append(all, probe.Setting{Name: "separate_servers", Value: "true"})
+	}
 	if d.LoginFile != "" && !d.profileIsBER() {
 		text, _ := textfile.Read(d.LoginFile) // the check reports an unreadable file
 		if d.Profile != "" || strings.HasPrefix(strings.TrimSpace(string(text)), "<") {

@@ -91,13 +91,15 @@ func (d *draft) askSwitch(ctx context.Context) error {
 	}
 	q := question{flag: d.protocol, given: given, prompt: "Switch address, or several in order of priority", accept: d.setLinks}
 	if p := products[d.protocol]; d.listsDNs() {
-		if q.prompt = "Address of " + p.name + "'s " + p.lists; d.layout.inPlace {
+		q.prompt = "Address of " + p.name + "'s " + p.lists + ", or one for each server"
+		if d.layout.inPlace {
 			q.fallback = joinAddress("127.0.0.1", p.port)
 		}
 	}
 	if err := d.ask(ctx, q); err != nil {
 		return err
 	}
+	d.printServers()
 	return d.askTLS(ctx)
 }
 
@@ -113,6 +115,9 @@ func (d *draft) checkFlagsApply() error {
 		if f.value != "" && !slices.Contains(f.protocols, d.protocol) {
 			return invalid("--%s applies only with --%s", f.name, strings.Join(f.protocols, " or --"))
 		}
+	}
+	if d.SameServer && !d.listsDNs() {
+		return invalid("--same-server applies only with --asterisk or --freeswitch")
 	}
 	if d.protocol == broadworks && d.Probe != nil && *d.Probe {
 		return invalid("--probe applies only with --asterisk, --freeswitch or --csta")
@@ -153,6 +158,9 @@ func (d *draft) setLinks(text string) error {
 		address := joinAddress(host, port)
 		if err := d.layout.checkReachable(address); err != nil {
 			return invalid("%v: use an address that every node can reach", err)
+		}
+		if d.listsDNs() && !d.SameServer && slices.Contains(d.links, address) {
+			return invalid("%s is listed twice: name each server once, or use --same-server", address)
 		}
 		d.links = append(d.links, address)
 		d.linkSites = append(d.linkSites, at.site)
@@ -306,7 +314,7 @@ func (d *draft) connect(ctx context.Context) error {
 		"but uses as many licences as the cluster will. Probe " + d.links[0] + " now?"
 	if d.listsDNs() {
 		examine = map[string]func(context.Context) error{asterisk: d.discover, freeswitch: d.discoverTenant}[d.protocol]
-		prompt = "Log in to " + products[d.protocol].name + " at " + d.links[0] + " now, and list its phones and queues?"
+		prompt = "Log in to " + products[d.protocol].name + " at " + strings.Join(d.servers(), " and ") + " now, and list its phones and queues?"
 	}
 	switch {
 	case d.Probe != nil && !*d.Probe, d.Probe == nil && d.sys.Terminal == nil:

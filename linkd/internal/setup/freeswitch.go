@@ -18,11 +18,11 @@ const undecidedDomain = "undecided.invalid"
 
 // discoverTenant logs in to FreeSWITCH, and takes a domain's phones and queues unless --dns names the DNs.
 func (d *draft) discoverTenant(ctx context.Context) error {
-	t, err := d.readTenant(ctx)
+	t, err := d.readTenant(ctx, d.links[0])
 	if errors.Is(err, inventory.ErrDomain) && d.sys.Terminal != nil {
 		d.printf("  %v\n", err)
 		if err = d.askDomain(ctx); err == nil {
-			t, err = d.readTenant(ctx)
+			t, err = d.readTenant(ctx, d.links[0])
 		}
 	}
 	switch {
@@ -48,25 +48,32 @@ func (d *draft) discoverTenant(ctx context.Context) error {
 	if t.NoCallCenter {
 		d.printf("FreeSWITCH has not loaded mod_callcenter, so there are no queues or agents.\n")
 	}
+	devices, err := d.freeSWITCHDevices(ctx, devicesOf(t), t.Core)
+	if err != nil {
+		return err
+	}
 	if d.DNs != "" {
 		d.printf("Login succeeded. Using the DNs from --dns.\n")
 		return nil
 	}
-	var devices []ami.Device
+	d.adopt(devices)
+	return nil
+}
+
+func devicesOf(t *inventory.Tenant) (devices []ami.Device) {
 	for _, number := range t.Stations {
 		devices = append(devices, ami.Device{Number: number, Kind: "station", DisplayName: t.DisplayNames[number]})
 	}
 	for _, name := range t.Queues {
 		devices = append(devices, ami.Device{Number: name, Kind: "acd"})
 	}
-	d.adopt(devices)
-	return nil
+	return devices
 }
 
-func (d *draft) readTenant(ctx context.Context) (*inventory.Tenant, error) {
+func (d *draft) readTenant(ctx context.Context, address string) (*inventory.Tenant, error) {
 	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
-	conn, err := d.sys.dial(ctx, d.links[0])
+	conn, err := d.sys.dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +82,7 @@ func (d *draft) readTenant(ctx context.Context) (*inventory.Tenant, error) {
 		if err != nil {
 			return nil, errors.Join(err, conn.Close())
 		}
-		secure.ServerName, _ = splitAddress(d.links[0])
+		secure.ServerName, _ = splitAddress(address)
 		conn = tls.Client(conn, secure)
 	}
 	return inventory.Read(ctx, conn, inventory.Options{Password: d.password, Domain: d.Domain, Context: d.Context})

@@ -20,9 +20,10 @@ const secretName = "secret"
 var baseTemplate string
 
 var settingComments = map[string]string{
-	"profile": "defaults for this product (docs/guides/switch-login.md)",
-	"relay":   "CSTA clients receive the switch's own messages",
-	"standby": "only hot standby fails over without a gap (docs/reference/links.md)",
+	"profile":          "defaults for this product (docs/guides/switch-login.md)",
+	"relay":            "CSTA clients receive the switch's own messages",
+	"separate_servers": "each link is a server with its own calls (docs/guides/redundant-pbx.md)",
+	"standby":          "only hot standby fails over without a gap (docs/reference/links.md)",
 }
 
 // render returns the base configuration, and writes the secret and the credential that it names.
@@ -56,7 +57,7 @@ func (d *draft) render() ([]byte, error) {
 	}
 	var text bytes.Buffer
 	err = t.Execute(&text, map[string]any{
-		"DataDir": serviceData, "SecretFile": secretFile, "Listeners": d.listeners, "Clients": d.clients,
+		"SeparateServers": d.hasSeparateServers(), "DataDir": serviceData, "SecretFile": secretFile, "Listeners": d.listeners, "Clients": d.clients,
 		"AppClient": appClient, "HasAppClient": d.hasAppClient(),
 		"Name": d.name, "Protocol": d.protocol, "Settings": d.switchSettings(), "TLS": d.TLS, "CAFile": d.CAFile,
 		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": domain,

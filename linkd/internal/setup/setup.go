@@ -39,6 +39,8 @@ type Seed struct {
 	DNs, Queues                   string
 	Clients, Listeners            string
 
+	// SameServer is true if all addresses of an Asterisk or FreeSWITCH lead to one server.
+	SameServer bool
 	// Probe grants or denies permission to connect to the switch; nil: ask at a terminal.
 	Probe *bool
 }

@@ -33,7 +33,7 @@ func (c *Conn) compareServers() {
 					continue
 				}
 				if same[o] = is; !is {
-					c.log.Error("links of one switch connect to different Asterisk servers: configure each server as its own switch", "switch", c.o.Switch, "other", o.o.Name)
+					c.log.Error("links of one switch connect to different Asterisk servers: set separate_servers, or configure each as its own switch", "switch", c.o.Switch, "other", o.o.Name)
 				}
 			}
 			if !is {

@@ -44,14 +44,30 @@ function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {
     el("p", {class: "monitored"}, `${number(s.monitored)} of ${count(s.devices, "DN")} monitored.`,
       !s.monitored && " The switch reports no calls until a CTI client starts a monitor, or monitor_all = true is set for its provisioned DNs."),
     el("div", {class: "plots"}, plot("calls/s", r.calls, over), plot("events/s", r.events, over), plot("ms round trip to the switch", r.roundTrip, over)),
-    table([], Object.entries(links).map(([name, on]) => [
+    s.servers ? servers(s, links, status) : table([], Object.entries(links).map(([name, on]) => [
       "Link " + name, s.link == name ? (status.health == "no_leader" ? "last active" : "active") : on.some(l => /^(spare|idle|standby)$/.test(l.state)) ? "standby" : on.every(l => l.state == "disabled") ? "disabled" : "down",
-      on.map(l => el("span", {title: l.lastError, class: /down|unreach/.test(l.state) && "bad"}, `${l.node} ${l.state}`)),
+      on.map(connection),
       may && s.link != name && act("Make active", `Make ${name} the active link of switch ${s.name}?`,
         "Holdline switches over now. Clients stay connected and calls are not affected.", "ChangeLink", {link: name, action: "SWITCH"}),
     ])),
     may && act("Resync", `Resync all calls with switch ${s.name}?`,
       "Holdline requests a snapshot of every monitored device. Calls that the switch no longer has are cleared, and clients receive the events.", "Resync", {switch: s.name}));
+}
+
+function connection(l) {
+  return el("span", {title: l.lastError, class: /down|unreach/.test(l.state) && "bad"}, `${l.node} ${l.state}`);
+}
+
+/** servers lists a switch's separate servers. links has the nodes' connections to each. */
+function servers(s, links, {applied}) {
+  return table(["Server", "Address", "State", "Calls", "Connections"], s.servers.map(server => [
+    server.link, server.address, serverState(server, number(applied.nowMs)), String(number(server.calls)), (links[server.link] ?? []).map(connection),
+  ]));
+}
+
+function serverState({state, sameAs, sinceMs}, now) {
+  if (sameAs) return el("span", {class: "bad"}, "duplicate of " + sameAs);
+  return el("span", {class: state == "down" && "bad"}, sinceMs ? `${state} for ${ago(now - number(sinceMs))}` : state);
 }
 
 function aSite(s) {

@@ -1,4 +1,4 @@
-// Draws a cluster from top to bottom: switches, links, the nodes in their sites, and clients.
+// Draws a cluster from top to bottom: switches, links or servers, the nodes in their sites, and clients.
 import {count, el} from "./page.js";
 
 const maxSwitches = 3, maxClientNames = 3;
@@ -6,6 +6,9 @@ const minColumn = 80, maxBox = 128, lineHeight = 17, charWidth = 6.4; // px
 
 /** The kind of line for each state of an open connection. */
 const connectionKinds = {active: "active", standby: "standby", spare: "standby", draining: "standby"};
+
+/** The kind of box and line for each state of a separate server. */
+const serverKinds = {up: "active", down: "down", duplicate: "standby"};
 
 function svg(tag, attributes, ...children) {
   const e = document.createElementNS("http://www.w3.org/2000/svg", tag);
@@ -44,9 +47,15 @@ function drawSite({name, left, width, nodes}, y, height) {
     svg("text", {x: left + 10, y: y + 17}, shorten(name == "default" ? "" : name, width - 16)));
 }
 
-/** linkBox summarises the connections of all nodes to one link. */
-function linkBox(connections) {
+/** linkBox summarises the connections of all nodes to one link. A separate server shows its own state instead. */
+function linkBox(connections, servers) {
   const {name, site, switch: sw} = connections.find(c => c.site) ?? connections[0];
+  const server = servers.find(s => s.link == name);
+  if (server) {
+    const kind = serverKinds[server.state] ?? "idle";
+    const state = server.state == "up" ? count(server.calls, "call") : server.state;
+    return {site, sw, kind, connections, classes: "link " + kind, lines: ["server " + name, state]};
+  }
   const states = connections.map(c => connectionKinds[c.state] ?? c.state);
   const kind = ["active", "standby", "disabled", "down"].find(k => states.includes(k)) ?? "idle";
   return {site, sw, kind, connections, classes: "link " + kind, lines: ["link " + name, kind]};
@@ -76,7 +85,8 @@ function groupBySite(members, links, sessions) {
 export function topology({members, switches = [], links = [], sessions = []}, room) {
   const switchBoxes = switches.slice(0, maxSwitches).map(s => ({name: s.name, classes: "", lines: ["switch " + s.name]}));
   const switchBox = name => switchBoxes.find(s => s.name == name);
-  const linkBoxes = [...Map.groupBy(links.filter(l => switchBox(l.switch)), l => l.name).values()].map(linkBox);
+  const servers = switches.flatMap(s => s.servers ?? []);
+  const linkBoxes = [...Map.groupBy(links.filter(l => switchBox(l.switch)), l => l.name).values()].map(c => linkBox(c, servers));
   const sites = groupBySite(members, linkBoxes, sessions), nodes = sites.flatMap(s => s.nodes);
   const outside = linkBoxes.filter(l => !sites.some(s => s.links.includes(l)));
 

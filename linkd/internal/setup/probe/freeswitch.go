@@ -22,6 +22,7 @@ func FreeSWITCH(ctx context.Context, o Options, password string) (report string,
 	row := rowsOf(table)
 	fmt.Fprintf(&out, "switch %q\n", o.Switch.Name)
 	var first *inventory.Tenant
+	links := make(map[string]string) // by core UUID
 	for _, l := range o.Switch.Links {
 		if l.Disabled {
 			continue
@@ -29,11 +30,13 @@ func FreeSWITCH(ctx context.Context, o Options, password string) (report string,
 		switch t, err := readTenant(ctx, o, l, password); {
 		case err != nil:
 			row("link "+l.Name, "%s: %v", l.Address, err)
-		case first != nil && t.Core != first.Core:
-			row("link "+l.Name, "%s: another FreeSWITCH: configure each server as its own switch", l.Address)
+		case o.Switch.SeparateServers && links[t.Core] != "":
+			row("link "+l.Name, "%s: the same FreeSWITCH as link %s: correct the address, or remove the link", l.Address, links[t.Core])
+		case !o.Switch.SeparateServers && first != nil && t.Core != first.Core:
+			row("link "+l.Name, "%s: another FreeSWITCH: set separate_servers = true, or configure each server as its own switch", l.Address)
 		default:
 			row("link "+l.Name, "%s: FreeSWITCH %s, events arrive", l.Address, t.Version)
-			first = t
+			first, links[t.Core] = cmp.Or(first, t), l.Name
 		}
 	}
 	if first != nil {
