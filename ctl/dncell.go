@@ -62,8 +62,8 @@ func readCell(column, cell string) ([]string, error) {
 	if cell == "" {
 		return nil, nil
 	}
-	if column == "display_name" && !literal { // free text, which may look like a formula or wrap in its cell
-		return []string{strings.Join(strings.FieldsFunc(cell, unicode.IsControl), " ")}, nil
+	if column == "display_name" && !literal {
+		return readName(cell)
 	}
 	isNumber := !literal && slices.Contains(numberColumns, column)
 	if !literal {
@@ -110,6 +110,17 @@ func readCell(column, cell string) ([]string, error) {
 		}
 	}
 	return out, nil
+}
+
+var nameSpaces = strings.NewReplacer("\r\n", " ", "\n", " ", "\r", " ", "\t", " ", "\u00a0", " ")
+
+// readName reads free text, which may look like a formula or wrap in its cell.
+func readName(cell string) ([]string, error) {
+	name := nameSpaces.Replace(cell)
+	if strings.ContainsFunc(name, unicode.IsControl) {
+		return nil, fmt.Errorf("%q contains a control character: remove it", name)
+	}
+	return []string{name}, nil
 }
 
 // unmark removes what marks a cell as text, and tells whether it was marked.

@@ -12,7 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -58,6 +60,7 @@ func TestPage_Wallboard(t *testing.T) {
 	}
 	run("callers", listsCallersUntilCalledBack)
 	run("failover", followsTheCluster)
+	run("names", showsDisplayNamesAsText)
 	run("sizes", fitsATVAndAPhone)
 	run("token", asksForAToken)
 	run("options", namesAWrongOption)
@@ -96,6 +99,28 @@ func listsCallersUntilCalledBack(t *testing.T, s *drill.Scene, b *browser) {
 		t.Fatal(err)
 	}
 	b.until(fmt.Sprintf("!%[1]s.includes(%[2]q) && %[1]s.includes(%[3]q)", missedText, number, other))
+}
+
+func showsDisplayNamesAsText(t *testing.T, s *drill.Scene, b *browser) {
+	put := func(devices ...*apipb.DeviceInfo) {
+		request := connect.NewRequest(&apipb.PutDevicesRequest{Switch: "pbx", Devices: devices})
+		if _, err := s.Cluster.Operators()["n1"].PutDevices(t.Context(), request); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const markup, shown = "<img src=x>", `["agents", "queues"].filter(id => document.getElementById(id).textContent.includes(%q)).length == %d`
+	put(&apipb.DeviceInfo{Id: "1001", DisplayName: markup}, &apipb.DeviceInfo{Id: "7000", Kind: "acd", DisplayName: markup})
+	b.until(fmt.Sprintf(shown, markup, 2))
+
+	// The later cases and their pictures have ordinary names.
+	devices := []*apipb.DeviceInfo{{Id: "7000", Kind: "acd", DisplayName: "Sales"}, {Id: "7001", Kind: "acd", DisplayName: "Support"}}
+	first := strings.Fields("Ada Ben Carla Dev Elif Femi Greta Hugo Ines Jonas Kira Luis Mei Noor Omar Priya Rosa Sven Tariq Uma Vera Wei Zoë")
+	last := strings.Fields("Berg Costa Dubois Haddad Kowalski Müller Novak Okafor Tanaka")
+	for i := range 100 {
+		devices = append(devices, &apipb.DeviceInfo{Id: fmt.Sprint(1000 + i), DisplayName: first[i%len(first)] + " " + last[i%len(last)]})
+	}
+	put(devices...)
+	b.until(fmt.Sprintf(shown, markup, 0) + ` && [...document.querySelectorAll("#agents .name")].every(e => isNaN(e.textContent))`)
 }
 
 func followsTheCluster(t *testing.T, s *drill.Scene, b *browser) {

@@ -104,14 +104,12 @@ func clientState(kind activity.Kind, r activity.Report) string {
 	switch {
 	case r.Connections > 0:
 		return clientConnected
-	case r.Failed && kind == activity.Webhook:
+	case r.Last == activity.Failed && kind == activity.Webhook:
 		return clientFailing
-	case time.Since(r.Seen) > activity.Recent:
+	case r.Last == activity.Closed, time.Since(r.Seen) > activity.Recent:
 		return clientIdle
-	case r.Failed:
+	case r.Last == activity.Failed:
 		return clientRejected
-	case kind == activity.CSTA, kind == activity.Cisco: // they do nothing without a connection
-		return clientIdle
 	}
 	return clientActive
 }

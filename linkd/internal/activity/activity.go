@@ -38,12 +38,21 @@ type Client struct {
 	Configured bool // Name is that of a client or webhook block, and not an address or an application ID
 }
 
+// Outcome is the kind of a client's last contact.
+type Outcome int
+
+// The outcomes.
+const (
+	Accepted Outcome = iota
+	Failed           // a rejection, or a failed delivery
+	Closed           // a connection or an event stream ended
+)
+
 // Contact is a client's history on this node.
 type Contact struct {
-	Peer string // its last address
-	Seen time.Time
-	// Failed means that the last contact was a rejection.
-	Failed    bool
+	Peer      string // its last address
+	Seen      time.Time
+	Last      Outcome
 	Rejected  time.Time
 	Rejection string
 }
@@ -71,13 +80,13 @@ type Register struct {
 
 // Served records an accepted request or delivery.
 func (r *Register) Served(c Client, peer string) {
-	r.update(c, peer, func(x *Contact) { x.Failed = false })
+	r.update(c, peer, func(x *Contact) { x.Last = Accepted })
 }
 
 // Rejected records a rejection. Every operator can read the reason, so it must not contain a caller's number.
 func (r *Register) Rejected(c Client, peer, reason string) {
 	reason = printable(reason)
-	r.update(c, peer, func(x *Contact) { x.Failed, x.Rejected, x.Rejection = true, x.Seen, reason })
+	r.update(c, peer, func(x *Contact) { x.Last, x.Rejected, x.Rejection = Failed, x.Seen, reason })
 }
 
 // printable bounds a text that a peer may have chosen, and makes it valid for the operator API.
@@ -127,12 +136,12 @@ func (r *Register) Open(c Client, peer string, lag func() uint64) (closed func()
 	}
 	conn := &connection{c, peer, lag}
 	r.update(c, peer, func(x *Contact) {
-		x.Failed = false
+		x.Last = Accepted
 		r.open[conn] = struct{}{}
 	})
 	return func() {
 		r.update(c, peer, func(x *Contact) {
-			x.Failed = false
+			x.Last = Closed
 			delete(r.open, conn)
 		})
 	}

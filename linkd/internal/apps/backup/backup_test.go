@@ -39,9 +39,11 @@ func TestOnlyValidTokensAreSavedAndNoOperatorIsLockedOut(t *testing.T) {
 	}
 	beforeRenewal, afterRenewal := token("crm", 1, "own", 0), token("crm", 1, "own", 0)
 	beforeRenewal.EndsMs, afterRenewal.EndsMs = 1, 1<<61
+	renewable := token("lost", 6, "own", 0)
+	renewable.EndsMs = 1
 	for saved, want := range map[*fsm.Token]Action{
 		token("crm", 1, "own", 0): Keep, token("crm", 9, "own", 0): Restore, token("crm", 9, "other", 0): Rebind, token("tv", 3, "own", 0): Skip,
-		beforeRenewal: Keep, afterRenewal: Restore,
+		beforeRenewal: Keep, afterRenewal: Restore, renewable: Restore,
 		token("eva", 9, "own", admin): Skip, token("max", 9, "other", admin): Skip, token("max", 9, "own", admin): Restore, expired: Skip,
 	} {
 		if got, _ := clusterOf(p).Judge(saved); got != want {

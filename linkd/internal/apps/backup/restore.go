@@ -30,6 +30,8 @@ func (s Cluster) Judge(t *fsm.Token) (action Action, note string) {
 		return Skip, "it was revoked"
 	case inUse && same && t.EndsMs <= present.EndsMs:
 		return Keep, ""
+	case !fsm.Counts(t, s.NowMS) && t.Application && !exists: // it may have been renewed after the backup
+		note = "it has expired, and works only after linkctl token renew"
 	case !fsm.Counts(t, s.NowMS):
 		return Skip, "it has expired"
 	case inUse && same:

@@ -17,7 +17,7 @@ func TestFailedDeliveryIsRecordedWithoutItsURL(t *testing.T) {
 		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: ringing}})
 		synctest.Wait()
 		got := r.hooks.d.Activity.Reports()[activity.Client{Kind: activity.Webhook, Name: "crm", Configured: true}]
-		if !got.Failed || !strings.Contains(got.Rejection, "503") || strings.Contains(fmt.Sprint(got), "SECRET") {
+		if got.Last != activity.Failed || !strings.Contains(got.Rejection, "503") || strings.Contains(fmt.Sprint(got), "SECRET") {
 			t.Errorf("got %+v", got)
 		}
 	})
