@@ -17,7 +17,7 @@ type Row map[string]string
 func table(text string) (rows []Row) {
 	var columns []string
 	for line := range strings.Lines(text) {
-		switch values := strings.Split(strings.TrimRight(line, "\r\n"), "|"); {
+		switch values := cells(line, columns); {
 		case len(values) < 2:
 		case columns == nil:
 			columns = values
@@ -30,6 +30,17 @@ func table(text string) (rows []Row) {
 		}
 	}
 	return rows
+}
+
+// cells splits a row. The server does not escape the separator, so surplus ones belong to a user's name.
+func cells(line string, columns []string) []string {
+	values := strings.Split(strings.TrimRight(line, "\r\n"), "|")
+	name, surplus := slices.Index(columns, "effective_caller_id_name"), len(values)-len(columns)
+	if name < 0 || surplus <= 0 {
+		return values
+	}
+	end := name + surplus + 1
+	return slices.Replace(values, name, end, strings.Join(values[name:end], "|"))
 }
 
 // show runs one of the server's show commands.
