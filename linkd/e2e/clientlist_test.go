@@ -39,7 +39,7 @@ func TestClientsOfAllNodesAreListedRenewedAndRemoved(t *testing.T) {
 
 		r.operate(t, 0, "token crm is revoked", "client", "remove", "crm", "--yes")
 		_, _ = io.Copy(io.Discard, stream.Body) // the node ends it
-		r.operate(t, 6, "is revoked", "token", "renew", "crm")
+		r.operate(t, 6, "refused for safety: token crm is revoked", "token", "renew", "crm")
 		r.operate(t, 1, "unknown client", "client", "remove", "crm", "--yes")
 		if list := r.operate(t, 0, "cisco", "client", "list"); strings.Contains(list, "crm") {
 			t.Errorf("the removed client is listed:\n%s", list)

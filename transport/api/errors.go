@@ -10,6 +10,8 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -117,12 +119,22 @@ func (e *Error) Error() string {
 		if i == 0 {
 			sep = ": "
 		}
-		fmt.Fprintf(&b, "%s%s: %s", sep, a.Endpoint, a.Reason())
+		if !e.isLocalRejection() {
+			sep += a.Endpoint + ": "
+		}
+		b.WriteString(sep + a.Reason())
 	}
 	if next := e.next(); next != "" {
 		b.WriteString(". " + next)
 	}
 	return b.String()
+}
+
+// isLocalRejection reports whether the node on this host has rejected the request for its content, which
+// has nothing to do with the path of its socket.
+func (e *Error) isLocalRejection() bool {
+	rejected := slices.Contains([]error{ErrRefused, ErrNotFound, ErrInvalid}, e.Kind)
+	return rejected && len(e.Attempts) == 1 && filepath.IsAbs(e.Attempts[0].Endpoint)
 }
 
 func (e *Error) next() string {
