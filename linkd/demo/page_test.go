@@ -22,6 +22,9 @@ import (
 func program(t *testing.T) string {
 	t.Helper()
 	chromium(t)
+	if dir := os.Getenv("HOLDLINE_BIN"); dir != "" {
+		return filepath.Join(dir, "linkd")
+	}
 	name := filepath.Join(t.TempDir(), "linkd")
 	if out, err := exec.Command("go", "build", "-o", name, "github.com/holdline/holdline/cmd/linkd").CombinedOutput(); err != nil {
 		t.Fatalf("build linkd: %v\n%s", err, out)

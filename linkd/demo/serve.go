@@ -19,7 +19,9 @@ func (d *Demo) handler(ctx context.Context) http.Handler {
 	mux.Handle("/", page.Handler("demo.html", none))
 	mux.Handle("GET /cluster", page.Handler("cluster.html", none))
 	mux.HandleFunc("GET /wallboard", d.openWallboard)
-	mux.Handle("/holdline.api.v1.Operator/", d.operators())
+	operators := d.operators()
+	mux.Handle("/holdline.api.v1.Operator/", operators)
+	mux.Handle("/holdline.api.v1.Clients/ListClients", operators)
 	mux.Handle("/switch/", http.StripPrefix("/switch", d.scene.Switch.Handler()))
 	mux.HandleFunc("GET /demo/look", func(w http.ResponseWriter, _ *http.Request) {
 		d.mu.Lock()

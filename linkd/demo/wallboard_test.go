@@ -108,12 +108,17 @@ func showsDisplayNamesAsText(t *testing.T, s *drill.Scene, b *browser) {
 			t.Fatal(err)
 		}
 	}
+	b.open(b.eval("location.origin + location.pathname")) // the demo's own address names the queues
+	b.until(isLive)
 	const markup, shown = "<img src=x>", `["agents", "queues"].filter(id => document.getElementById(id).textContent.includes(%q)).length == %d`
 	put(&apipb.DeviceInfo{Id: "1001", DisplayName: markup}, &apipb.DeviceInfo{Id: "7000", Kind: "acd", DisplayName: markup})
 	b.until(fmt.Sprintf(shown, markup, 2))
 
 	// The later cases and their pictures have ordinary names.
-	devices := []*apipb.DeviceInfo{{Id: "7000", Kind: "acd", DisplayName: "Sales"}, {Id: "7001", Kind: "acd", DisplayName: "Support"}}
+	var devices []*apipb.DeviceInfo
+	for i, name := range []string{"Sales", "Support", "Billing"} {
+		devices = append(devices, &apipb.DeviceInfo{Id: fmt.Sprint(7000 + i), Kind: "acd", DisplayName: name})
+	}
 	first := strings.Fields("Ada Ben Carla Dev Elif Femi Greta Hugo Ines Jonas Kira Luis Mei Noor Omar Priya Rosa Sven Tariq Uma Vera Wei Zoë")
 	last := strings.Fields("Berg Costa Dubois Haddad Kowalski Müller Novak Okafor Tanaka")
 	for i := range 100 {
@@ -226,7 +231,7 @@ func fitsATVAndAPhone(t *testing.T, _ *drill.Scene, b *browser) {
 		fits := fmt.Sprintf("%s.scrollWidth <= %d && %s == 0", page, size.width, clipped)
 		if size.width > size.height {
 			fits += fmt.Sprintf(" && %s.scrollHeight <= %d", page, size.height)
-			fits += " && " + wholeRows
+			fits += " && " + wholeRows + ` && document.querySelector("#agents .name").clientHeight > 0`
 		}
 		b.until(isLive + " && " + fits)
 		b.picture(picture(t, "wallboard-"+size.name))

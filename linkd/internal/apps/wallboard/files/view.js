@@ -44,8 +44,10 @@ export function draw(board, options) {
   drawAgents(board.agents(), now, name);
   drawPlot(board.plot);
   setText($("period"), coverage(figures, board.midnight()));
-  ["agents", "waiting", "missed"].map($).forEach(fitRows);
+  fitLists();
 }
+
+export const fitLists = () => ["agents", "waiting", "missed"].map($).forEach(fitRows);
 
 /** coverage says from when the figures count, and names the last outage. */
 function coverage({from, counted_from: counted, gaps = []}, midnight) {

@@ -2,7 +2,7 @@
 import {Board} from "./board.js";
 import {Cluster, Problem} from "./cluster.js";
 import {$, duration, fillsTheScreen, setText, turnPage} from "./elements.js";
-import {draw} from "./view.js";
+import {draw, fitLists} from "./view.js";
 
 const drawMS = 1000, pageMS = 8000;
 const storageKey = "holdline-wallboard-token";
@@ -76,6 +76,7 @@ function start(token, options) {
   }, pageMS);
 }
 
+addEventListener("resize", fitLists);
 addEventListener("hashchange", () => location.reload());
 $("login").addEventListener("submit", event => {
   event.preventDefault();
