@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -37,7 +38,7 @@ type comparison struct {
 // reread reads the file if it has changed since: one with 50,000 DNs takes seconds.
 func (c *comparison) reread(r File) {
 	info, err := os.Stat(r.Name)
-	if err != nil {
+	if err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
 		return
 	}
 	version := fmt.Sprint(info.ModTime(), info.Size())
@@ -45,9 +46,11 @@ func (c *comparison) reread(r File) {
 		return
 	}
 	now, err := r.Read()
-	c.version, c.fault, c.rejected = version, err, nil
+	c.version, c.fault, c.rejected = version, nil, nil
 	if err == nil {
 		c.file = now
+	} else if !errors.Is(err, os.ErrPermission) { // the node may have read it as root
+		c.fault = err
 	}
 }
 

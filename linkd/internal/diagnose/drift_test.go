@@ -43,4 +43,13 @@ func TestFileIsReadWhenItChanges(t *testing.T) {
 	write()
 	wrong = errors.New("half written")
 	look("unreadable", 3, 2)
+	if c.fault == nil {
+		t.Error("an invalid file is not reported")
+	}
+	write()
+	wrong = os.ErrPermission
+	look("root's", 4, 2)
+	if c.fault != nil {
+		t.Errorf("a file that only root can read is reported: %v", c.fault)
+	}
 }
