@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"net/http"
 	"testing"
 	"time"
 )
@@ -23,7 +24,12 @@ func TestChangedWebhookContinuesWithoutLossOrDuplicates(t *testing.T) {
 		}
 
 		r.mu.Lock()
-		r.delay = 2500 * time.Millisecond
+		r.respond = func(http.ResponseWriter, string) bool { // accepts the event even if the sender gives up
+			r.mu.Unlock()
+			time.Sleep(2500 * time.Millisecond)
+			r.mu.Lock()
+			return false
+		}
 		r.mu.Unlock()
 		r.call("during a change")
 		o := r.hooks.configured()[0]
