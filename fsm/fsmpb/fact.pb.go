@@ -2056,6 +2056,8 @@ type Course struct {
 	Silent        bool                   `protobuf:"varint,2,opt,name=silent,proto3" json:"silent,omitempty"`  // applications do not receive the event; another may follow in its place
 	Direction     Course_Direction       `protobuf:"varint,3,opt,name=direction,proto3,enum=holdline.fsm.v1.Course_Direction" json:"direction,omitempty"`
 	AgeMs         int64                  `protobuf:"varint,4,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`                     // in the first event for applications: the time since the call began
+	Unseen        bool                   `protobuf:"varint,20,opt,name=unseen,proto3" json:"unseen,omitempty"`                               // level 14: the call was lost in a restart of the switch, which has not reported this event
+	HangUps       *HangUps               `protobuf:"bytes,21,opt,name=hang_ups,json=hangUps,proto3" json:"hang_ups,omitempty"`               // level 14, in the end
 	FormerCaller  string                 `protobuf:"bytes,5,opt,name=former_caller,json=formerCaller,proto3" json:"former_caller,omitempty"` // the calling number before the dialplan rewrote it
 	Into          string                 `protobuf:"bytes,6,opt,name=into,proto3" json:"into,omitempty"`                                     // in the end: the switch's ID of the call that its last party has joined
 	Agent         string                 `protobuf:"bytes,82,opt,name=agent,proto3" json:"agent,omitempty"`                                  // level 14: the queue member for which the subject has answered
@@ -2119,6 +2121,20 @@ func (x *Course) GetAgeMs() int64 {
 		return x.AgeMs
 	}
 	return 0
+}
+
+func (x *Course) GetUnseen() bool {
+	if x != nil {
+		return x.Unseen
+	}
+	return false
+}
+
+func (x *Course) GetHangUps() *HangUps {
+	if x != nil {
+		return x.HangUps
+	}
+	return nil
 }
 
 func (x *Course) GetFormerCaller() string {
@@ -4431,6 +4447,52 @@ func (x *SipDialog) GetOutgoing() bool {
 	return false
 }
 
+// HangUps are the last parties of a call that have hung up themselves, oldest first. The switch has
+// cleared the others, or has not shown who did. Level 14.
+type HangUps struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Devices       []string               `protobuf:"bytes,1,rep,name=devices,proto3" json:"devices,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HangUps) Reset() {
+	*x = HangUps{}
+	mi := &file_fact_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HangUps) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HangUps) ProtoMessage() {}
+
+func (x *HangUps) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HangUps.ProtoReflect.Descriptor instead.
+func (*HangUps) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *HangUps) GetDevices() []string {
+	if x != nil {
+		return x.Devices
+	}
+	return nil
+}
+
 var File_fact_proto protoreflect.FileDescriptor
 
 const file_fact_proto_rawDesc = "" +
@@ -4571,12 +4633,14 @@ const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExitB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
-	"\x0f_calls_in_front\"\xb3\x02\n" +
+	"\x0f_calls_in_front\"\x80\x03\n" +
 	"\x06Course\x121\n" +
 	"\aparties\x18\x01 \x03(\v2\x17.holdline.fsm.v1.HearerR\aparties\x12\x16\n" +
 	"\x06silent\x18\x02 \x01(\bR\x06silent\x12?\n" +
 	"\tdirection\x18\x03 \x01(\x0e2!.holdline.fsm.v1.Course.DirectionR\tdirection\x12\x15\n" +
-	"\x06age_ms\x18\x04 \x01(\x03R\x05ageMs\x12#\n" +
+	"\x06age_ms\x18\x04 \x01(\x03R\x05ageMs\x12\x16\n" +
+	"\x06unseen\x18\x14 \x01(\bR\x06unseen\x123\n" +
+	"\bhang_ups\x18\x15 \x01(\v2\x18.holdline.fsm.v1.HangUpsR\ahangUps\x12#\n" +
 	"\rformer_caller\x18\x05 \x01(\tR\fformerCaller\x12\x12\n" +
 	"\x04into\x18\x06 \x01(\tR\x04into\x12\x14\n" +
 	"\x05agent\x18R \x01(\tR\x05agent\"7\n" +
@@ -4806,7 +4870,9 @@ const file_fact_proto_rawDesc = "" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x12\x14\n" +
 	"\x05party\x18\x02 \x01(\tR\x05party\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\x06R\x02id\x12\x1a\n" +
-	"\boutgoing\x18\x04 \x01(\bR\boutgoing*\xa3\x05\n" +
+	"\boutgoing\x18\x04 \x01(\bR\boutgoing\"#\n" +
+	"\aHangUps\x12\x18\n" +
+	"\adevices\x18\x01 \x03(\tR\adevices*\xa3\x05\n" +
 	"\tEventType\x12\x11\n" +
 	"\rEVENT_UNKNOWN\x10\x00\x12\v\n" +
 	"\aBRIDGED\x10\x01\x12\x10\n" +
@@ -4896,7 +4962,7 @@ func file_fact_proto_rawDescGZIP() []byte {
 }
 
 var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
@@ -4949,6 +5015,7 @@ var file_fact_proto_goTypes = []any{
 	(*ServerReport)(nil),    // 48: holdline.fsm.v1.ServerReport
 	(*CallRecovered)(nil),   // 49: holdline.fsm.v1.CallRecovered
 	(*SipDialog)(nil),       // 50: holdline.fsm.v1.SipDialog
+	(*HangUps)(nil),         // 51: holdline.fsm.v1.HangUps
 }
 var file_fact_proto_depIdxs = []int32{
 	20, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
@@ -5001,54 +5068,55 @@ var file_fact_proto_depIdxs = []int32{
 	2,  // 47: holdline.fsm.v1.CallEvent.queue_exit:type_name -> holdline.fsm.v1.QueueExit
 	22, // 48: holdline.fsm.v1.Course.parties:type_name -> holdline.fsm.v1.Hearer
 	6,  // 49: holdline.fsm.v1.Course.direction:type_name -> holdline.fsm.v1.Course.Direction
-	1,  // 50: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	16, // 51: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	16, // 52: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	15, // 53: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 54: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 55: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	3,  // 56: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	27, // 57: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
-	29, // 58: holdline.fsm.v1.AgentEvent.member:type_name -> holdline.fsm.v1.QueueMember
-	28, // 59: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
-	7,  // 60: holdline.fsm.v1.Membership.reach:type_name -> holdline.fsm.v1.Membership.Reach
-	3,  // 61: holdline.fsm.v1.QueueMember.state:type_name -> holdline.fsm.v1.AgentState
-	0,  // 62: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	31, // 63: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	34, // 64: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	47, // 65: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	31, // 66: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	27, // 67: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
-	29, // 68: holdline.fsm.v1.DeviceSnapshot.members:type_name -> holdline.fsm.v1.QueueMember
-	1,  // 69: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	15, // 70: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	36, // 71: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	15, // 72: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	15, // 73: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	17, // 74: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	35, // 75: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
-	1,  // 76: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	38, // 77: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	38, // 78: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	38, // 79: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	4,  // 80: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	16, // 81: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	25, // 82: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	33, // 83: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	16, // 84: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	15, // 85: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	15, // 86: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	17, // 87: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	15, // 88: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	3,  // 89: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	3,  // 90: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	28, // 91: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
-	8,  // 92: holdline.fsm.v1.ServerReport.kind:type_name -> holdline.fsm.v1.ServerReport.Kind
-	93, // [93:93] is the sub-list for method output_type
-	93, // [93:93] is the sub-list for method input_type
-	93, // [93:93] is the sub-list for extension type_name
-	93, // [93:93] is the sub-list for extension extendee
-	0,  // [0:93] is the sub-list for field type_name
+	51, // 50: holdline.fsm.v1.Course.hang_ups:type_name -> holdline.fsm.v1.HangUps
+	1,  // 51: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	16, // 52: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	16, // 53: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	15, // 54: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 55: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 56: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	3,  // 57: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	27, // 58: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
+	29, // 59: holdline.fsm.v1.AgentEvent.member:type_name -> holdline.fsm.v1.QueueMember
+	28, // 60: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
+	7,  // 61: holdline.fsm.v1.Membership.reach:type_name -> holdline.fsm.v1.Membership.Reach
+	3,  // 62: holdline.fsm.v1.QueueMember.state:type_name -> holdline.fsm.v1.AgentState
+	0,  // 63: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	31, // 64: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	34, // 65: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	47, // 66: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	31, // 67: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	27, // 68: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
+	29, // 69: holdline.fsm.v1.DeviceSnapshot.members:type_name -> holdline.fsm.v1.QueueMember
+	1,  // 70: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	15, // 71: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	36, // 72: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	15, // 73: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	15, // 74: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	17, // 75: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	35, // 76: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
+	1,  // 77: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	38, // 78: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	38, // 79: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	38, // 80: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	4,  // 81: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	16, // 82: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	25, // 83: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	33, // 84: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	16, // 85: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	15, // 86: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	15, // 87: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	17, // 88: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	15, // 89: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	3,  // 90: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	3,  // 91: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	28, // 92: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
+	8,  // 93: holdline.fsm.v1.ServerReport.kind:type_name -> holdline.fsm.v1.ServerReport.Kind
+	94, // [94:94] is the sub-list for method output_type
+	94, // [94:94] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -5085,7 +5153,7 @@ func file_fact_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

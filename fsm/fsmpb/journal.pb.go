@@ -338,6 +338,7 @@ type CallRecord struct {
 	Continues      uint64       `protobuf:"varint,80,opt,name=continues,proto3" json:"continues,omitempty"`                                 // level 14: the call's earlier record, which ended while its server was lost
 	Dialogs        []*SipDialog `protobuf:"bytes,81,rep,name=dialogs,proto3" json:"dialogs,omitempty"`                                      // level 14, only while it is live
 	DirectionFinal bool         `protobuf:"varint,44,opt,name=direction_final,json=directionFinal,proto3" json:"direction_final,omitempty"` // a merger has given it the direction of the customer's call
+	HangUpUnknown  bool         `protobuf:"varint,50,opt,name=hang_up_unknown,json=hangUpUnknown,proto3" json:"hang_up_unknown,omitempty"`  // level 14, just before its end: the switch has shown no party that ended it
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -659,6 +660,13 @@ func (x *CallRecord) GetDirectionFinal() bool {
 	return false
 }
 
+func (x *CallRecord) GetHangUpUnknown() bool {
+	if x != nil {
+		return x.HangUpUnknown
+	}
+	return false
+}
+
 // Visit is one stay of a call in a queue. It includes the ringing at agents. Level 13.
 type Visit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -960,9 +968,11 @@ type Journal struct {
 	Erased            uint64                 `protobuf:"varint,9,opt,name=erased,proto3" json:"erased,omitempty"`                                                   // level 13: the number of ended calls that Erase has removed
 	EndedBeforeIsland uint64                 `protobuf:"varint,20,opt,name=ended_before_island,json=endedBeforeIsland,proto3" json:"ended_before_island,omitempty"` // level 13, on an island: ended.last when it began
 	// Level 14.
-	Outages       []*Outage `protobuf:"bytes,30,rep,name=outages,proto3" json:"outages,omitempty"`                                  // disjoint, oldest first; only the last can be open
-	UnsureFromMs  int64     `protobuf:"varint,31,opt,name=unsure_from_ms,json=unsureFromMs,proto3" json:"unsure_from_ms,omitempty"` // while the link changes: the wall time of the last event before that
-	EndedEpoch    uint64    `protobuf:"varint,32,opt,name=ended_epoch,json=endedEpoch,proto3" json:"ended_epoch,omitempty"`         // log index of the last Restore that has renumbered the ended calls
+	Outages       []*Outage `protobuf:"bytes,30,rep,name=outages,proto3" json:"outages,omitempty"`                                     // disjoint, oldest first; only the last can be open
+	UnsureFromMs  int64     `protobuf:"varint,31,opt,name=unsure_from_ms,json=unsureFromMs,proto3" json:"unsure_from_ms,omitempty"`    // while the link changes: the wall time of the last event before that
+	LinkChangedMs int64     `protobuf:"varint,40,opt,name=link_changed_ms,json=linkChangedMs,proto3" json:"link_changed_ms,omitempty"` // while unsure_from_ms is set: the steady time at which the change began
+	SeenUntilMs   int64     `protobuf:"varint,41,opt,name=seen_until_ms,json=seenUntilMs,proto3" json:"seen_until_ms,omitempty"`       // the steady time at which the last outage was noticed
+	EndedEpoch    uint64    `protobuf:"varint,32,opt,name=ended_epoch,json=endedEpoch,proto3" json:"ended_epoch,omitempty"`            // log index of the last Restore that has renumbered the ended calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1077,6 +1087,20 @@ func (x *Journal) GetOutages() []*Outage {
 func (x *Journal) GetUnsureFromMs() int64 {
 	if x != nil {
 		return x.UnsureFromMs
+	}
+	return 0
+}
+
+func (x *Journal) GetLinkChangedMs() int64 {
+	if x != nil {
+		return x.LinkChangedMs
+	}
+	return 0
+}
+
+func (x *Journal) GetSeenUntilMs() int64 {
+	if x != nil {
+		return x.SeenUntilMs
 	}
 	return 0
 }
@@ -2237,7 +2261,7 @@ var File_journal_proto protoreflect.FileDescriptor
 const file_journal_proto_rawDesc = "" +
 	"\n" +
 	"\rjournal.proto\x12\x0fholdline.fsm.v1\x1a\n" +
-	"fact.proto\"\x87\f\n" +
+	"fact.proto\"\xaf\f\n" +
 	"\n" +
 	"CallRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -2288,7 +2312,8 @@ const file_journal_proto_rawDesc = "" +
 	"\x0econsulted_from\x18+ \x01(\x04R\rconsultedFrom\x12\x1c\n" +
 	"\tcontinues\x18P \x01(\x04R\tcontinues\x124\n" +
 	"\adialogs\x18Q \x03(\v2\x1a.holdline.fsm.v1.SipDialogR\adialogs\x12'\n" +
-	"\x0fdirection_final\x18, \x01(\bR\x0edirectionFinal\"4\n" +
+	"\x0fdirection_final\x18, \x01(\bR\x0edirectionFinal\x12&\n" +
+	"\x0fhang_up_unknown\x182 \x01(\bR\rhangUpUnknown\"4\n" +
 	"\tDirection\x12\v\n" +
 	"\aINBOUND\x10\x00\x12\f\n" +
 	"\bOUTBOUND\x10\x01\x12\f\n" +
@@ -2362,7 +2387,7 @@ const file_journal_proto_rawDesc = "" +
 	"\vSWITCH_DOWN\x10\x15\x12\r\n" +
 	"\tSWITCH_UP\x10\x16\x12\n" +
 	"\n" +
-	"\x06ERASED\x10\x1e\"\xbd\x03\n" +
+	"\x06ERASED\x10\x1e\"\x89\x04\n" +
 	"\aJournal\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12-\n" +
@@ -2376,7 +2401,9 @@ const file_journal_proto_rawDesc = "" +
 	"\x06erased\x18\t \x01(\x04R\x06erased\x12.\n" +
 	"\x13ended_before_island\x18\x14 \x01(\x04R\x11endedBeforeIsland\x121\n" +
 	"\aoutages\x18\x1e \x03(\v2\x17.holdline.fsm.v1.OutageR\aoutages\x12$\n" +
-	"\x0eunsure_from_ms\x18\x1f \x01(\x03R\funsureFromMs\x12\x1f\n" +
+	"\x0eunsure_from_ms\x18\x1f \x01(\x03R\funsureFromMs\x12&\n" +
+	"\x0flink_changed_ms\x18( \x01(\x03R\rlinkChangedMs\x12\"\n" +
+	"\rseen_until_ms\x18) \x01(\x03R\vseenUntilMs\x12\x1f\n" +
 	"\vended_epoch\x18  \x01(\x04R\n" +
 	"endedEpoch\"6\n" +
 	"\x06Outage\x12\x17\n" +

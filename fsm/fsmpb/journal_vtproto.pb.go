@@ -74,6 +74,18 @@ func (m *CallRecord) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xb0
 	}
+	if m.HangUpUnknown {
+		i--
+		if m.HangUpUnknown {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0x90
+	}
 	if m.DirectionFinal {
 		i--
 		if m.DirectionFinal {
@@ -679,6 +691,20 @@ func (m *Journal) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.SeenUntilMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SeenUntilMs))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xc8
+	}
+	if m.LinkChangedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LinkChangedMs))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xc0
 	}
 	if m.EndedEpoch != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EndedEpoch))
@@ -1934,6 +1960,9 @@ func (m *CallRecord) SizeVT() (n int) {
 	if m.DirectionFinal {
 		n += 3
 	}
+	if m.HangUpUnknown {
+		n += 3
+	}
 	if m.SteppedMs != 0 {
 		n += 2 + protohelpers.SizeOfZigzag(uint64(m.SteppedMs))
 	}
@@ -2104,6 +2133,12 @@ func (m *Journal) SizeVT() (n int) {
 	}
 	if m.EndedEpoch != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.EndedEpoch))
+	}
+	if m.LinkChangedMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.LinkChangedMs))
+	}
+	if m.SeenUntilMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.SeenUntilMs))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -26,7 +26,7 @@ func (d *draft) copyConsultedData(device string) {
 	d.c.ConsultedFrom = from.Id
 	if from.Data != nil {
 		copied := &fsmpb.CallData{Correlator: from.Data.Correlator, UserData: from.Data.UserData,
-			AccountCode: from.Data.AccountCode, Variables: from.Data.Variables, Named: from.Data.Named}
+			AccountCode: from.Data.AccountCode, Variables: d.dataFor(from, device).Variables, Named: from.Data.Named}
 		d.c.Data = d.limitData(MergeData(copied, d.c.Data))
 	}
 }

@@ -26,11 +26,11 @@ func (src *Source) followedEvent(e *fsmpb.CallEvent) Verdict {
 	}
 	c := src.follow(e.Subject.Call)
 	if e.Via == "" && e.Type == fsmpb.EventType_CALL_CLEARED {
-		src.endFollowed(c, src.followedCall(e.Course.Into))
+		src.endFollowed(c, src.followedCall(e.Course.Into), e.Course)
 		return Verdict{Class: DataOnly}
 	}
 	if second := src.followedCall(e.GetSecondaryOld().GetCall()); state.IsUnmonitored(second) && second != c {
-		src.endFollowed(second, c) // clients must not receive its ID
+		src.endFollowed(second, c, nil) // clients must not receive its ID
 	}
 	unknown := c == nil || state.IsUnmonitored(c)
 	if e.Via == "" || unknown && !src.reachesMonitor(e) {
@@ -163,12 +163,16 @@ func (d *draft) emitUnmonitored(ch *fsmpb.CallChange) {
 	d.Emit(&fsmpb.Record{Switch: d.c.Switch, Kind: &fsmpb.Record_Unmonitored{Unmonitored: ch}})
 }
 
-// endFollowed applies the driver's end of a call, whose last party may have joined another. Either may be nil.
-func (src *Source) endFollowed(c, into *fsmpb.Call) {
+// endFollowed applies the driver's end of a call, whose last party may have joined another. Any argument
+// may be nil.
+func (src *Source) endFollowed(c, into *fsmpb.Call, end *fsmpb.Course) {
 	if c == nil {
 		return
 	}
 	ch := &fsmpb.CallChange{Type: fsmpb.EventType_CALL_CLEARED, Course: new(fsmpb.Course)}
+	if src.RecordsOnlyShown(c.Switch) {
+		ch.Course.Unseen, ch.Course.HangUps = end.GetUnseen(), end.GetHangUps()
+	}
 	if into != c {
 		ch.ResultCall = into.GetId()
 	}

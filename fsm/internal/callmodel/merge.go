@@ -298,18 +298,20 @@ func (j *merger) outlivesPrimary(result uint64) bool {
 // precedence.
 func (j *merger) mergeAttributes() {
 	r := j.d.c
-	var data *fsmpb.CallData
-	for _, c := range slices.Backward(j.old()) {
-		data = MergeData(data, c.Data)
+	for _, c := range j.old() {
 		r.Answered, r.Epoch = r.Answered || c.Answered, min(r.Epoch, c.Epoch)
 	}
-	r.Data = j.d.limitData(MergeData(data, j.e.Data))
 	p := j.old()[0]
 	r.Calling, r.Called, r.LastRedirection = p.Calling, p.Called, p.LastRedirection
 	r.Merged = j.Level >= state.LevelTransferrerAsCaller
 	if state.IsParty(r.Calling, j.controller) && !j.stays[j.controller] {
 		r.Calling = j.newCaller()
 	}
+	var data *fsmpb.CallData
+	for _, c := range slices.Backward(j.old()) {
+		data = MergeData(data, j.dataFor(c, r.Calling.GetId()))
+	}
+	r.Data = j.d.limitData(MergeData(data, j.e.Data))
 	r.Withheld = slices.ContainsFunc(j.old(), func(c *fsmpb.Call) bool { return c.Withheld && c.Calling.GetId() == r.Calling.GetId() })
 	for _, c := range j.old() {
 		j.edit(c).emitDeferred()

@@ -74,7 +74,7 @@ func copyJournal(j *fsmpb.Journal) *fsmpb.Journal {
 	return &fsmpb.Journal{
 		Switch: j.Switch, Epoch: j.Epoch, Events: j.Events, Ended: j.Ended, Down: j.Down, LastGap: j.LastGap, Awaited: j.Awaited,
 		CoveredMs: j.CoveredMs, Erased: j.Erased, EndedBeforeIsland: j.EndedBeforeIsland,
-		Outages: j.Outages, UnsureFromMs: j.UnsureFromMs, EndedEpoch: j.EndedEpoch,
+		Outages: j.Outages, UnsureFromMs: j.UnsureFromMs, LinkChangedMs: j.LinkChangedMs, SeenUntilMs: j.SeenUntilMs, EndedEpoch: j.EndedEpoch,
 	}
 }
 

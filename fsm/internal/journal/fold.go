@@ -19,10 +19,10 @@ type store interface {
 	at(sw, device string) []*fsmpb.CallRecord
 }
 
-// fold applies a feed record to the records of its calls.
-func fold(s *state.Data, calls store, x *fsmpb.Record) {
+// fold applies a feed record to the records of its calls, at a time.
+func fold(s *state.Data, calls store, x *fsmpb.Record, at state.Instant) {
 	open := func(id uint64) record {
-		c, at := calls.get(id), state.InstantOf(x)
+		c := calls.get(id)
 		if c == nil {
 			c = newRecord(id, x.Switch, at.WallMS, at)
 		}
@@ -142,7 +142,7 @@ func NewReplay(s *state.View) *Replay {
 }
 
 // Add applies the next record of the feed.
-func (p *Replay) Add(x *fsmpb.Record) { fold(state.DataOf(p.s), p, x) }
+func (p *Replay) Add(x *fsmpb.Record) { fold(state.DataOf(p.s), p, x, state.InstantOf(x)) }
 
 // Ended returns the record of a call that has ended, or nil.
 func (p *Replay) Ended(id uint64) *fsmpb.CallRecord {

@@ -54,7 +54,7 @@ func (r record) prepareCourse(ch *fsmpb.CallChange) {
 // applyCourse corrects what the rules for monitored devices have made of a followed call's change. before
 // are the parties without it.
 func (r record) applyCourse(ch *fsmpb.CallChange, before []*fsmpb.CallParty) {
-	if ch.Course == nil {
+	if ch.Course == nil || r.isUnseen(ch) {
 		return
 	}
 	r.takeDirection(ch.Course)
@@ -93,6 +93,7 @@ func foldEnd(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 		return
 	}
 	r := open(ch.Call)
+	r.confirmHangUp(ch.Course.HangUps)
 	switch {
 	case r.Into != 0:
 	case calls.get(ch.ResultCall) != nil:

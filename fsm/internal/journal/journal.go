@@ -110,7 +110,7 @@ func (t *Journals) add(x *fsmpb.Record) {
 	}
 	id := callFoundBy(x)
 	found := id != 0 && t.get(id) == nil && t.hasSuspended(x.Switch)
-	fold(t.Data, t, x)
+	fold(t.Data, t, x, t.timeOf(x))
 	if found && t.get(id) != nil {
 		t.tables.CallRecords.Edit(t.get(id), func(c *fsmpb.CallRecord) { c.Found = true })
 	}
@@ -239,6 +239,8 @@ func (t *Journals) endTouched() {
 		case c == nil || c.Suspended || t.Calls.At(id) != nil:
 		case t.neverReturned(c):
 			t.end(edit(t.Data, c, lastChange(c)))
+		case !t.suspends(c.Switch) && c.Gap && t.RecordsOnlyShown(c.Switch):
+			t.end(edit(t.Data, c, lastChange(c))) // see timeOf
 		case !t.suspends(c.Switch):
 			t.end(edit(t.Data, c, t.Now()))
 		case t.Level >= state.LevelSuspendedRecords:

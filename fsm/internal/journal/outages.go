@@ -42,6 +42,7 @@ func (t *Journals) noteLinkChange(sw string) {
 		if o := openOutageOf(j); o != nil && o.FromMs == j.CoveredMs && j.Events.Last+j.Ended.Last == 0 {
 			j.CoveredMs, j.Outages = t.Now().WallMS, nil
 		}
+		j.LinkChangedMs = cmp.Or(j.LinkChangedMs, t.noticedMS(sw))
 		j.UnsureFromMs = cmp.Or(j.UnsureFromMs, t.lastEventMS(j))
 	})
 }
@@ -52,6 +53,7 @@ func (t *Journals) openOutage(sw string) {
 		return
 	}
 	t.tables.Journals.Edit(j, func(j *fsmpb.Journal) {
+		j.SeenUntilMs = cmp.Or(j.LinkChangedMs, t.noticedMS(sw))
 		addOutages(j, &fsmpb.Outage{FromMs: cmp.Or(j.UnsureFromMs, t.lastEventMS(j))})
 	})
 }
@@ -63,7 +65,7 @@ func (t *Journals) closeOutage(sw string) {
 		return
 	}
 	t.tables.Journals.Edit(j, func(j *fsmpb.Journal) {
-		j.UnsureFromMs = 0
+		j.UnsureFromMs, j.LinkChangedMs = 0, 0
 		if o := openOutageOf(j); o != nil {
 			o.ToMs = max(t.Now().WallMS, o.FromMs+1)
 		}

@@ -110,6 +110,8 @@ func (r record) voidAnswer() {
 func (r record) answer(device string) bool {
 	p := r.party(device)
 	switch {
+	case r.isDialplan(device):
+		return false
 	case p.GetQueue(), device == r.Calling && r.AnsweredBy == "" && !r.DirectionFinal: // a merger may call a former caller
 		return false
 	case r.kind(device) == fsmpb.DeviceKind_OTHER, r.Outcome == fsmpb.CallRecord_VOICEMAIL && !p.GetDn():
@@ -177,7 +179,7 @@ func (r record) fail(ch *fsmpb.CallChange) bool {
 	if r.HungUpBy != "" || ch.Cause == "blocked" {
 		return false
 	}
-	if r.AnsweredBy == "" && !r.waiting() {
+	if r.AnsweredBy == "" && !r.waiting() && !r.hasReachedMailbox() {
 		r.Outcome, r.Cause = cmp.Or(causeOutcomes[ch.Cause], fsmpb.CallRecord_FAILED), ch.Cause
 	}
 	return true
@@ -188,6 +190,9 @@ func (r record) clear(ch *fsmpb.CallChange, was fsmpb.ConnectionState) {
 	p, offered := r.party(ch.Device), was == fsmpb.ConnectionState_ALERTING || was == fsmpb.ConnectionState_QUEUED_STATE
 	switch {
 	case r.HungUpBy != "", r.talking() > 1:
+		return
+	case r.isUnseen(ch):
+		r.lost()
 		return
 	case ch.Reconstructed:
 		if ch.Cause == callmodel.CauseTerminated && p.GetDn() {
@@ -243,5 +248,8 @@ func (r record) end() {
 		} else if r.Direction == fsmpb.CallRecord_OUTBOUND && r.AnsweredBy == "" {
 			r.Outcome = fsmpb.CallRecord_NO_ANSWER
 		}
+	}
+	if r.HangUpUnknown {
+		r.HungUpBy, r.HangUpUnknown = "", false
 	}
 }

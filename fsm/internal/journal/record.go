@@ -5,15 +5,13 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 // maxParties bounds the present and former parties of a record. A standing conference forgets its
 // earliest former ones, external parties first, because readers find their calls by the DNs.
 const maxParties = 2 * state.MaxParties
-
-// nameVariable is the call variable in which a link driver reports the caller's name.
-const nameVariable = "callingName"
 
 // record is a private copy of a call's record while one feed record changes it. Its lists are
 // shared, so a change replaces them.
@@ -41,7 +39,7 @@ func edit(s *state.Data, c *fsmpb.CallRecord, at state.Instant) record {
 		AnsweredBy: c.AnsweredBy, Agent: c.Agent, HungUpBy: c.HungUpBy, Outcome: c.Outcome, Cause: c.Cause, Gap: c.Gap, Into: c.Into,
 		BeganMs: c.BeganMs, AnsweredMs: c.AnsweredMs, ChangedMs: c.ChangedMs, SteppedMs: c.SteppedMs, Ended: c.Ended, WaitMs: c.WaitMs, TalkMs: c.TalkMs,
 		HoldMs: c.HoldMs, Offered: c.Offered, Data: c.Data, DataSequence: c.DataSequence, FirstEvent: c.FirstEvent,
-		Suspended: c.Suspended, Found: c.Found, SeenGap: c.SeenGap, AtGap: c.AtGap,
+		Suspended: c.Suspended, Found: c.Found, SeenGap: c.SeenGap, AtGap: c.AtGap, HangUpUnknown: c.HangUpUnknown,
 		Visits: c.Visits, SwitchCallIds: c.SwitchCallIds, LinkageIds: c.LinkageIds, ConsultedFrom: c.ConsultedFrom, DirectionFinal: c.DirectionFinal,
 		Continues: c.Continues, Dialogs: c.Dialogs,
 	}, s, 0}
@@ -171,7 +169,7 @@ func (r record) identify(ch *fsmpb.CallChange) {
 	// After a transfer, a change may still have the name of the party that made the consultation.
 	mayBeCallers := r.CallingName == "" && (r.s.Level < state.LevelOwnCallerName || r.Calling == "" || !state.IsDevice(ch.Calling) && ch.ResultCall == 0)
 	for _, v := range ch.Data.GetVariables() {
-		if v.Name == nameVariable && len(v.Value) <= state.MaxName && (mayBeCallers || state.IsParty(ch.Calling, r.Calling)) {
+		if v.Name == callmodel.NameVariable && len(v.Value) <= state.MaxName && (mayBeCallers || state.IsParty(ch.Calling, r.Calling)) {
 			r.CallingName = validText(v.Value)
 		}
 	}

@@ -102,3 +102,10 @@ func TestRestoredCallsKeepTheirAge(t *testing.T) {
 	r.Pass(60_000)
 	wantKept(r, "[102]")
 }
+
+func TestRecordWithAnImpossibleIDIsRestoredOnce(t *testing.T) {
+	r := subscribed(t)
+	restore(r, new(fsmpb.Restore), 1<<63|7, 7)
+	restore(r, new(fsmpb.Restore), 1<<63|7)
+	wantKept(r, "[7]")
+}

@@ -286,6 +286,10 @@ const (
 	// LevelServers: each link of a softswitch can be a server with calls of its own.
 	LevelServers = 14
 
+	// LevelShownRecords: a softswitch's call record has no hang-up, answer, name or talk time that the
+	// switch has not shown.
+	LevelShownRecords = 14
+
 	// LevelRestore: a backup's tokens and call records can be restored.
 	LevelRestore = 14
 

@@ -90,3 +90,9 @@ func EventKey(sw, event string) string { return sw + Sep + event }
 
 // SpeaksCSTA reports whether a switch's protocol is CSTA.
 func SpeaksCSTA(sw *fsmpb.Switch) bool { return sw.GetProtocol() == "" || sw.GetProtocol() == "csta" }
+
+// RecordsOnlyShown reports whether the rules of LevelShownRecords apply to a switch.
+func (s *Data) RecordsOnlyShown(sw string) bool {
+	protocol := s.Switches.At(sw).GetProtocol()
+	return s.Level >= LevelShownRecords && (protocol == "asterisk" || protocol == "freeswitch")
+}

@@ -72,7 +72,11 @@ func (c *Conn) heartbeat(passed func(error)) error {
 	if stalled {
 		return c.fence(passed)
 	}
-	return c.send(ami.NewAction("Ping"), func(_ ami.Answer, err error) {
+	sent := time.Now()
+	return c.send(ami.NewAction("Ping"), func(a ami.Answer, err error) {
+		if err == nil {
+			c.Clock.Probed(a.Response.Time(), sent)
+		}
 		if errors.Is(err, ami.ErrRefused) {
 			err = nil // any response shows that Asterisk is alive
 		}

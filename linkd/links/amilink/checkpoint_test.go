@@ -126,7 +126,7 @@ func describe(p *callgraph.Graph) (lines []string) {
 		default:
 			s = fmt.Sprint(v)
 		}
-		return strings.NewReplacer("left: ", "", "Parts: ", "", "unsent: ", "").Replace(s) // empty lists
+		return strings.NewReplacer("left: ", "", "Parts: ", "", "unsent: ", "", "hangUps: ", "").Replace(s) // empty lists
 	}
 	for _, c := range p.Channels {
 		lines = append(lines, text(reflect.ValueOf(c), true))

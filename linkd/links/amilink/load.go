@@ -268,6 +268,9 @@ func (d drawing) addVariables(m *ami.Message) {
 	c := d.channelOf(m)
 	c.SetRestricted(variable(m, transferVariable) == noTransfer)
 	c.SetWithheld(!c.WasDialled() && prohibited(variable(m, presentationVariable)))
+	if prohibited(variable(m, savedPresentationVariable)) {
+		d.KeepWithheld(c)
+	}
 	if s, ok := parseStep(variable(m, stateVariable)); ok && s.State != callgraph.StepLeft && m.Get("Context") == routeContext {
 		d.listing.Visits(c, s)
 	}

@@ -40,7 +40,11 @@ func (p *picture) Take(m *ami.Message) {
 
 // seen returns the channel that an event describes with the headers of a prefix, or nil.
 func (p *picture) seen(m *ami.Message, prefix string) *callgraph.Channel {
-	return p.See(sightingOf(m, prefix))
+	c := p.See(sightingOf(m, prefix))
+	if value := presentationIn(m); prefix == "" && value != "" {
+		p.Present(c, prohibited(value))
+	}
+	return c
 }
 
 // known returns an event's channel if the graph has it, or nil.
@@ -94,6 +98,7 @@ func (p *picture) newChannel(m *ami.Message) {
 	if c := p.seen(m, ""); c != nil {
 		p.Create(c, m.Get("Context"), m.Get("Exten"), m.Get("Linkedid") == c.ID)
 		p.locate(c, m)
+		p.noteExtension(c, m)
 	}
 }
 
@@ -159,6 +164,7 @@ func bridgeOf(m *ami.Message) callgraph.Bridge {
 }
 
 func (p *picture) hangupRequest(m *ami.Message) {
+	p.PartyHangsUp(p.known(m))
 	p.RequestHangup(p.known(m), m.Int("Cause"), m.Get("ChannelStateDesc") == "Up")
 }
 

@@ -7,10 +7,25 @@ import (
 	"github.com/holdline/holdline/transport/ami"
 )
 
-// Events carry a caller's number even if it is withheld, and do not say that it is. Each connection
-// therefore reads a caller's presentation before the first event that shows it to another party.
-// The stream waits for the response, for one round trip; the heartbeat bounds that by silent.
-const presentationVariable = "CALLERID(num-pres)"
+// Events carry a caller's number even if it is withheld, and show that only if channelvars in manager.conf
+// lists presentationVariable. Otherwise each connection reads a caller's presentation before the first
+// event that shows it to another party. The stream waits for the response, for one round trip; the
+// heartbeat bounds that by silent.
+const (
+	presentationVariable = "CALLERID(num-pres)"
+	// savedPresentationVariable has the presentation before FreePBX's inbound route has reset it.
+	savedPresentationVariable = "CALLINGNUMPRES_SV"
+)
+
+// presentationIn returns the presentation of an event's channel; empty if the event lacks it.
+func presentationIn(m *ami.Message) string {
+	for _, h := range m.Headers {
+		if value, ok := strings.CutPrefix(h.Value, presentationVariable+"="); ok && h.Key == "ChanVariable" {
+			return value
+		}
+	}
+	return ""
+}
 
 func prohibited(presentation string) bool { return strings.HasPrefix(presentation, "prohib") }
 
@@ -29,9 +44,12 @@ type presentation struct {
 
 	response *ami.Message // it and err are nil until the reading has ended
 	err      error
+	saved    *presentation // the reading of savedPresentationVariable; nil if there is none
 }
 
-func (p *presentation) isPending() bool { return p != nil && p.response == nil && p.err == nil }
+func (p *presentation) isPending() bool {
+	return p != nil && (p.response == nil && p.err == nil || p.saved.isPending())
+}
 
 // readPresentation requests the presentation of an event's channel; it returns nil if no link needs it.
 func (s *server) readPresentation(m *ami.Message, links []*Conn) *presentation {
@@ -39,11 +57,23 @@ func (s *server) readPresentation(m *ami.Message, links []*Conn) *presentation {
 	if !shown {
 		links = s.stream.callers.recordedBy(m, links)
 	}
+	if len(links) > 0 && presentationIn(m) != "" {
+		links = slices.DeleteFunc(slices.Clone(links), func(c *Conn) bool { return c.names.RecordsOnlyShown() })
+	}
 	if len(links) == 0 {
 		return nil
 	}
-	p := &presentation{links: links, shown: shown}
-	get := ami.NewAction("Getvar", "Channel", m.Get("Uniqueid"), "Variable", presentationVariable)
+	p := s.readVariable(m, presentationVariable)
+	p.links, p.shown = links, shown
+	if m.Event() == "Newstate" && links[0].names.RecordsOnlyShown() { // a route may answer first, and reset it before the reading
+		p.saved = s.readVariable(m, savedPresentationVariable)
+	}
+	return p
+}
+
+func (s *server) readVariable(m *ami.Message, name string) *presentation {
+	p := new(presentation)
+	get := ami.NewAction("Getvar", "Channel", m.Get("Uniqueid"), "Variable", name)
 	p.err = s.client.Ask(get, func(a ami.Answer, err error) { p.response, p.err = a.Response, err })
 	return p
 }
@@ -56,6 +86,8 @@ func (c *Conn) presentedEvent(m *ami.Message, p *presentation) {
 	}
 	switch x := c.Picture.Touch(m.Get("Uniqueid")); {
 	case x == nil:
+	case p.saved != nil && p.saved.err == nil && prohibited(p.saved.response.Get("Value")):
+		x.SetWithheld(true)
 	case p.err == nil && c.names.Follows(): // the dialplan may have changed an earlier reading
 		x.SetWithheld(prohibited(p.response.Get("Value")))
 	case p.err == nil:

@@ -189,6 +189,9 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	switch q.Service {
 	case fsmpb.Service_CLEAR_CONNECTION, fsmpb.Service_CLEAR_CALL:
 		for _, x := range at {
+			if q.Service == fsmpb.Service_CLEAR_CONNECTION && r.Picture.NamesHangUp(x) {
+				list = append(list, setvar(x.ID, clearedVariable, "1"))
+			}
 			list = append(list, ami.NewAction("Hangup", "Channel", x.ID, "Cause", "16"))
 		}
 	case fsmpb.Service_DEFLECT_CALL:

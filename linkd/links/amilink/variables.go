@@ -19,20 +19,21 @@ const (
 	privateVariable = "HOLDLINE_PRIVATE"
 	// transfererVariable is Asterisk's. On the Local channel of a consultation it names the consulting one.
 	transfererVariable = "TRANSFERERNAME"
-	// voicemailVariable is set when the VoiceMail application returns. It is the only sign of a mailbox
-	// on a channel that was answered earlier.
+	// voicemailVariable is set when the VoiceMail application returns. It is the only sign of a mailbox.
 	voicemailVariable = "VMSTATUS"
 	// queueStatusVariable is set when the Queue application returns without an answer or a key.
 	queueStatusVariable = "QUEUESTATUS"
 	// dialledPeerVariable and bridgePeerVariable are set with a DialEnd and a BridgeEnter.
 	dialledPeerVariable, bridgePeerVariable = "DIALEDPEERNAME", "BRIDGEPEER"
+	// clearedVariable marks a channel that a client clears, because the Hangup action has no event.
+	clearedVariable = "HOLDLINE_CLEARED"
 	// to is the destination of a call that Asterisk makes for a client.
 	to = "HOLDLINE_TO"
 )
 
 // listedVariables are read with the channel list.
 func listedVariables(own *Settings) string {
-	reports := []string{"CHANNEL(onhold)", presentationVariable, stateVariable, transferVariable, recordingVariable, listeningVariable, transfererVariable}
+	reports := []string{"CHANNEL(onhold)", presentationVariable, savedPresentationVariable, stateVariable, transferVariable, recordingVariable, listeningVariable, transfererVariable}
 	return strings.Join(slices.Concat(reports, tapVariables, own.Variables.Items()), ",")
 }
 
@@ -50,7 +51,7 @@ func variable(m *ami.Message, name string) string {
 // It may skip those of any other variable.
 func isInterpreted(name string) bool {
 	switch name {
-	case voicemailVariable, queueStatusVariable, transferVariable, dialledPeerVariable, bridgePeerVariable:
+	case savedPresentationVariable, voicemailVariable, queueStatusVariable, transferVariable, dialledPeerVariable, bridgePeerVariable:
 		return true
 	}
 	return strings.HasPrefix(name, "HOLDLINE_")
@@ -64,6 +65,7 @@ func (p *picture) varSet(m *ami.Message) {
 	if !c.InCall() {
 		return
 	}
+	p.noteExtension(c, m)
 	switch name, value := m.Get("Variable"), m.Get("Value"); name {
 	case to:
 		p.RequestedFor(c, value)
@@ -75,7 +77,9 @@ func (p *picture) varSet(m *ami.Message) {
 	case digitsVariable:
 		p.Collect(c, value)
 	case voicemailVariable:
-		p.Voicemail(c)
+		p.voicemailEnded(c, value)
+	case clearedVariable:
+		p.PartyHangsUp(c)
 	case queueStatusVariable:
 		exit := fsmpb.QueueExit_EXIT_DIVERTED
 		if value == "TIMEOUT" {
@@ -93,7 +97,11 @@ func (p *picture) varSet(m *ami.Message) {
 	case privateVariable:
 		p.SkipData(c, strings.Fields(strings.Clone(value)))
 	default:
-		p.SetData(c, strings.TrimLeft(name, "_"), value)
+		name = strings.TrimLeft(name, "_")
+		if name == savedPresentationVariable && prohibited(value) {
+			p.KeepWithheld(c)
+		}
+		p.SetData(c, name, value)
 	}
 }
 

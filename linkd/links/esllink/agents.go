@@ -128,11 +128,12 @@ func (p *picture) callCenter(c *callgraph.Channel, e esl.Event) {
 		p.offerFailed(a, e)
 	case action == "bridge-agent-end" && a != nil && e["CC-Agent-Bridged"] != "false":
 		p.callCompleted(a, caller)
+	case action == "bridge-agent-end" && c != nil && !c.Talks():
+		p.FreeLine(c)
 	case !caller.InCall():
-	case action == "bridge-agent-start" && c.InCall():
-		caller.MoveEvent = max(caller.MoveEvent, e.Sequence())
-		p.EndDial(caller, c, callgraph.DialResult{Answered: true})
-		if p.LeaveQueue(caller); a != nil {
+	case action == "bridge-agent-start" && c != nil:
+		p.agentChosen(caller, c, e)
+		if a != nil {
 			p.ConnectAgent(p.Resolve(a.user), c)
 		}
 	case (action == "member-queue-start" || action == "member-queue-resume") && advance(&caller.MoveEvent, e):

@@ -50,6 +50,7 @@ func (p *picture) bridge(a, b *callgraph.Channel) {
 	}
 	p.unbridge(a)
 	p.unbridge(b)
+	p.connectQueued(a, b)
 	a.Peers, b.Peers = a.Peers+1, b.Peers+1
 	if one, two := p.transferer(a, b); one != nil {
 		p.AttendedTransfer(one, two, nil)
@@ -168,10 +169,12 @@ func (p *picture) execute(c *callgraph.Channel, e esl.Event) {
 	if !c.InCall() || !advance(&c.MoveEvent, e) {
 		return
 	}
+	box, isMailbox := p.mailboxOf(e)
 	switch target := p.Touch(data); {
 	case application == "bridge":
 		p.leavePeer(c, callgraph.Address(e[destination]))
-	case application == "voicemail" && !strings.HasPrefix(data, "check"):
+	case isMailbox:
+		p.AddressTo(c, box)
 		p.Voicemail(c)
 	case application == "att_xfer":
 		p.beginConsultation(c)

@@ -120,6 +120,9 @@ func (c *Conn) inPlace(done func(error)) func(error) {
 }
 
 func (c *Conn) event(e esl.Event) {
+	if c.Picture.isStrayStep(e) {
+		return
+	}
 	c.last = e
 	p := c.Picture
 	c.Handle(e, e.Fences(c.own.Domain))

@@ -116,6 +116,11 @@ func TestCallsAwaitRecoveryUntilLingerEnds(t *testing.T) {
 		if time.Sleep(10 * time.Second); calls(c) != "" || strings.Count(d.k.events(), "cleared") != 4 {
 			t.Errorf("without a recovery: %q after %s", calls(c), d.k.events())
 		}
+		for _, f := range locked(d.k, func() []*fsmpb.Fact { return d.k.facts }) {
+			if e := f.GetCall(); e.GetType() == fsmpb.EventType_CONNECTION_CLEARED && !e.Course.GetUnseen() {
+				t.Errorf("passes for a hang-up: %v", e)
+			}
+		}
 	})
 }
 

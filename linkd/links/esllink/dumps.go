@@ -157,6 +157,7 @@ func (d drawing) add(e esl.Event) {
 	c.SetWithheld(!outbound && withholds(e))
 	c.HoldEvent, c.MoveEvent = e.Sequence(), e.Sequence()
 	c.Peers = 2
+	d.noteLine(c, e)
 	if queue := d.queueOf(e); queue != "" {
 		queue, _ = d.queue(queue)
 		d.listing.Queued(c, queue)

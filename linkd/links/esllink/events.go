@@ -11,11 +11,14 @@ import (
 	"github.com/holdline/holdline/transport/esl"
 )
 
+// applications are those whose start the picture reads.
+var applications = []string{"bridge", "att_xfer", "three_way", "intercept", "voicemail"}
+
 // interests are the events that the picture needs. Each costs memory in the server while a node is slow.
 var interests = []esl.Interest{
 	{Name: "CHANNEL_CREATE"}, {Name: "CHANNEL_PROGRESS"}, {Name: "CHANNEL_PROGRESS_MEDIA"}, {Name: "CHANNEL_ANSWER"},
 	{Name: "CHANNEL_BRIDGE"}, {Name: "CHANNEL_HOLD"}, {Name: "CHANNEL_UNHOLD"}, {Name: "CHANNEL_HANGUP"},
-	{Name: "CHANNEL_EXECUTE", Header: "Application", Values: []string{"bridge", "att_xfer", "three_way", "intercept", "voicemail"}},
+	{Name: "CHANNEL_EXECUTE", Header: "Application", Values: applications}, mailboxSteps,
 	{Name: "CHANNEL_EXECUTE_COMPLETE", Header: "Application", Values: []string{"att_xfer"}},
 	{Name: "BACKGROUND_JOB", Header: "Job-Command", Values: []string{"originate"}},
 	{Name: "conference::maintenance", Header: "Action", Values: []string{"add-member", "del-member"}},
@@ -30,6 +33,8 @@ const (
 	requestedTo = "holdline_to"
 	// requestedBy identifies that request. origination_uuid cannot: only one of a user's phones would ring.
 	requestedBy = "holdline_job"
+	// clearedByClient marks a channel that a client clears, because uuid_kill leaves no mark.
+	clearedByClient = "holdline_cleared"
 	// transfersTo marks a channel whose call a client transfers, because uuid_transfer leaves no mark.
 	transfersTo = "holdline_transfer"
 )
@@ -40,11 +45,12 @@ var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State C
 	Caller-Privacy-Hide-Number Caller-Privacy-Hide-Name Caller-Channel-Answered-Time Bridge-A-Unique-ID Bridge-B-Unique-ID
 	Application Application-Data Job-UUID Job-Command Action Conference-Unique-ID Valet-Extension Bridge-To-UUID
 	CC-Action CC-Queue CC-Agent CC-Agent-Status CC-Agent-State CC-Agent-Contact CC-Agent-Bridged CC-Member-Session-UUID CC-Cause CC-Hangup-Cause CC-Cancel-Reason
-	from-user from-host user host call-id`), variables(requestedTo, requestedBy, transfersTo, `domain_name requested_domain_name user_name sip_authorized
+	from-user from-host user host call-id`), variables(requestedTo, requestedBy, transfersTo, clearedByClient, mailboxAction, mailboxID,
+	`domain_name requested_domain_name user_name sip_authorized
 	dialed_user dialed_domain sip_gateway_name sip_req_user sip_term_status sip_hangup_disposition originator ent_originate_aleg_uuid
 	other_loopback_leg_uuid group_confirm_key endpoint_disposition originate_disposition transfer_destination transfer_disposition transfer_to refer_uuid
 	att_xfer_kill_uuid soft_holding_uuid bridge_uuid last_bridge_hangup_cause current_application current_application_data
-	recovered cc_member_session_uuid cc_queue cc_agent cc_side transfer_history loopback_hangup_cause`)...)
+	recovered cc_member_session_uuid cc_queue cc_agent cc_agent_type cc_side transfer_history loopback_hangup_cause`)...)
 
 func variables(names ...string) (list []string) {
 	for _, name := range strings.Fields(strings.Join(names, " ")) {

@@ -71,6 +71,7 @@ func (p *picture) change(c *callgraph.Channel, e esl.Event) {
 			p.EarlyMedia(c)
 		}
 	case "CHANNEL_HOLD", "CHANNEL_UNHOLD":
+		p.connectOvertaken(c, e)
 		if !c.Talks() || !advance(&c.HoldEvent, e) {
 			return
 		}
@@ -115,6 +116,7 @@ func (p *picture) see(e esl.Event) *callgraph.Channel {
 		c = p.create(e)
 	}
 	p.Recover(c)
+	p.noteLine(c, e)
 	if c.Pair == nil && c.IsWire() {
 		p.Pair(c, p.Touch(e[variable+"other_loopback_leg_uuid"]))
 	}
@@ -270,7 +272,11 @@ func (p *picture) overtaken(c *callgraph.Channel, e esl.Event) *callgraph.Channe
 }
 
 func (p *picture) hangUp(c *callgraph.Channel, e esl.Event) {
+	p.connectOvertaken(c, e)
 	p.transferOnHangup(c, e)
+	if endedByParty(e) || e[variable+clearedByClient] != "" {
+		p.PartyHangsUp(c)
+	}
 	p.RequestHangup(p.overtaken(c, e), 0, true)
 	cause, up := causes[e["Hangup-Cause"]], c.Phase == callgraph.PhaseUp
 	if r := dialResult(e); c.Queue == "" && !c.IsWire() && (r.TimedOut || r.Failure != "") { // it has the cause of its dial, whose HANGUP it has overtaken

@@ -42,9 +42,9 @@ var flows = map[string]string{
 	"park":                 inbound + "transferred 1/101, originated 2/102, cleared 2/102, delivered 1/102, established 1/102, cleared 1/102, cleared 1/5559001",
 	"pickup":               "delivered 1/101, originated 2/102, cleared 2/102, diverted 1/101, delivered 1/102, established 1/102, cleared 1/102, cleared 1/5559001",
 	"queue-abandon":        queued + "cleared 1/5559001, cleared 1/600, cleared 1/101, queued 2/602, diverted 2/602, cleared 2/5559001",
-	"queue-answer": "queued 1/600, agent_ready 101, delivered 1/101, established 1/101, diverted 1/600, agent_busy 101, " +
+	"queue-answer": "queued 1/600, agent_ready 101, delivered 1/101, established 1/101, agent_busy 101, diverted 1/600, " +
 		"cleared 1/5559001, cleared 1/101, agent_working_after_call 101, agent_ready 101",
-	"queue-second-agent": queued + "diverted 1/101, delivered 1/102, established 1/102, diverted 1/600, agent_busy 102, cleared 1/102, cleared 1/5559001, agent_ready 102",
+	"queue-second-agent": queued + "diverted 1/101, delivered 1/102, established 1/102, agent_busy 102, diverted 1/600, cleared 1/102, cleared 1/5559001, agent_ready 102",
 	"registrations":      "back_in_service 105, out_of_service 105",
 	"ring-group":         "delivered 1/101, delivered 1/102, cleared 1/101, established 1/102, cleared 1/5559001, cleared 1/102",
 	"transfer-attended":  consults + "established 2/102, held 2/101, transferred 1/101, cleared 1/5559001, cleared 1/102",

@@ -272,7 +272,7 @@ func (r *request) clear() error {
 	r.InTurn(func() {
 		p := r.Picture
 		call := p.Calls[r.First.GetCall()]
-		commands = hangUp(r.Channels(p.Graph), nil)
+		commands = append(r.markCleared(), hangUp(r.Channels(p.Graph), nil)...)
 		for _, x := range p.Consulters(call) {
 			if !x.IsForeign() && (r.Request.Service == fsmpb.Service_CLEAR_CALL || x.Device == p.Resolve(r.First.Device)) {
 				commands = hangUp(call.Channels, x)
@@ -380,4 +380,14 @@ func (r *request) singleStepTransfer() error {
 		}
 		return append(r.setData(c.Call), esl.API("uuid_setvar %s "+transfersTo+" %s", esl.ID(c.ID), to), r.transferTo(peer, to)), nil
 	})
+}
+
+// markCleared returns the commands that make a ClearConnection its party's hang-up. It must be called in turn.
+func (r *request) markCleared() (commands []esl.Command) {
+	for _, c := range r.Channels(r.Picture.Graph) {
+		if r.Request.Service == fsmpb.Service_CLEAR_CONNECTION && r.Picture.NamesHangUp(c) {
+			commands = append(commands, esl.API("uuid_setvar %s "+clearedByClient+" true", esl.ID(c.ID)))
+		}
+	}
+	return commands
 }

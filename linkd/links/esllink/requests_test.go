@@ -106,7 +106,7 @@ func TestRequestsBecomeCommands(t *testing.T) {
 		{"queue-answer", "waiting", "600", &q{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}, "uuid_transfer <5559001> 102 XML acme.test"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_HOLD_CALL}, "uuid_hold <101>"},
 		{"inbound-hold", "held", "101", &q{Service: fsmpb.Service_RETRIEVE_CALL}, "uuid_hold off <101>"},
-		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "uuid_kill <101>"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "uuid_setvar <101> holdline_cleared true; uuid_kill <101>"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CLEAR_CALL}, "uuid_kill <5559001>; uuid_kill <101>"},
 		{"inbound-hold", "talking", "102", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "invalidConnectionID"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "102"}, "uuid_setvar <101> holdline_transfer 102; uuid_transfer <5559001> 102 XML acme.test"},

@@ -203,7 +203,7 @@ func (g *Graph) hide(c *Call) {
 	if g.Calls[c.Name] != c || len(c.Channels) == 0 {
 		return
 	}
-	ended := &Call{Name: c.Name}
+	ended := &Call{Name: c.Name, outer: c.outer, hangUps: c.hangUps, fate: c.fate}
 	if c.followed {
 		g.endings = append(g.endings, ending{call: ended})
 	}
@@ -211,7 +211,7 @@ func (g *Graph) hide(c *Call) {
 	g.changed.call(c)
 	g.rename(c, c.Channels[0].ID+"-"+strconv.FormatInt(g.Now.UnixMicro(), 10))
 	c.outer, c.left, c.via, c.followed = Part{}, nil, "", false
-	c.Variables, c.unsent = nil, nil
+	c.Variables, c.unsent, c.hangUps = nil, nil, nil
 	if len(c.Parts) > 0 {
 		c.Calling = c.Parts[0].Device
 	}

@@ -29,6 +29,8 @@ type Call struct {
 	tentative bool
 	sinceMS   int64 // while it is tentative: when its caller was first seen
 	direction fsmpb.Course_Direction
+	hangUps   []string // the last devices that have hung up themselves
+	fate      fate
 
 	outer         Part     // stands for the foreign parties; without a Device, none has been reported
 	withheldOuter string   // the outer party's device, if the caller after whom it is named has withheld that
@@ -171,6 +173,7 @@ func (g *Graph) update(c *Call, device string, w detail) {
 	}
 	if x == nil {
 		x = &Part{Device: device}
+		c.forgetHangUp(device)
 		g.addPart(c, x)
 	}
 	x.State = is

@@ -41,6 +41,7 @@ func (i *identity) SetRestricted(barred bool) { i.rights = stateIf(barred, trans
 type callerID struct {
 	callerName   string
 	presentation presentation
+	privacy      privacy
 	firstNumber  firstNumber
 	shownID      shownID
 }
@@ -50,6 +51,14 @@ type presentation uint8
 const (
 	presentationAllowed presentation = iota
 	presentationWithheld
+)
+
+// privacy is the request with which a caller has arrived. Checkpoints contain these values.
+type privacy int32
+
+const (
+	privacyAsPresented privacy = iota
+	privacySaved               // it withholds its number, although the dialplan resets the presentation
 )
 
 // firstNumber is the caller ID number with which a channel was first seen.
@@ -73,7 +82,7 @@ func (id *callerID) IsWithheld() bool { return id.presentation != presentationAl
 
 // SetWithheld takes the presentation that the PBX has for the caller ID.
 func (id *callerID) SetWithheld(withheld bool) {
-	id.presentation = stateIf(withheld, presentationWithheld)
+	id.presentation = stateIf(withheld || id.privacy == privacySaved, presentationWithheld)
 }
 
 // HasPresetNumber reports whether the channel had a number when it was first seen.

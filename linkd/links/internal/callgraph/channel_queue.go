@@ -2,13 +2,14 @@ package callgraph
 
 // routing is a caller's place in the dialplan. queue.go, routepoint.go and dialplan.go have the operations.
 type routing struct {
-	dialplan Side   // the tenant whose dialplan it has last run, or that has dialled it
-	App      string // the device of the dialplan application that has answered it
-	Queue    string // the device of the queue or route point where it waits
-	Visit    *Visit // its stay at that route point
-	wait     waitState
-	exited   string // the queue that it has left for a reason that is not known yet
-	private  words  // variables whose next value is not call data
+	dialplan  Side   // the tenant whose dialplan it has last run, or that has dialled it
+	App       string // the device of the dialplan application that has answered it
+	Queue     string // the device of the queue or route point where it waits
+	Visit     *Visit // its stay at that route point
+	addressee string // the last phone's DN that the dialplan has handled the call for, since its last queue
+	wait      waitState
+	exited    string // the queue that it has left for a reason that is not known yet
+	private   words  // variables whose next value is not call data
 }
 
 // waitState is a caller's progress since it last joined a queue.
@@ -45,7 +46,16 @@ func (r *routing) markGivenUp() { r.wait = waitStateOf(r.isTaken(), true) }
 type serving struct {
 	agent string // the device of the agent that is busy with the channel
 	offer offerState
+	line  lineUse
 }
+
+// lineUse is the lifetime of an agent's channel. Checkpoints contain these values.
+type lineUse int32
+
+const (
+	linePerCall  lineUse = iota
+	standingLine         // it stays off hook, and takes one caller after another
+)
 
 type offerState uint8
 

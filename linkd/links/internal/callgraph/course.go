@@ -58,7 +58,7 @@ func (g *Graph) followFromStart(c *Call) bool {
 
 // course describes a followed call after an event about a device.
 func (c *Call) course(device string) *fsmpb.Course {
-	course := &fsmpb.Course{Direction: c.direction, Silent: c.tentative}
+	course := &fsmpb.Course{Direction: c.direction, Silent: c.tentative, Unseen: c.fate == lostInRestart}
 	states := make(map[string]*fsmpb.Hearer)
 	set := func(device string, state fsmpb.ConnectionState) {
 		if states[device] == nil {
@@ -212,7 +212,7 @@ func (g *Graph) reportEndings() {
 		if heir := g.Calls[x.call.Name]; heir != nil && heir.followed {
 			continue // for the state, the call with this name goes on
 		}
-		e := &fsmpb.CallEvent{Type: fsmpb.EventType_CALL_CLEARED, Subject: &fsmpb.SwitchConn{Call: x.call.Name}, Course: new(fsmpb.Course)}
+		e := &fsmpb.CallEvent{Type: fsmpb.EventType_CALL_CLEARED, Subject: &fsmpb.SwitchConn{Call: x.call.Name}, Course: g.lastCourse(x.call)}
 		if x.into != nil {
 			e.Course.Into = x.into.Name
 		}

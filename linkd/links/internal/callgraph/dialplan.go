@@ -15,7 +15,7 @@ const dialplanDevice = "dialplan"
 // maybeAnsweredByDialplan handles a channel that went Up. Pickups and queues answer first, too,
 // so the application counts only if the caller is still alone after meetingWait.
 func (g *Graph) maybeAnsweredByDialplan(c *Channel, exten string) {
-	if !g.inDialplan(c) && !g.leftToDialplan(c) {
+	if !g.inDialplan(c) && !g.presumesMailbox(c, "") {
 		return
 	}
 	device := Address(exten)
@@ -33,7 +33,7 @@ func (g *Graph) maybeAnsweredByDialplan(c *Channel, exten string) {
 }
 
 func (g *Graph) answeredByDialplan(c *Channel, device string) {
-	if g.leftToDialplan(c) || g.inDialplan(c) && device == dialplanDevice {
+	if g.presumesMailbox(c, device) {
 		g.Voicemail(c)
 	}
 	if g.inDialplan(c) {
@@ -54,19 +54,6 @@ func (g *Graph) inDialplan(c *Channel) bool {
 // leftToDialplan reports whether a channel runs the dialplan for any caller after a party was tried in vain.
 func (g *Graph) leftToDialplan(c *Channel) bool {
 	return !g.AsReleased() && g.aloneInDialplan(c) && (len(c.Call.left) > 0 || len(c.Call.Parts) > 1)
-}
-
-// Voicemail reports that a mailbox or an announcement has answered. CSTA clients get no event.
-func (g *Graph) Voicemail(c *Channel) {
-	g.proceed(c)
-	if c.isAway() {
-		return
-	}
-	if via := g.via(c.Call, c.Device); via != "" && !g.AsReleased() || g.follow(c.Call) {
-		g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{
-			Type: fsmpb.EventType_CALL_INFORMATION, Via: via, Subject: &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Call.Shown(c.Device)}, Voicemail: true,
-		}}})
-	}
 }
 
 func (g *Graph) aloneInDialplan(c *Channel) bool {

@@ -4,13 +4,14 @@
 // event into the operations of a [Graph], inside [Graph.Apply], and receives the facts through Graph.Emit.
 // The graph is a function of the events alone, their time included, so every node derives the same facts.
 //
-//	Channels    See, Create, EnterPhase, Pair, Hold, RetrieveSoon, RequestHangup, EndDialplan, Hangup
+//	Channels    See, Create, EnterPhase, Pair, Hold, RetrieveSoon, RequestHangup, PartyHangsUp, EndDialplan, Hangup
+//	Caller IDs  Present, KeepWithheld
 //	Dials       BeginDial, Originate, EarlyMedia, EndDial
 //	Bridges     EnterBridge, BridgeTwo, LeaveBridge, MergeInto
 //	Transfers   BlindTransfer, AttendedTransfer, Conference, PickUp, Park, Unpark
-//	Queues      JoinQueue, GiveUpQueue, LeaveQueue, ExplainExit
+//	Queues      JoinQueue, GiveUpQueue, LeaveQueue, ExplainExit, KeepLine, OfferToLine, FreeLine
 //	Agents      PutMember, RemoveMember, SetMembers, ConnectAgent, CompleteAgent
-//	Dialplan    SetData, Voicemail, RouteStep, Collect, Record, Listen
+//	Dialplan    SetData, AddressTo, Voicemail, RouteStep, Collect, Record, Listen
 //	Phones      SetEndpoint, SetEndpointSoon
 //	Tenants     Locate, Disown, DisownData
 //	Restarts    AwaitRecovery, Recover

@@ -107,6 +107,9 @@ func (g *Graph) Hangup(c *Channel, q850 int) {
 		return
 	}
 	g.proceed(c)
+	if c.hasHungUp() {
+		g.noteHangupRequest(c) // a command makes none
+	}
 	g.endRecording(c)
 	g.removeChannel(c)
 	g.later(overFor, timer{kind: overTimer, subject: c.ID})
@@ -138,6 +141,7 @@ func (g *Graph) Hangup(c *Channel, q850 int) {
 		x.kept = true // until its caller has heard it
 	}
 	g.leaveCall(c, w)
+	g.freeLastLine(of)
 }
 
 // dismissCaller clears an external caller whose call the dialplan ends before it has reached anything.

@@ -35,7 +35,7 @@ func (c *Call) fields() []field {
 		{"via", &c.via}, {"variable", &c.Variables}, {"unsent", &c.unsent},
 		{"followed", &c.followed}, {"tentative", &c.tentative}, {"since", &c.sinceMS}, {"direction", (*int32)(&c.direction)},
 		{"outer", &c.outer.Device}, {"outerState", (*int32)(&c.outer.State)}, {"withheldOuter", &c.withheldOuter},
-		{"exit", &c.exit}, {"foreignData", &c.foreignData},
+		{"exit", &c.exit}, {"foreignData", &c.foreignData}, {"hangUp", &c.hangUps}, {"fate", (*int32)(&c.fate)},
 	}
 }
 

@@ -29,7 +29,7 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 	g.leaveRoutePoint(c, party(device))
 	g.leaveDialplan(c, party(queue))
 	g.setQueue(c, device)
-	c.wait = waiting
+	c.wait, c.addressee = waiting, ""
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(c.Queue)})
 	g.update(c.Call, c.Queue, detail{more: func(e *fsmpb.CallEvent) {
 		e.NumberQueued, e.CallsInFront = new(count), new(position-1)
@@ -48,6 +48,9 @@ func (g *Graph) LeaveQueue(c *Channel) {
 	if !c.InCall() || c.Queue == "" {
 		return
 	}
+	if c.wait == takenTooLate && g.RecordsOnlyShown() {
+		c.forgetTaken()
+	}
 	g.releaseBefore(c)
 	if c.request != 0 && !c.isTaken() {
 		g.release(c) // the caller abandoned
@@ -55,6 +58,9 @@ func (g *Graph) LeaveQueue(c *Channel) {
 	queue := c.Queue
 	g.setQueue(c, "")
 	w, answered := detail{}, c.Call.Talking(c.Device)
+	if c.isGivenUp() && g.RecordsOnlyShown() {
+		answered = nil // an agent may still hear its announcement
+	}
 	if len(answered) > 0 && (c.isTaken() || !c.IsWire()) {
 		w = detail{cause: "distributed", to: party(answered[len(answered)-1])}
 	} else if !c.IsHangingUp() {

@@ -50,3 +50,23 @@ func (g *Graph) wake(c *Channel) {
 	c.presence = onPBX
 	g.cancel(recoveryTimer, "", c.ID)
 }
+
+// fate is the way in which a call ends. Checkpoints contain these values.
+type fate int32
+
+const (
+	endsByEvents  fate = iota
+	lostInRestart      // the PBX has brought none of its channels back
+)
+
+// giveUpRecovery ends a dormant channel.
+func (g *Graph) giveUpRecovery(c *Channel) {
+	isBack := func(x *Channel) bool { return x.presence == onPBX }
+	for _, call := range []*Call{c.Call, g.HeldCall(c)} {
+		if call != nil && call.Find(isBack) == nil && g.RecordsOnlyShown() {
+			call.fate = lostInRestart
+		}
+	}
+	g.RequestHangup(c, 0, true)
+	g.Hangup(c, 0)
+}

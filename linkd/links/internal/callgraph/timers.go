@@ -110,8 +110,7 @@ func (g *Graph) fire(t timer) {
 	case t.kind == retrieveTimer && c != nil:
 		g.Hold(c, false, "")
 	case t.kind == recoveryTimer && c != nil:
-		g.RequestHangup(c, 0, true)
-		g.Hangup(c, 0)
+		g.giveUpRecovery(c)
 	case t.kind == registerTimer || t.kind == unregisterTimer:
 		g.SetEndpoint(t.device, t.device, t.kind == registerTimer)
 	case t.kind == restTimer || t.kind == callLimitTimer:

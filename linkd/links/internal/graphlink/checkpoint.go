@@ -46,7 +46,7 @@ type origin[E, L any] struct {
 	lists    L
 	span     int         // the number of events before the fence of the lists
 	events   []E         // starting with the span of the lists
-	arrived  []time.Time // of each event
+	occurred []time.Time // of each event
 	withheld map[string]bool
 
 	mu    sync.Mutex     // for Overlapped, which reads index out of turn
@@ -56,16 +56,16 @@ type origin[E, L any] struct {
 func (c *Conn[E, L, P]) newOrigin(l L, span []E) *origin[E, L] {
 	o := &origin[E, L]{lists: l, span: len(span), index: make(map[string]int), withheld: make(map[string]bool)}
 	for _, m := range span {
-		o.add(m, c.pbx.EventID(m))
+		o.add(m, c.pbx.EventID(m), time.Now())
 	}
 	return o
 }
 
-func (o *origin[E, L]) add(m E, id string) {
+func (o *origin[E, L]) add(m E, id string, at time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.index[id] = len(o.events)
-	o.events, o.arrived = append(o.events, m), append(o.arrived, time.Now())
+	o.events, o.occurred = append(o.events, m), append(o.occurred, at)
 }
 
 func (o *origin[E, L]) has(event string) bool {
@@ -75,21 +75,24 @@ func (o *origin[E, L]) has(event string) bool {
 	return ok
 }
 
-// Follow notes an event that the picture has taken.
-func (c *Conn[E, L, P]) Follow(m E) {
+// Follow notes an event that the picture has taken, and returns when it occurred.
+func (c *Conn[E, L, P]) Follow(m E) time.Time {
+	at := c.occurred()
 	if c.pbx.IsShared(m) {
 		c.checkpoint.last = &m
 	}
 	o := c.checkpoint.origin.Load()
 	if o == nil {
-		return
+		return at
 	}
 	if x := c.graph().Channels[c.pbx.ChannelID(m)]; x != nil && x.IsWithheld() {
 		o.withheld[x.ID] = true
 	}
-	if o.add(m, c.pbx.EventID(m)); len(o.events) > MaxOrigin {
+	o.add(m, c.pbx.EventID(m), at)
+	if len(o.events) > MaxOrigin {
 		c.checkpoint.origin.Store(nil)
 	}
+	return at
 }
 
 // CatchUp takes the checkpoint if it is at an event of this connection.
@@ -166,7 +169,7 @@ func (c *Conn[E, L, P]) applyCheckpoint(notes map[string]string) {
 			x.SetWithheld(true)
 		}
 		facts := c.FactsOf(m)
-		driver.Received(o.arrived[span+i], facts...)
+		driver.Received(o.occurred[span+i], facts...)
 		c.kept.keep(facts, g.Now, c.o.State)
 	}
 	g.TakeUnreplicated(own.CallGraph())

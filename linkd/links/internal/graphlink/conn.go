@@ -61,6 +61,7 @@ type Conn[E, L any, P Picture[E, P]] struct {
 	Tasks    Tasks
 	Notebook driver.Notebook // nil: the state has none
 	Heard    time.Time       // when the last event arrived
+	Clock    Clock
 
 	pbx        PBX[E, L, P]
 	traits     Traits
@@ -143,7 +144,8 @@ func (c *Conn[E, L, P]) Handle(event E, moves bool) {
 	}
 	c.Heard = time.Now()
 	facts := c.FactsOf(event)
-	c.Follow(event)
+	occurred := c.Follow(event)
+	driver.Received(occurred, facts...)
 	c.wake()
 	if c.Sink == nil {
 		c.kept.keep(facts, c.graph().Now, c.o.State)

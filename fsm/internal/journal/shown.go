@@ -1,0 +1,83 @@
+package journal
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// From state.LevelShownRecords on, a softswitch's record states only what the switch has shown.
+
+// dialplanDevice is a driver's party for an application without a number, such as a feature code's prompt.
+const dialplanDevice = "dialplan"
+
+// isDialplan reports whether a party is such an application. Its answer shows neither a person nor a mailbox.
+func (r record) isDialplan(device string) bool {
+	return device == dialplanDevice && r.s.RecordsOnlyShown(r.Switch)
+}
+
+// hasReachedMailbox reports whether a mailbox has the call. A dial's failure can be reported after that.
+func (r record) hasReachedMailbox() bool {
+	return r.Outcome == fsmpb.CallRecord_VOICEMAIL && r.s.RecordsOnlyShown(r.Switch)
+}
+
+// isUnseen reports whether a change clears a call that was lost in a restart of its switch.
+func (r record) isUnseen(ch *fsmpb.CallChange) bool {
+	return ch.Course.GetUnseen() && r.s.RecordsOnlyShown(r.Switch)
+}
+
+// confirmHangUp checks HungUpBy against the driver's list. Until then it is only the party that was
+// cleared first, and a switch can report the two ends of a call in either order.
+func (r record) confirmHangUp(shown *fsmpb.HangUps) {
+	if shown == nil || slices.Contains(shown.Devices, r.HungUpBy) {
+		return
+	}
+	first := r.party(r.HungUpBy)
+	for _, device := range shown.Devices {
+		if first != nil && r.party(device).GetLeft() >= first.Left {
+			r.HungUpBy = device
+			return
+		}
+	}
+	r.HangUpUnknown = true
+}
+
+// timeOf returns the time up to which a feed record counts its call's durations. A call that has
+// disappeared in an outage is only known to have lasted until the outage began.
+func (t *Journals) timeOf(x *fsmpb.Record) state.Instant {
+	at, ch := state.InstantOf(x), changeOf(x)
+	vanished := ch.GetCause() == callmodel.CauseTerminated
+	switch {
+	case ch.GetCourse().GetUnseen(), vanished && ch.Type == fsmpb.EventType_CALL_CLEARED: // these can follow the resync
+		return t.beforeLastOutage(x.Switch, at)
+	case vanished, x.GetUnsynced() != nil && t.get(x.GetUnsynced().Call) != nil:
+		return t.beforeOpenOutage(x.Switch, at)
+	}
+	return at
+}
+
+// beforeLastOutage limits a time to the start of a softswitch's last outage.
+func (t *Journals) beforeLastOutage(sw string, at state.Instant) state.Instant {
+	if until := t.Journals.At(sw).GetSeenUntilMs(); until != 0 {
+		at.WallMS = min(at.WallMS, until+at.SteppedMS)
+	}
+	return at
+}
+
+// beforeOpenOutage is beforeLastOutage while that outage lasts.
+func (t *Journals) beforeOpenOutage(sw string, at state.Instant) state.Instant {
+	if j := t.Journals.At(sw); j == nil || openOutageOf(j) == nil {
+		return at
+	}
+	return t.beforeLastOutage(sw, at)
+}
+
+// noticedMS returns the steady time for Journal.SeenUntilMs; 0 if a switch's records do not use it.
+func (t *Journals) noticedMS(sw string) int64 {
+	if !t.RecordsOnlyShown(sw) {
+		return 0
+	}
+	return t.SteadyMS(t.TimeMS)
+}

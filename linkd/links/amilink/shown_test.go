@@ -1,0 +1,153 @@
+package amilink
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// recordFlows has the records of the calls in testdata/records, which Asterisk 22 reported with channelvars.
+var recordFlows = map[string]string{
+	"caller-leaves-during-announcement": `inbound 5555100>5559500 abandoned (7500 abandoned) "Pat Caller" [7500 1501] hangup=5555100`,
+	"client-clears-agent":               `inbound 5553100>5559300 answered by 1301 (7300 answered) "Pat Caller" [7300 1301] hangup=1301`,
+	"client-clears-callee":              `internal 1401>1402 answered by 1402 [1401 1402] hangup=1402`,
+	"feature-code":                      `internal 1101>*45 unknown [1101] hangup=`,
+	"mailbox-behind-local":              `inbound 5554100>5559400 voicemail "Pat Caller" [1402] hangup=5554100`,
+	"mailbox-by-prefix":                 `internal 1301>*1302 voicemail [1301 1302] hangup=1301`,
+	"missing-mailbox":                   `inbound 5555100>5559500 no_answer "Pat Caller" [] hangup=`,
+	"nameless-caller-is-transferred":    `inbound 5551100>5559100 answered by 1101; internal 1101>1102 transferred by 1102 into #1 [1101 1102 1103] hangup=5551100`,
+	"rings-out-to-announcement":         `inbound 5556100>5559600 no_answer "Pat Caller"; internal 1602>1601 no_answer [1602 1601] hangup=`,
+	"route-answers-first":               `inbound >5559100 answered by 1101 withheld [1101] hangup=5551100`,
+	"route-resets-presentation":         `inbound >5559200 answered by 1201 withheld [1201] hangup=5552100`,
+	"straight-to-mailbox":               `inbound 5552100>5559200 voicemail "Pat Caller" [1201] hangup=5552100`,
+	"transferred-caller-is-cut-off":     `inbound 5552100>5559200 answered by 1201 "Pat Caller" [1201] hangup=`,
+	"withheld":                          `inbound >5559500 answered by 1501 withheld [1501] hangup=5555100`,
+}
+
+func recordFlow(t *testing.T, name string) (events []*ami.Message) {
+	for block := range strings.SplitSeq(strings.TrimSpace(unzip(t, "testdata/records/"+name+".txt.gz")), "\r\n\r\n") {
+		m, err := ami.Parse(block)
+		if err != nil {
+			t.Fatal(err)
+		}
+		events = append(events, m)
+	}
+	return events
+}
+
+// endedWithParties is ended, followed by the last record's DNs and the party that hung up.
+func (s *scene) endedWithParties() string {
+	var last *fsmpb.CallRecord
+	for x := range s.state.View().JournalAfter("pbx", 0) {
+		if c := fsm.EventOf(x).Call; c.GetEnded() {
+			last = c
+		}
+	}
+	var dns []string
+	for _, p := range last.GetParties() {
+		if p.Dn {
+			dns = append(dns, p.Device)
+		}
+	}
+	return fmt.Sprintf("%s %v hangup=%s", strings.Join(s.ended(), "; "), dns, last.GetHungUpBy())
+}
+
+func TestRecordStatesOnlyWhatAsteriskHasShown(t *testing.T) {
+	for name, want := range recordFlows {
+		for _, restores := range []bool{false, true} {
+			s := followingScene(t, scope{})
+			for _, m := range recordFlow(t, name) {
+				s.play([]*ami.Message{m})
+				if restores {
+					s.continueFromNotes()
+				}
+			}
+			if got := s.endedWithParties(); got != want {
+				t.Errorf("%s, from checkpoints %t:\n got %s\nwant %s", name, restores, got, want)
+			}
+		}
+	}
+}
+
+// continueFromNotes leaves the picture only those details of its calls that a restarted node would have.
+func (s *scene) continueFromNotes() {
+	known, _ := callgraph.Restore(s.p.Notes(), s.p.Directory)
+	known.TakeUnreplicated(s.p.Graph)
+	s.p.TakeCheckpoint(known, true)
+}
+
+// showsCaller reports whether any fact has the calling party without withholding it.
+func (k *console) showsCaller() bool {
+	return slices.ContainsFunc(k.facts, func(f *fsmpb.Fact) bool {
+		e := f.GetCall()
+		return e.GetCalling() != nil && len(e.Withheld) == 0
+	})
+}
+
+func TestPresentationInEventsReplacesTheQuery(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, events := newConsoleOf(t, followingState{}), recordFlow(t, "straight-to-mailbox")
+		k.values[events[0].Get("Uniqueid")+" "+presentationVariable] = "prohib"
+		k.play(events...)
+		for _, f := range k.facts {
+			if len(f.GetCall().GetWithheld()) > 0 {
+				t.Fatalf("the response has withheld the caller: %v", f)
+			}
+		}
+		if !k.showsCaller() {
+			t.Error("no fact has the caller")
+		}
+	})
+}
+
+func TestQueryAfterTheRoutesResetShowsNoWithheldNumber(t *testing.T) {
+	for _, name := range []string{"route-resets-presentation", "route-answers-first"} {
+		synctest.Test(t, func(t *testing.T) {
+			k, events := newConsoleOf(t, followingState{}), recordFlow(t, name)
+			caller := events[0].Get("Uniqueid")
+			k.values[caller+" "+presentationVariable], k.values[caller+" "+savedPresentationVariable] = "allowed_not_screened", "prohib_passed_screen"
+			for _, m := range events[:indexOf(t, events, "HangupRequest", "")] {
+				m.Headers = slices.DeleteFunc(m.Headers, func(h ami.Header) bool { return h.Key == "ChanVariable" })
+				k.play(m)
+			}
+			if len(k.facts) < 3 || k.showsCaller() {
+				t.Errorf("%s: %v", name, k.facts)
+			}
+		})
+	}
+}
+
+func TestLateEventsKeepTheirIntervals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, events := newConsoleOf(t, followingState{}), recordFlow(t, "withheld")
+		k.play(events[0])
+		time.Sleep(3500 * time.Millisecond)
+		k.play(events[1:]...)
+		dates := make(map[fsmpb.EventType]time.Duration)
+		for _, f := range k.facts {
+			dates[f.GetCall().GetType()] = time.Duration(f.Arrived)
+		}
+		if rang := dates[fsmpb.EventType_ESTABLISHED] - dates[fsmpb.EventType_DELIVERED]; rang.Round(100*time.Millisecond) != time.Second {
+			t.Errorf("the phone rang for 1 s, and the facts are %v apart", rang)
+		}
+	})
+}
+
+func TestClearConnectionMarksItsParty(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, events := newConsoleOf(t, followingState{}), recordFlow(t, "withheld")
+		k.play(events[:indexOf(t, events, "HangupRequest", "")]...)
+		dial := events[indexOf(t, events, "DialBegin", "")]
+		phone := dial.Get("DestUniqueid")
+		k.request(fsmpb.Service_CLEAR_CONNECTION, dial.Get("Uniqueid"), endpointOf(dial.Get("DestChannel")), "")
+		k.expect("ClearConnection", "Setvar "+phone+" HOLDLINE_CLEARED 1", "Hangup "+phone+" 16")
+	})
+}

@@ -1,0 +1,58 @@
+package esllink
+
+import (
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/transport/esl"
+)
+
+// mod_callcenter reports bridge-agent-start before its announcement to the agent. Either party can still
+// hang up, so the caller leaves the queue only with the bridge.
+
+// agentChosen takes bridge-agent-start for an agent's live channel.
+func (p *picture) agentChosen(caller, c *callgraph.Channel, e esl.Event) {
+	if !c.InCall() && !p.RecordsOnlyShown() {
+		return
+	}
+	caller.MoveEvent = max(caller.MoveEvent, e.Sequence())
+	switch {
+	case !p.RecordsOnlyShown():
+		p.answerQueued(caller, c)
+	case caller.Queue != "":
+		p.OfferToLine(caller, c)
+	}
+}
+
+// connectQueued precedes the bridge of two channels, of which one may wait in a queue.
+func (p *picture) connectQueued(a, b *callgraph.Channel) {
+	if a.Queue == "" {
+		a, b = b, a
+	}
+	if a.Queue != "" && a.InCall() && p.RecordsOnlyShown() {
+		p.OfferToLine(a, b) // the bridge may have overtaken bridge-agent-start
+		p.answerQueued(a, b)
+	}
+}
+
+func (p *picture) answerQueued(caller, c *callgraph.Channel) {
+	p.EndDial(caller, c, callgraph.DialResult{Answered: true})
+	p.LeaveQueue(caller)
+}
+
+// connectOvertaken takes a queue's bridge from the variables of a later event. A call that is held or ends
+// at once may have no BRIDGE.
+func (p *picture) connectOvertaken(c *callgraph.Channel, e esl.Event) {
+	peer := p.Channels[e[variable+"bridge_uuid"]]
+	if !peer.InCall() || peer.Call != c.Call || !p.RecordsOnlyShown() {
+		return
+	}
+	if c.Queue != "" && peer.Dialler == c || peer.Queue != "" && c.Dialler == peer {
+		p.bridged(c, peer, e)
+	}
+}
+
+// noteLine recognises the channel of an agent that stays on the line.
+func (p *picture) noteLine(c *callgraph.Channel, e esl.Event) {
+	if e[variable+"cc_agent_type"] == "uuid-standby" {
+		p.KeepLine(c)
+	}
+}

@@ -1,0 +1,40 @@
+package esllink
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/transport/esl"
+)
+
+// FusionPBX's mailbox is a script, which takes its arguments from these variables.
+const mailboxAction, mailboxID = "voicemail_action", "voicemail_id"
+
+// mailboxSteps selects the start of that script, without the many other scripts of a call.
+var mailboxSteps = esl.Interest{Name: "CHANNEL_EXECUTE", Header: variable + mailboxAction, Values: []string{"save"}}
+
+// mailboxOf returns the mailbox for which an application takes a message, and whether it takes one.
+func (p *picture) mailboxOf(e esl.Event) (box string, ok bool) {
+	data := e["Application-Data"]
+	switch e["Application"] {
+	case "voicemail": // PROFILE DOMAIN BOX
+		if words := strings.Fields(data); len(words) > 2 && words[1] == p.domain {
+			box = words[2]
+		}
+		return box, !strings.HasPrefix(data, "check")
+	case "lua":
+		saves := strings.TrimSpace(data) == "app.lua voicemail" && e[variable+mailboxAction] == "save"
+		return e[variable+mailboxID], saves && p.RecordsOnlyShown()
+	}
+	return "", false
+}
+
+// isStrayStep reports whether only mailboxSteps has selected an event, and it starts no mailbox. It must not
+// reach the picture: release 0.13 does not receive it, so it cannot carry a fact or a checkpoint.
+func (p *picture) isStrayStep(e esl.Event) bool {
+	if e.Name() != mailboxSteps.Name || slices.Contains(applications, e["Application"]) {
+		return false
+	}
+	_, isMailbox := p.mailboxOf(e)
+	return !isMailbox
+}

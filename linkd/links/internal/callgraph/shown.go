@@ -1,0 +1,57 @@
+package callgraph
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// levelShownRecords is the feature level from which a record states only what the PBX has shown.
+const levelShownRecords = 14
+
+// RecordsOnlyShown reports whether a mailbox, a queue's answer and the party that hung up need an event
+// that shows them. If not, they are inferred as release 0.13 does.
+func (d Directory) RecordsOnlyShown() bool { return d.at(levelShownRecords) }
+
+// maxHangUps bounds Call.hangUps. Only one of a call's last two parties can have ended it.
+const maxHangUps = 2
+
+// PartyHangsUp takes the evidence that a party itself, or a client on its behalf, ends a channel. It must
+// precede the channel's Hangup. c may be nil.
+func (g *Graph) PartyHangsUp(c *Channel) {
+	if !c.InCall() || !c.Talks() || c.IsListener() || !g.RecordsOnlyShown() {
+		return
+	}
+	for _, call := range []*Call{c.Call, g.HeldCall(c)} {
+		if call != nil && !slices.Contains(call.hangUps, c.Device) {
+			call.hangUps = append(call.hangUps, c.Device)
+			call.hangUps = call.hangUps[max(len(call.hangUps)-maxHangUps, 0):]
+			g.changed.call(call)
+		}
+	}
+}
+
+// hasHungUp reports whether PartyHangsUp has named a channel's party.
+func (c *Channel) hasHungUp() bool {
+	return c.InCall() && c.Talks() && slices.Contains(c.Call.hangUps, c.Device)
+}
+
+// forgetHangUp precedes the return of a device to a call.
+func (c *Call) forgetHangUp(device string) {
+	c.hangUps = slices.DeleteFunc(c.hangUps, func(x string) bool { return x == device })
+}
+
+// lastCourse returns the course of a followed call's end.
+func (g *Graph) lastCourse(c *Call) *fsmpb.Course {
+	if !g.RecordsOnlyShown() {
+		return new(fsmpb.Course)
+	}
+	shown := new(fsmpb.HangUps)
+	for _, device := range c.hangUps {
+		shown.Devices = append(shown.Devices, c.Shown(device))
+	}
+	return &fsmpb.Course{HangUps: shown, Unseen: c.fate == lostInRestart}
+}
+
+// NamesHangUp reports whether a record could name a channel's party as the one that hung up.
+func (g *Graph) NamesHangUp(c *Channel) bool { return c.Talks() && g.Follows() && g.RecordsOnlyShown() }
