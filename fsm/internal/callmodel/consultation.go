@@ -81,7 +81,7 @@ func hasRivalHold(s *state.Data, d *fsmpb.Device, c *fsmpb.Call) bool {
 	own := state.ConnOf(c, d.Id)
 	return slices.ContainsFunc(s.CallsBeside(d, c), func(id uint64) bool {
 		x := state.ConnOf(s.Calls.At(id), d.Id)
-		return id != c.Id && x.GetState() == fsmpb.ConnectionState_HOLD && x.SinceMs == own.SinceMs && x.Ordinal >= own.Ordinal
+		return id != c.Id && x.GetState() == fsmpb.ConnectionState_HOLD && x.SinceMs == own.GetSinceMs() && x.Ordinal >= own.GetOrdinal()
 	})
 }
 
@@ -89,7 +89,7 @@ func hasRivalHold(s *state.Data, d *fsmpb.Device, c *fsmpb.Call) bool {
 // the model has applied all its events since.
 func wasJustHeld(s *state.Data, d *fsmpb.Device, c *fsmpb.Call) bool {
 	epoch, x := s.EpochOf(d.Switch), state.ConnOf(c, d.Id)
-	if x.State != fsmpb.ConnectionState_HOLD || d.DeferredEpoch == epoch && d.DeferredOrdinal > x.Ordinal {
+	if x.GetState() != fsmpb.ConnectionState_HOLD || d.DeferredEpoch == epoch && d.DeferredOrdinal > x.Ordinal {
 		return false
 	}
 	return slices.ContainsFunc(c.Recent, func(tr *fsmpb.Transition) bool {
