@@ -42,14 +42,17 @@ func byEnd(a, b datedCall) int { return cmp.Compare(a.endedMS, b.endedMS) }
 func (t *Journals) missingCalls(part *fsmpb.Restore) (rows []datedCall) {
 	seen := make(map[uint64]bool) // never ranged over
 	for _, c := range part.Calls {
-		own := t.CallOfPublicID(c.Id)
-		if c.Id == 0 || seen[c.Id] || t.HasEndedCall(own) || t.get(own) != nil {
+		own, stored := t.CallOfPublicID(c.Id), state.RestoredCall(c.Id)
+		if c.Id == 0 || seen[stored] || t.HasEndedCall(stored) {
 			continue
 		}
-		seen[c.Id] = true
+		if t.HasEndedCall(own) || t.get(own) != nil {
+			continue
+		}
+		seen[stored] = true
 		c = proto.CloneOf(c)
 		c.Switch, c.Ended = part.Switch, true
-		c.Id, c.Into, c.ConsultedFrom = state.RestoredCall(c.Id), state.RestoredCall(c.Into), state.RestoredCall(c.ConsultedFrom)
+		c.Id, c.Into, c.ConsultedFrom = stored, state.RestoredCall(c.Into), state.RestoredCall(c.ConsultedFrom)
 		c.Continues = state.RestoredCall(c.Continues)
 		age := max(t.Now().WallMS-c.ChangedMs, 0)
 		row := &fsmpb.EndedCall{Call: c.Id, Record: state.AppendEncoded(nil, c), Uncounted: uncountedOf(c), StoredMs: max(t.TimeMS-age, 1)}
