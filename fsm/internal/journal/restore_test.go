@@ -105,7 +105,7 @@ func TestRestoredCallsKeepTheirAge(t *testing.T) {
 
 func TestRecordWithAnImpossibleIDIsRestoredOnce(t *testing.T) {
 	r := subscribed(t)
-	restore(r, new(fsmpb.Restore), 1<<63|7, 7)
-	restore(r, new(fsmpb.Restore), 1<<63|7)
+	restore(r, new(fsmpb.Restore), 1<<62|7, 7)
+	restore(r, new(fsmpb.Restore), 1<<62|7)
 	wantKept(r, "[7]")
 }
