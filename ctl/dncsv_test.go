@@ -83,7 +83,7 @@ func TestWrongFiles(t *testing.T) {
 		"DN twice":          {"id\n1\n2\n1\n", "f.csv:4:1: 1 is already in line 2"},
 		"alias twice":       {"id,aliases\n1,x\n2,x\n", "f.csv:3:1: x is already in line 2"},
 		"stray quote":       {"Title\nid,kind\n\n1,\n2,x\"\n", `f.csv:5:3: kind is "x\""`},
-		"colour in a name":  {"id,display_name\n1,\x1b[32mAda\n", "contains a control character"},
+		"colour in a name":  {"id,display_name\n1,\x1b[32mAda\n", `f.csv:2:3: display_name: "\x1b[32mAda" contains a control character`},
 		"unclosed quote":    {"id,name\n1,\"Ada\n2,Bob\n", `f.csv:2:1: a quoted cell in this row is not closed`},
 		"line break inside": {"id,site\n1,\"a\nb\"\n", "f.csv:2:3: site: the value contains a line break or another control character"},
 		"bad escape":        {"id,aliases\n1,a\\b\n", `f.csv:2:3: aliases: a \ is allowed only before | or another \`},
