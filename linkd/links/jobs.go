@@ -81,6 +81,9 @@ func (w *worklist) fill(v *fsm.State, seq func(func(*fsm.Device) bool), want fun
 			total++
 		}
 	}
+	if total+len(silent) == 0 { // as after most Raft entries
+		return
+	}
 	clients := slices.Sorted(maps.Keys(quiet))
 	most := max(turnsAtOnce, total/maxRefills)
 	if len(clients) == 1 && clients[0] == 0 {

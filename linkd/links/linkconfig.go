@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"google.golang.org/protobuf/proto"
 )
 
 // config is a link's replicated configuration. It is replaced, never changed.
@@ -47,7 +46,7 @@ func (c *config) sameConnection(o *config) bool {
 	own := func(c *config) []*fsmpb.Option {
 		return slices.DeleteFunc(options(c.sw, c.Link), func(o *fsmpb.Option) bool { return slices.Contains(leadersOptions, o.Name) })
 	}
-	return c.Address == o.Address && sameOptions(own(c), own(o))
+	return c.Address == o.Address && (c.sameSettings(o) || sameOptions(own(c), own(o)))
 }
 
 // sameTLS reports whether two configs encrypt the link alike.
@@ -55,11 +54,18 @@ func (c *config) sameTLS(o *config) bool {
 	own := func(c *config) []*fsmpb.Option {
 		return slices.DeleteFunc(options(c.sw, c.Link), func(o *fsmpb.Option) bool { return !slices.Contains(tlsOptions, o.Name) })
 	}
-	return sameOptions(own(c), own(o))
+	return c.sameSettings(o) || sameOptions(own(c), own(o))
+}
+
+// sameSettings is the usual case. It allocates nothing, because every switch checks its link ten times a second.
+func (c *config) sameSettings(o *config) bool {
+	return sameOptions(c.sw.GetSettings(), o.sw.GetSettings()) && sameOptions(c.Link.GetSettings(), o.Link.GetSettings())
 }
 
 func sameOptions(a, b []*fsmpb.Option) bool {
-	return slices.EqualFunc(a, b, func(a, b *fsmpb.Option) bool { return a == b || proto.Equal(a, b) })
+	return slices.EqualFunc(a, b, func(a, b *fsmpb.Option) bool {
+		return a == b || a.GetName() == b.GetName() && a.GetValue() == b.GetValue()
+	})
 }
 
 // sibling reports whether the named link leads to the same switch.

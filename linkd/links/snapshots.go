@@ -165,8 +165,11 @@ func (s *snapshots) waitForMonitors(v *fsm.State) bool {
 		s.began = time.Now()
 	}
 	end := s.began.Add(firstWait)
+	if !time.Now().Before(end) {
+		return false
+	}
 	for d := range v.Unwatched(s.a.sw) {
-		if v.Wanted(d) && time.Now().Before(end) {
+		if v.Wanted(d) {
 			s.a.wakeAt(end)
 			return true
 		}

@@ -3,7 +3,6 @@ package links
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 )
@@ -73,8 +72,15 @@ func failuresOf(links []*link) (failing, rejected bool) {
 	return failing, rejected
 }
 
-func (m *Manager) linksTo(sw string) []*link {
-	return slices.DeleteFunc(m.all(), func(l *link) bool { return l.config.Load().Switch != sw })
+func (m *Manager) linksTo(sw string) (links []*link) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, l := range m.links {
+		if l.config.Load().Switch == sw {
+			links = append(links, l)
+		}
+	}
+	return links
 }
 
 // retryLinks ends the pauses of a switch's links between two attempts.

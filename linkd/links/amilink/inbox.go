@@ -15,8 +15,11 @@ import (
 // maxInbox bounds the messages that wait for a link while the Raft log takes none of its facts.
 const maxInbox = 1 << 16
 
-// maxStall is how long a link with a full inbox may take for one message.
+// maxStall is how long a link with a full inbox may take for one turn.
 const maxStall = time.Second
+
+// arrivalsPerTurn spreads the cost of a turn, and bounds the wait of a request for its own.
+const arrivalsPerTurn = 16
 
 // delivery is a batch of arrivals, which links share.
 type delivery struct {
@@ -86,10 +89,8 @@ func (c *Conn) drain() {
 		b.mu.Unlock()
 		for i, d := range deliveries {
 			deliveries[i] = delivery{} // frees its messages
-			for _, a := range d.arrivals {
-				if a.isFor(c) && c.Err() == nil {
-					c.Hear(func() { c.take(a) })
-				}
+			for some := range slices.Chunk(d.arrivals, arrivalsPerTurn) {
+				c.Hear(func() { c.takeAll(some) })
 			}
 			b.size.Add(-int64(d.size))
 			signal(b.drained)

@@ -83,7 +83,7 @@ func (d drawing) addChannels(bridges []*ami.Message) (idle []*callgraph.Channel)
 		}
 		r.Dialled = strings.HasPrefix(app, "App") || outgoing && (r.Ringing || r.Answered)
 		if !r.Dialled {
-			r.Dialplan, _ = d.dialplanOf(m)
+			r.Dialplan, _ = d.dialplanOf(r.Sighting, m.Get("Exten"))
 			r.Origin = cmp.Or(d.Neighbours.OfNumber(r.Exten), r.Dialplan)
 		}
 		if c := d.listing.Add(r); r.Bridge.Kind == callgraph.AgentBridge {

@@ -1,7 +1,6 @@
 package amilink
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -16,34 +15,37 @@ import (
 const evidenceSpan = 2 * time.Second
 
 // callEventTypes are the types that are checked.
-var callEventTypes = []string{"Newchannel", "Newstate", "DialBegin", "DialEnd", "BridgeEnter", "BridgeLeave", "Hangup"}
+var callEventTypes = [...]string{"Newchannel", "Newstate", "DialBegin", "DialEnd", "BridgeEnter", "BridgeLeave", "Hangup"}
 
 // missingEvents finds the call events that Asterisk does not send. Only report may be read out of turn.
 type missingEvents struct {
-	last    map[string]time.Time // by type: when it last arrived
-	implied map[string]time.Time // by type: its first evidence since then
+	last    [len(callEventTypes)]time.Time // by type: when it last arrived
+	implied [len(callEventTypes)]time.Time // by type: its first evidence since then
 	report  atomic.Pointer[string]
 }
 
 // event takes an event before the picture does.
 func (e *missingEvents) event(p *picture, m *ami.Message, now time.Time) {
-	if e.last == nil {
-		e.last, e.implied = make(map[string]time.Time), make(map[string]time.Time)
-	}
-	if i := slices.Index(callEventTypes, m.Event()); i >= 0 {
-		e.last[callEventTypes[i]] = now
-		delete(e.implied, callEventTypes[i])
-	}
-	for _, typ := range callEventTypes {
-		if now.Sub(e.last[typ]) > evidenceSpan && e.implied[typ].IsZero() && p.implies(m, typ) {
-			e.implied[typ] = now
+	name, recent := m.Event(), now.Add(-evidenceSpan)
+	for i, typ := range &callEventTypes {
+		switch {
+		case name == typ:
+			e.last[i], e.implied[i] = now, time.Time{}
+		case e.last[i].Before(recent) && e.implied[i].IsZero() && p.implies(m, typ):
+			e.implied[i] = now
 		}
 	}
 }
 
 // check updates the report.
 func (e *missingEvents) check(now time.Time) {
-	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(e.implied)), func(typ string) bool { return now.Sub(e.implied[typ]) <= evidenceSpan })
+	var missing []string
+	for i, since := range e.implied {
+		if !since.IsZero() && now.Sub(since) > evidenceSpan {
+			missing = append(missing, callEventTypes[i])
+		}
+	}
+	slices.Sort(missing)
 	if len(missing) == 0 {
 		e.report.Store(nil)
 		return

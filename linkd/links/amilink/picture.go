@@ -13,6 +13,7 @@ type picture struct {
 	contexts map[string]bool // in which the queues that are DNs have members
 	tenantID bool            // a channel has had a tenant ID
 	lastSign tenantSign
+	event    *summary // of the event that is being taken, or is about to be; nil between events
 }
 
 func newPicture(names callgraph.Directory) *picture {
@@ -29,7 +30,9 @@ func (p *picture) Replace(old *picture) { p.tenantID = old.tenantID }
 
 // Take implements graphlink.Picture.
 func (p *picture) Take(m *ami.Message) {
-	p.Apply(m.Time(), func() {
+	p.event = p.summaryOf(m)
+	defer func() { p.event = nil }()
+	p.Apply(p.event.at, func() {
 		if f := handlers[m.Event()]; f != nil {
 			p.tenantID = p.tenantID || m.Event() == "Newchannel" && m.Get("Tenantid") != ""
 			p.locate(p.known(m), m)
@@ -40,15 +43,24 @@ func (p *picture) Take(m *ami.Message) {
 
 // seen returns the channel that an event describes with the headers of a prefix, or nil.
 func (p *picture) seen(m *ami.Message, prefix string) *callgraph.Channel {
-	c := p.See(sightingOf(m, prefix))
-	if value := presentationIn(m); prefix == "" && value != "" {
-		p.Present(c, prohibited(value))
+	event := p.summaryOf(m)
+	switch prefix {
+	case "":
+		c := p.See(event.channel)
+		if event.presentation != "" {
+			p.Present(c, prohibited(event.presentation))
+		}
+		return c
+	case "Dest":
+		return p.See(event.dest)
 	}
-	return c
+	return p.See(sightingOf(m, prefix))
 }
 
 // known returns an event's channel if the graph has it, or nil.
-func (p *picture) known(m *ami.Message) *callgraph.Channel { return p.Touch(m.Get("Uniqueid")) }
+func (p *picture) known(m *ami.Message) *callgraph.Channel {
+	return p.Touch(p.summaryOf(m).channel.ID)
+}
 
 // sightingOf reads a channel's headers. The graph's phases are words of ChannelStateDesc.
 func sightingOf(m *ami.Message, prefix string) callgraph.Sighting {

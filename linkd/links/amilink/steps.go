@@ -14,8 +14,9 @@ import (
 type steps struct {
 	place   dialplanPlace
 	events  []*ami.Message
-	lastSet int       // the index of the last VarSet; 0 if there is none
-	until   time.Time // of the last event
+	lastSet int        // the index of the last VarSet; 0 if there is none
+	until   time.Time  // of the last event
+	needed  []*summary // of the events from lastSet on
 }
 
 type dialplanPlace struct{ channel, state, context, exten string }
@@ -53,13 +54,22 @@ func (s *steps) add(m *ami.Message) {
 	s.events, s.until = append(s.events, m), m.Time()
 }
 
+// summarise completes the steps before they are delivered.
+func (s *steps) summarise() {
+	for _, m := range s.events[s.lastSet:] {
+		s.needed = append(s.needed, summarise(m))
+	}
+}
+
 // takeSteps handles the steps that the picture needs. It must be called in turn.
 func (c *Conn) takeSteps(s *steps) {
-	events := s.events
-	if c.MaySkip(s.until) {
-		events = events[s.lastSet:]
+	if !c.MaySkip(s.until) {
+		for _, m := range s.events[:s.lastSet] {
+			c.event(m)
+		}
 	}
-	for _, m := range events {
-		c.event(m)
+	for _, event := range s.needed {
+		c.Picture.event = event
+		c.event(event.of)
 	}
 }

@@ -15,6 +15,7 @@ type stream struct {
 // arrival is an event or a callback. It does not change once it is delivered.
 type arrival struct {
 	event        *ami.Message
+	summary      *summary
 	presentation *presentation // of the event's channel; nil if no link needs it
 	steps        *steps        // that follow the event; nil if it is no dialplan step
 
@@ -38,7 +39,7 @@ func (s *server) receiveEvent(m *ami.Message) {
 			return
 		}
 	}
-	a := &arrival{event: m}
+	a := &arrival{event: m, summary: summarise(m)}
 	if isStep {
 		a.steps = stepsAfter(m)
 	} else {
@@ -58,6 +59,7 @@ func (s *server) flush() {
 	for _, a := range batch {
 		if a.steps != nil {
 			size += len(a.steps.events)
+			a.steps.summarise()
 		}
 	}
 	for _, c := range t.links {
@@ -67,8 +69,18 @@ func (s *server) flush() {
 	}
 }
 
+// takeAll handles the link's arrivals among some, until it ends. It must be called in turn.
+func (c *Conn) takeAll(arrivals []*arrival) {
+	for _, a := range arrivals {
+		if a.isFor(c) && c.Err() == nil {
+			c.take(a)
+		}
+	}
+}
+
 // take handles an arrival. It must be called in turn.
 func (c *Conn) take(a *arrival) {
+	c.Picture.event = a.summary
 	switch {
 	case a.run != nil:
 		a.run(c)

@@ -133,9 +133,9 @@ func (p *picture) hasTenants() bool {
 
 // dialplanOf returns the tenant whose dialplan an event's or a row's channel runs. Another tenant's public
 // number may lead to contexts that are not configured, so that counts at once, and is returned too.
-func (p *picture) dialplanOf(m *ami.Message) (side callgraph.Side, number string) {
-	side, exten := p.Neighbours.OfContext(m.Get("Context")), m.Get("Exten")
-	if side == callgraph.ForeignSide || strings.HasSuffix(m.Get("Channel"), ";1") {
+func (p *picture) dialplanOf(channel callgraph.Sighting, exten string) (side callgraph.Side, number string) {
+	side = p.Neighbours.OfContext(channel.Context)
+	if side == callgraph.ForeignSide || strings.HasSuffix(channel.Name, ";1") {
 		return side, ""
 	}
 	if p.Neighbours.OfNumber(exten) == callgraph.ForeignSide && p.DN(exten) == "" {
@@ -150,9 +150,10 @@ func (p *picture) locate(c *callgraph.Channel, m *ami.Message) {
 	if !c.InCall() || c.Bridge != "" || c.Dialler != nil {
 		return
 	}
-	side, number := p.dialplanOf(m)
+	event := p.summaryOf(m)
+	side, number := p.dialplanOf(event.channel, event.exten)
 	if side == callgraph.NoSide && c.IsCaller() && !c.IsShared() { // another tenant may send the number to a carrier
-		side = p.Neighbours.OfNumber(m.Get("Exten"))
+		side = p.Neighbours.OfNumber(event.exten)
 	}
 	if c.IsWire() || c.Talks() {
 		p.Locate(c, side, number)

@@ -9,6 +9,9 @@ type changes struct {
 	calls    map[*Call]bool
 	timers   []timerChange // in order
 
+	lastChannel *Channel // the last ones that were added: an event touches the same few again and again
+	lastCall    *Call
+
 	urgent     bool
 	newCalls   []*Call  // that HasUrgentChanges has not judged since they changed
 	newDevices []string // of such timers
@@ -24,10 +27,13 @@ const maxUnjudged = 64
 
 // channel records a channel and its call.
 func (s *changes) channel(c *Channel) {
-	if s != nil && c != nil {
-		s.channels[c] = true
-		s.call(c.Call)
+	if s == nil || c == nil {
+		return
 	}
+	if c != s.lastChannel {
+		s.channels[c], s.lastChannel = true, c
+	}
+	s.call(c.Call)
 }
 
 // call records a call and its channels.
@@ -35,7 +41,9 @@ func (s *changes) call(c *Call) {
 	if s == nil || c == nil {
 		return
 	}
-	s.calls[c] = true
+	if c != s.lastCall {
+		s.calls[c], s.lastCall = true, c
+	}
 	s.urgent = s.urgent || len(s.newCalls) >= maxUnjudged
 	if !s.urgent && !slices.Contains(s.newCalls, c) {
 		s.newCalls = append(s.newCalls, c)
@@ -45,6 +53,9 @@ func (s *changes) call(c *Call) {
 func (s *changes) timer(t timer, runs bool) {
 	if s == nil {
 		return
+	}
+	if last := len(s.timers) - 1; last >= 0 && s.timers[last].isEarlierFormOf(t) {
+		s.timers = s.timers[:last]
 	}
 	s.timers = append(s.timers, timerChange{t, runs})
 	s.urgent = s.urgent || len(s.newDevices) >= maxUnjudged

@@ -140,7 +140,7 @@ func (c *Channel) state() fsmpb.ConnectionState {
 // local pairs, and those who are being called.
 func (g *Graph) reaches(c *Channel) map[*Channel]bool {
 	found, near := map[*Channel]bool{c: true}, make([]*Channel, 0, 16)
-	for next := []*Channel{c}; len(next) > 0; {
+	for next := append(make([]*Channel, 0, 16), c); len(next) > 0; {
 		x := next[0]
 		next = next[1:]
 		near = append(near[:0], g.Bridges[x.Bridge]...)

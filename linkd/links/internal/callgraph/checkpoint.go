@@ -85,7 +85,7 @@ func (g *Graph) HasChanged() bool { return g.changed.any() }
 // takeNotes returns the notes that differ from the written ones. An empty note deletes its key.
 func (g *Graph) takeNotes(written map[string]string) (notes map[string]string) {
 	if g.changed != nil {
-		notes = g.changedNotes()
+		notes = g.changedNotes(written)
 	} else {
 		notes, g.noted = g.Notes(), make(map[string]*noteSource)
 		for key := range written {

@@ -8,7 +8,14 @@ import (
 )
 
 // IsNumber reports whether a text can be dialled on a keypad.
-func IsNumber(s string) bool { return s != "" && strings.Trim(s, "0123456789*#+") == "" }
+func IsNumber(s string) bool {
+	for i := range len(s) {
+		if (s[i] < '0' || s[i] > '9') && strings.IndexByte("*#+", s[i]) < 0 {
+			return false
+		}
+	}
+	return s != ""
+}
 
 // Address returns an extension or caller ID if it can identify a party, else "". Single letters
 // are the dialplan's special extensions (s, i, t, h), which Dial also copies into caller IDs.

@@ -112,7 +112,7 @@ func (g *Graph) Hangup(c *Channel, q850 int) {
 	}
 	g.endRecording(c)
 	g.removeChannel(c)
-	g.later(overFor, timer{kind: overTimer, subject: c.ID})
+	g.rememberEnded(c)
 	g.removeFromBridge(c)
 	g.agentLeaves(c)
 	if o := g.HeldCall(c); o != nil { // which waits in vain

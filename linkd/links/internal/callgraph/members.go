@@ -77,7 +77,9 @@ func (g *Graph) reportToQueues(device string, a *Agent) {
 		}
 	}
 	report := func(queue string, state fsmpb.AgentState) {
-		g.reportAgent(&fsmpb.AgentEvent{Device: g.Resolve(queue), Member: &fsmpb.QueueMember{Name: printable(device), State: state}})
+		if dn := g.DN(queue); dn != "" {
+			g.reportAgent(&fsmpb.AgentEvent{Device: dn, Member: &fsmpb.QueueMember{Name: printable(device), State: state}})
+		}
 	}
 	for _, old := range before {
 		if !slices.ContainsFunc(a.counted, func(x queueState) bool { return x.queue == old.queue }) {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/holdline/holdline/fsm"
@@ -30,6 +31,32 @@ type neighbourhood struct {
 	version        uint64
 	own, others    tenants
 	sharesDialplan bool // all others have this switch's context
+
+	mu     sync.Mutex
+	owners map[string]Side // the results of ownerOf
+}
+
+// maxOwners bounds neighbourhood.owners, which is emptied when it is full.
+const maxOwners = 1 << 10
+
+// ownerOf returns the side that has provisioned a name. A trunk's name would take a search of every tenant.
+func (all *neighbourhood) ownerOf(v *fsm.State, name string) Side {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	side, known := all.owners[name]
+	switch {
+	case known:
+		return side
+	case all.own.hasDevice(v, name, false):
+		side = OwnSide
+	case all.others.hasDevice(v, name, false):
+		side = ForeignSide
+	}
+	if len(all.owners) >= maxOwners {
+		clear(all.owners)
+	}
+	all.owners[strings.Clone(name)] = side
+	return side
 }
 
 // tenants are the switches of one side.
@@ -113,12 +140,12 @@ func (n *Neighbours) OfNumber(number string) Side {
 func (n *Neighbours) OfName(name string) Side {
 	switch v, all := n.current(); {
 	case all == nil, name == "":
-	case all.own.hasDevice(v, name, all.sharesDialplan):
+		return NoSide
+	case all.sharesDialplan && all.own.hasDevice(v, name, true):
 		return OwnSide
-	case all.others.hasDevice(v, name, false):
-		return ForeignSide
+	default:
+		return all.ownerOf(v, name)
 	}
-	return NoSide
 }
 
 // current returns the state and its neighbourhood, which is nil if the switch has no neighbour.
@@ -150,7 +177,7 @@ func (n *Neighbours) read(v *fsm.State, sw string) *neighbourhood {
 			shares[l.Switch] = true
 		}
 	}
-	all := &neighbourhood{version: v.Counters().Provisioned}
+	all := &neighbourhood{version: v.Counters().Provisioned, owners: make(map[string]Side)}
 	for s := range v.Switches() {
 		if s.Name == sw {
 			all.own.add(s, n.contextOf(s.Settings))

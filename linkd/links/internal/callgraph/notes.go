@@ -44,7 +44,7 @@ func (t *timer) fields() []field {
 }
 
 func (t timer) key() string {
-	return timerKey + strconv.FormatInt(t.at.UnixMicro(), 10) + "/" + t.kind + "/" + cmp.Or(t.subject, t.device)
+	return timerKey + strconv.FormatInt(t.at.UnixMicro(), 10) + "/" + t.kind + "/" + cmp.Or(t.firstSubject(), t.device)
 }
 
 func encode(fields []field) string {
@@ -288,14 +288,17 @@ func (g *Graph) Notes() map[string]string {
 	return notes
 }
 
-func (g *Graph) changedNotes() map[string]string {
+// changedNotes omits the calls and channels that have come and gone since the written notes.
+func (g *Graph) changedNotes(written map[string]string) map[string]string {
 	s := g.changed
-	notes := make(map[string]string, len(s.calls)+len(s.channels)+len(s.timers))
+	notes := make(map[string]string, len(s.timers))
 	for c := range s.channels {
 		s.call(c.Call)
 	}
 	for c := range s.calls {
-		notes[callKey+c.Name] = ""
+		if written[callKey+c.Name] != "" {
+			notes[callKey+c.Name] = ""
+		}
 		if c := g.Calls[c.Name]; c != nil {
 			notes[callKey+c.Name] = encode(c.fields())
 			for _, x := range c.Channels {
@@ -304,7 +307,11 @@ func (g *Graph) changedNotes() map[string]string {
 		}
 	}
 	for c := range s.channels {
-		g.noteChannel(notes, c.ID)
+		if g.Channels[c.ID] != nil || written[channelKey+c.ID] != "" {
+			g.noteChannel(notes, c.ID)
+		} else {
+			delete(g.noted, c.ID)
+		}
 	}
 	for i, t := range s.timers {
 		note := ""

@@ -2,6 +2,7 @@ package callgraph
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -27,6 +28,7 @@ const (
 	overTimer   = "over"   // no event names the ended channel any more
 	mergeTimer  = "merge"  // all channels of a merge have entered the bridge
 
+	allOverTimer   = "allOver"   // overTimer for several channels
 	restTimer      = "rest"      // the delay of the member with the interface in subject is over
 	callLimitTimer = "callLimit" // the members at device have followed their phone below its call limit
 
@@ -39,7 +41,7 @@ const (
 // queueOf returns the queue of a timer. Housekeeping can wait for the next event. The other timers
 // may produce facts, so on a quiet PBX the leader sets a fence for them.
 func (g *Graph) queueOf(t timer) *timers {
-	if t.kind == overTimer || t.kind == mergeTimer {
+	if t.kind == overTimer || t.kind == allOverTimer || t.kind == mergeTimer {
 		return &g.stale
 	}
 	return &g.due
@@ -61,8 +63,10 @@ func (g *Graph) schedule(t timer) {
 	*q = slices.Insert(*q, i, t)
 	g.changed.timer(t, true)
 	switch a := g.Agents[t.device]; {
-	case t.kind == overTimer:
-		g.over[t.subject] = true
+	case t.kind == overTimer, t.kind == allOverTimer:
+		for id := range strings.SplitSeq(t.subject, idSeparator) {
+			g.over[id] = true
+		}
 	case t.kind == mergeTimer:
 		g.merging[t.subject]++
 	case t.kind == wrapUpTimer && a != nil:
@@ -120,8 +124,10 @@ func (g *Graph) fire(t timer) {
 	case t.kind == wrapUpTimer && a != nil:
 		a.wrapsUp--
 		g.agentChanged(t.device)
-	case t.kind == overTimer:
-		delete(g.over, t.subject)
+	case t.kind == overTimer, t.kind == allOverTimer:
+		for id := range strings.SplitSeq(t.subject, idSeparator) {
+			delete(g.over, id)
+		}
 	case t.kind == mergeTimer:
 		if g.merging[t.subject]--; g.merging[t.subject] == 0 {
 			delete(g.merging, t.subject)

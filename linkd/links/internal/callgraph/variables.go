@@ -110,6 +110,9 @@ func (c *Call) setVariable(name, value string) bool {
 
 // inherit takes the variables of an absorbed call that this one lacks.
 func (c *Call) inherit(from *Call) {
+	if len(from.Variables)+len(from.foreignData) == 0 {
+		return
+	}
 	if len(c.Parts) == 0 { // its channels have inherited their values
 		isForeign := func(name string) bool { return from.isForeignValue(name, c.Variables[name]) }
 		c.unsent = slices.DeleteFunc(c.unsent, isForeign)
