@@ -137,6 +137,9 @@ func (t *Provisioning) TakeStep(c *fsmpb.TakeStep) state.Result {
 					r.ID++
 				}
 			}
+			if t.Level >= state.LevelPartialSteps {
+				t.Counters.Provisioned++
+			}
 		}
 		switch {
 		case r.Err != nil && cmd.GetDeleteLink() != nil:

@@ -277,6 +277,9 @@ const (
 	// LevelLastingJournals: a journal lasts as long as its switch, and a webhook's queue outlasts its subscriptions.
 	LevelLastingJournals = 14
 
+	// LevelPartialSteps: a plan's step that skips some devices still counts as a change of the configuration.
+	LevelPartialSteps = 14
+
 	// LevelQueueMembers: a softswitch's agent follows its queues' state, whichever phone it uses.
 	LevelQueueMembers = 14
 
