@@ -64,6 +64,7 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 	case *fsmpb.Command_Fact:
 		sw := t.Links.At(k.Fact.Link).GetSwitch()
 		t.followFact(sw, k.Fact)
+		t.noteLostServer(sw, k.Fact)
 		t.followServer(sw, k.Fact)
 		switch {
 		case t.HasJournal(sw) && t.reportsGap(sw, k.Fact.GetLost()):

@@ -66,9 +66,11 @@ func (t *Journals) beforeLastOutage(sw string, at state.Instant) state.Instant {
 	return at
 }
 
-// beforeOpenOutage is beforeLastOutage while that outage lasts.
+// beforeOpenOutage is beforeLastOutage while that outage lasts, or the loss of a server.
 func (t *Journals) beforeOpenOutage(sw string, at state.Instant) state.Instant {
-	if j := t.Journals.At(sw); j == nil || openOutageOf(j) == nil {
+	isLost := func(s *fsmpb.Server) bool { return s.LostMs != 0 }
+	j := t.Journals.At(sw)
+	if j == nil || openOutageOf(j) == nil && !slices.ContainsFunc(t.Switches.At(sw).GetServers(), isLost) {
 		return at
 	}
 	return t.beforeLastOutage(sw, at)
@@ -79,5 +81,20 @@ func (t *Journals) noticedMS(sw string) int64 {
 	if !t.RecordsOnlyShown(sw) {
 		return 0
 	}
+	for _, s := range t.Switches.At(sw).Servers {
+		if s.Reachable && s.LostMs != 0 { // its gap is reported when it returns
+			return s.LostMs
+		}
+	}
 	return t.SteadyMS(t.TimeMS)
+}
+
+// noteLostServer makes the loss of a server the last outage of its switch, if a fact reports one.
+func (t *Journals) noteLostServer(sw string, f *fsmpb.Fact) {
+	r := f.GetServerReport()
+	if r == nil || r.Kind != fsmpb.ServerReport_LOST || !t.HasJournal(sw) {
+		return
+	}
+	lostMS := state.ServerNamed(t.Switches.At(sw), f.Server).GetLostMs()
+	t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { j.SeenUntilMs = max(j.SeenUntilMs, lostMS) })
 }

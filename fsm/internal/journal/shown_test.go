@@ -74,3 +74,23 @@ func TestTalkTimeStopsAtTheCrashOfTheSwitch(t *testing.T) {
 		}
 	}
 }
+
+func TestTalkTimeStopsAtTheLossOfAServer(t *testing.T) {
+	for _, returns := range []bool{false, true} {
+		r := newTwoServers(t)
+		must(r.Rig, &fsmpb.Command{Kind: &fsmpb.Command_SwitchReady{SwitchReady: &fsmpb.SwitchReady{Switch: "pbx", Epoch: r.Epoch}}})
+		r.answer("one", "A", "A: ")
+		r.Pass(7000)
+		r.report("one", fsmpb.ServerReport_LOST)
+		r.Pass(9000)
+		if returns {
+			r.Fact(&fsmpb.Fact{Server: "one", Body: &fsmpb.Fact_ServerReport{ServerReport: &fsmpb.ServerReport{Kind: fsmpb.ServerReport_JOINED, Gap: true}}})
+			r.Fact(&fsmpb.Fact{Server: "one", Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: "A", CallsKnown: true, Began: r.Ordinal}}})
+			r.Fact(&fsmpb.Fact{Server: "one", Body: &fsmpb.Fact_Followed{Followed: new(fsmpb.FollowedCalls)}})
+		}
+		r.Pass(state.Minute)
+		if c := r.endedRecords()[1]; c.GetTalkMs() != 7000 {
+			t.Errorf("the server returns: %t; the record is %v", returns, c)
+		}
+	}
+}
