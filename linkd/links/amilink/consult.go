@@ -40,7 +40,8 @@ func (r *request) consult() error {
 	}); err != nil {
 		return err
 	}
-	if err := r.inDialplan(c.ID, r.own.Context, exten, errDestination); err != nil {
+	check := transferCheck{channel: c.ID, device: r.First.Device, context: r.own.Context, exten: exten}
+	if err := check.run(r.get); err != nil {
 		return err
 	}
 	switch features, err := r.get(c.ID, "CHANNEL(dtmf_features)"); {

@@ -29,8 +29,8 @@ func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done 
 type request struct {
 	*Conn
 	*graphlink.Task
-	check *ami.Action // asks whether the destination exists; nil: Asterisk checks that itself
-	open  int         // actions without an answer
+	check *transferCheck // nil: the request moves no caller
+	open  int            // actions without an answer
 }
 
 // execute writes the actions of a request that is no script.
@@ -77,27 +77,40 @@ func (r *request) execute() {
 }
 
 // destinationExists runs the request's check, and settles the request if it must not be sent.
-// Redirect and BlindTransfer accept any extension, and Asterisk then hangs up on the caller. Without
-// func_dialplan the value is empty and the request goes ahead.
-func (r *request) destinationExists(limit driver.Timer) bool {
-	exists := make(chan bool, 1)
-	if err := r.ask(*r.check, func(a ami.Answer, err error) {
-		unknown := err == nil && a.Response.Get("Value") == "0"
-		if unknown && !r.Finished() {
+func (r *request) destinationExists(limit driver.Timer) (exists bool) {
+	err := r.check.run(r.lookUp)
+	r.InTurn(func() {
+		switch {
+		case r.Finished():
+		case r.Refuse(err):
 			limit.Stop()
-			r.Result = refuse("operation", "invalidDestination")
 			r.Settle()
+		case err != nil:
+			r.answered(err, limit)
+		default:
+			exists = true
 		}
-		exists <- !r.Finished()
-	}); err != nil {
-		r.InTurn(func() { r.answered(err, limit) })
-		return false
+	})
+	return exists
+}
+
+// lookUp is the getter of a request that is no script. A value that Asterisk refuses is empty.
+func (r *request) lookUp(channel, name string) (string, error) {
+	values := make(chan string, 1)
+	err := r.ask(ami.NewAction("Getvar", "Channel", channel, "Variable", name), func(a ami.Answer, err error) {
+		if err == nil {
+			values <- strings.Clone(a.Response.Get("Value"))
+		}
+		close(values)
+	})
+	if err != nil {
+		return "", err
 	}
 	select {
-	case ok := <-exists:
-		return ok
+	case value := <-values:
+		return value, nil
 	case <-r.Done():
-		return false
+		return "", driver.ErrTimeout
 	}
 }
 
@@ -162,7 +175,7 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 		exten = plain
 	}
 	goTo := func(name string, on *callgraph.Channel) []ami.Action {
-		r.check = new(ami.NewAction("Getvar", "Channel", on.ID, "Variable", fmt.Sprintf("DIALPLAN_EXISTS(%s,%s,1)", r.own.Context, exten)))
+		r.check = &transferCheck{channel: r.Channels(r.Picture.Graph)[0].ID, device: r.Picture.Resolve(r.First.Device), context: r.own.Context, exten: exten}
 		move := ami.NewAction(name, "Channel", on.ID, "Context", r.own.Context, "Exten", exten, "Priority", "1")
 		return append(slices.Concat(r.setVariables(on.Call), r.Picture.restrictTransfers(on.Call)), move)
 	}

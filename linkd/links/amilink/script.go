@@ -106,8 +106,8 @@ func (r *request) get(channel, name string) (string, error) {
 
 // inDialplan refuses an extension that does not exist. Without func_dialplan it accepts any.
 func (r *request) inDialplan(channel, context, exten string, refusal error) error {
-	exists, err := r.get(channel, "DIALPLAN_EXISTS("+context+","+exten+",1)")
-	if err == nil && exists == "0" {
+	unknown, err := getter(r.get).lacks(channel, context, exten)
+	if unknown {
 		return refusal
 	}
 	return err
