@@ -145,8 +145,10 @@ func TestRealFreeSWITCHControl(t *testing.T) {
 			second, third := consult(call)
 			if answers {
 				answer(second, third)
-			} else { // FreeSWITCH would drop the caller
-				d.refused("invalidConnectionState", "TransferCall", both(second, call))
+				d.do("AlternateCall", both(second, call))
+				d.next("<RetrievedEvent", connection("retrievedConnection", call, "1020"))
+				d.do("AlternateCall", both(call, second))
+				d.next("<RetrievedEvent", connection("retrievedConnection", second, "1020"))
 			}
 			d.do("ReconnectCall", both(second, call))
 			d.next("<RetrievedEvent", connection("retrievedConnection", call, "1020"))
@@ -157,8 +159,25 @@ func TestRealFreeSWITCHControl(t *testing.T) {
 		d.do("TransferCall", both(second, call))
 		d.next("<TransferedEvent", "<transferringDevice>1020")
 		agent.Becomes("over")
-		time.Sleep(time.Second) // a hang-up before the new bridge would leave the caller alone
+		time.Sleep(time.Second) // a hang-up before the new bridge would return the caller
 		third.HangUp()
+		caller.Becomes("over")
+	})
+	x.run(t, "a rejected transfer returns", func(t *testing.T) {
+		call, caller, _ := x.talk()
+		returns := func(target *asterisk.Leg) *asterisk.Leg {
+			d.next("<TransferedEvent", "<transferringDevice>1020")
+			target.HangUp()
+			agent := phones["1020"].Rings()
+			agent.Take()
+			call = first(d.next("<EstablishedEvent", "<answeringDevice>1020"), "callID")
+			return agent
+		}
+		second, third := consult(call)
+		d.do("TransferCall", both(second, call))
+		returns(third)
+		d.do("SingleStepTransferCall", connection("activeCall", call, "1020")+"<transferredTo>1021</transferredTo>")
+		returns(phones["1021"].Rings()).HangUp()
 		caller.Becomes("over")
 	})
 	x.run(t, "conference", func(t *testing.T) {
@@ -167,7 +186,6 @@ func TestRealFreeSWITCHControl(t *testing.T) {
 		answer(second, third)
 		d.do("ConferenceCall", both(second, call))
 		d.next("<ConferencedEvent", "<conferencingDevice>1020")
-		time.Sleep(time.Second) // FreeSWITCH bridges the first call again after that event
 		agent.HangUp()
 		d.next("<ConnectionClearedEvent", "<releasingDevice>1020")
 		if caller.Reaches("over", time.Second) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -72,6 +73,15 @@ func Phrase(format constant, words ...Word) Word {
 	return phrase
 }
 
+// Literal returns an expression that the server expands to a word, without expanding the word itself. It has
+// none of the characters |, ~ and ', so it can be an item of a list that uses them. The word's
+// brackets must be balanced.
+func Literal(w Word) Word {
+	return Word{"${url_decode(" + literalEscapes.Replace(w.text) + ")}", w.valid}
+}
+
+var literalEscapes = strings.NewReplacer("%", "%25", "$", "%24", "|", "%7C", "~", "%7E", "'", "%27", `\`, "%5C")
+
 // Variables are channel variables for a dial string.
 type Variables struct {
 	pairs []Word
@@ -122,6 +132,13 @@ func Background(job Word, format constant, words ...Word) Command {
 // Execute runs an application on a channel, while the channel that it is bridged to hears music.
 func Execute(channel Word, application constant, argument Word) Command {
 	return Command{Phrase("sendmsg %s\ncall-command: execute\nhold-bleg: true\nexecute-app-name: %s\nexecute-app-arg: %s", channel, Phrase(application), argument)}
+}
+
+// Evaluate has a channel expand a text, and does not wait for that. The text is sent as a body: the server reads
+// all else byte by byte, and yields its processor after each.
+func Evaluate(channel, text Word) Command {
+	length := Number(strconv.Itoa(len(text.text)))
+	return Command{Phrase("sendmsg %s\ncall-command: execute\nexecute-app-name: eval\ncontent-type: text/plain\ncontent-length: %s\n\n%s", channel, length, text)}
 }
 
 // Err returns ErrUnsafe if the command cannot be sent. The server replaces a command that names its own

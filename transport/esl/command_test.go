@@ -57,6 +57,16 @@ func TestVariablesSeparateValuesWithCommas(t *testing.T) {
 	}
 }
 
+func TestLiteralIsDecodedOnce(t *testing.T) {
+	got := Literal(Phrase(`'a|${b}~\%s'`, Data("$")))
+	if want := (Word{"${url_decode(%27a%7C%24{b}%7E%5C%2524%27)}", true}); got != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if Literal(Number("x")).Valid() {
+		t.Error("an invalid word has a valid literal")
+	}
+}
+
 func TestContact(t *testing.T) {
 	for dialString, want := range map[string]string{
 		"{call_timeout=20,x=${a}}[leg_timeout=5]user/101@acme.test": "101 acme.test",

@@ -39,6 +39,7 @@ func (p *picture) bridged(a, b *callgraph.Channel, e esl.Event) {
 	rings := func(c *callgraph.Channel) bool { return c.WasDialled() && c.Phase != callgraph.PhaseUp }
 	if a != nil && b != nil && a != b && !rings(a) && !rings(b) && e.Sequence() >= max(a.MoveEvent, b.MoveEvent) {
 		a.MoveEvent, b.MoveEvent = e.Sequence(), e.Sequence()
+		p.beforeBridge(a, b, e)
 		p.bridge(a, b)
 	}
 }
@@ -115,6 +116,9 @@ func (p *picture) transferOnHangup(c *callgraph.Channel, e esl.Event) {
 	if !c.InCall() || !c.Talks() {
 		return
 	}
+	if p.steeredHangup(c, e) {
+		return
+	}
 	blind, isBlind := strings.CutPrefix(e[variable+"transfer_destination"], "blind:")
 	switch second := p.Touch(e[variable+"refer_uuid"]); {
 	case second != nil && second != c:
@@ -171,8 +175,10 @@ func (p *picture) execute(c *callgraph.Channel, e esl.Event) {
 	}
 	box, isMailbox := p.mailboxOf(e)
 	switch target := p.Touch(data); {
+	case application == "bridge" && e[variable+holds] != "":
+		p.beginConsultation(c)
 	case application == "bridge":
-		p.leavePeer(c, callgraph.Address(e[destination]))
+		p.leavePeer(c, bridgeTarget(e))
 	case isMailbox:
 		p.AddressTo(c, box)
 		p.Voicemail(c)
@@ -195,14 +201,18 @@ func (p *picture) beginConsultation(c *callgraph.Channel) {
 
 // beforeDial takes a dial whose EXECUTE may still be on its way. A phone is taken to consult: if it was
 // transferred instead, its peer's hang-up corrects that.
-func (p *picture) beforeDial(from, to *callgraph.Channel) {
+func (p *picture) beforeDial(from, to *callgraph.Channel, e esl.Event) {
+	if e[variable+redirects] == from.ID {
+		p.leavePeer(from, callgraph.Address(e[destination]))
+		return
+	}
 	if from.IsPhone() {
 		p.beginConsultation(from)
 	}
 	p.leavePeer(from, to.Device)
 }
 
-// waitingFor returns the channel that waits while c runs att_xfer, or nil.
+// waitingFor returns the channel that waits while c consults, or nil.
 func (p *picture) waitingFor(c *callgraph.Channel) *callgraph.Channel {
 	for _, x := range cmp.Or(p.HeldCall(c), c.Call).Members() {
 		if x.Bridge == pairID(c.ID, x.ID) && x.Bridge != c.Bridge {
@@ -247,6 +257,10 @@ func (p *picture) room(c *callgraph.Channel, e esl.Event) {
 			p.LeaveBridge(c, room)
 		}
 	case c.Bridge != room.ID && advance(&c.MoveEvent, e):
+		if name := e["Conference-Name"]; strings.HasPrefix(name, roomPrefix) {
+			p.enterConference(room, name)
+			return
+		}
 		if c.IsHeld() && e["Channel-Call-State"] != "HELD" { // its Retrieved must precede the conference
 			p.Hold(c, false, "")
 		}

@@ -1,9 +1,7 @@
 package esllink
 
 import (
-	"cmp"
-	"strconv"
-	"time"
+	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
@@ -11,146 +9,266 @@ import (
 	"github.com/holdline/holdline/transport/esl"
 )
 
-// A consultation is the application att_xfer: one channel holds one call and talks in the other. Calls
-// that a phone has on two channels are the phone's to join.
+// The requests of a phone with two calls. Their commands are in consultation.go.
 
-// rights are the variables of a phone by which dialplans restrict and bill its calls.
-var rights = []string{"toll_allow", "accountcode", "outbound_caller_id_number", "domain_uuid"}
-
-var dumpHeaders = esl.NewHeaders(append(variables(rights...), variable+"bridge_uuid", bridgedAt)...)
-
-// The wait for a bridge that follows an answer.
-const (
-	bridgeTries = 32
-	bridgePause = 25 * time.Millisecond
-	// bridgeStart covers its first 11 frames. A party that is held before them gets no music until the
-	// hold has ended, and then hears nothing else.
-	bridgeStart = 400 * time.Millisecond
-	bridgedAt   = "Caller-Channel-Bridged-Time"
-)
-
-// isBridgedTo reports whether a dump's channel is in a running bridge with a peer.
-func isBridgedTo(dump esl.Event, peer string) bool {
-	at, _ := strconv.ParseInt(dump[bridgedAt], 10, 64) // anything else is long ago
-	return dump[variable+"bridge_uuid"] == peer && dump[bridgedAt] != "0" && dump.Time().Sub(time.UnixMicro(at)).Abs() >= bridgeStart
-}
-
-// awaitBridge returns the dump of the request's connected channel once FreeSWITCH has bridged it, or has
-// had the time to. Established is reported at the answer, a moment before that.
-func (r *request) awaitBridge() (dump esl.Event, err error) {
-	for range bridgeTries {
-		var id, peer string
-		if err := r.inPicture(func(p *picture) error {
-			c, err := r.phone(p)
-			if err == nil && !c.InRoom() && c.App == "" { // else no bridge will follow
-				id, peer = c.ID, cmp.Or(p.peer(c), c).ID
-			}
-			return err
-		}); err != nil || id == "" {
-			return nil, err
-		}
-		text, err := r.query(esl.API("uuid_dump %s", esl.ID(id)))
-		if dump = dumpHeaders.Parse([]byte(text)); err != nil || text == "" || isBridgedTo(dump, peer) {
-			return dump, err
-		}
-		r.Pause(bridgePause)
+// newConsultation must be called in turn.
+func (r *request) newConsultation(phone, caller *callgraph.Channel, target string) consultation {
+	k := consultation{
+		phone: legOf(phone.ID), caller: legOf(caller.ID), target: legOf(target),
+		outbound: caller.WasDialled() && !caller.IsPhone(), callerNumber: esl.Phrase("anonymous"), home: r.extensionOf(phone.Device),
 	}
-	return dump, nil
+	party := caller.Call.Find(func(x *callgraph.Channel) bool { return x.Device != phone.Device && x.Talks() })
+	if party == nil || party.IsWithheld() {
+		return k
+	}
+	if number := esl.Number(caller.Call.Shown(party.Device)); number.Valid() {
+		k.callerNumber = number
+	}
+	return k
 }
 
-// consult calls through a loopback into the tenant's dialplan, because att_xfer takes a dial string. The
-// loopback must stay: if it left, FreeSWITCH would end the consultation.
 func (r *request) consult() error {
 	to, err := r.destination(true)
 	if err != nil {
 		return err
 	}
-	phone, err := r.awaitBridge()
+	dump, err := r.awaitMedia()
 	if err != nil {
 		return err
 	}
-	var id, first, device string
-	if err := r.inPicture(func(p *picture) error {
+	var phone callgraph.Channel // a copy, for use out of turn
+	var first string
+	var k consultation
+	err = r.inPicture(func(p *picture) error {
 		c, err := r.phone(p)
 		if err != nil {
 			return err
 		}
-		if id, first, device = c.ID, c.Call.Name, c.Device; c.IsHeld() || p.HeldCall(c) != nil || p.peer(c) == nil {
+		if p.HeldCall(c) != nil || p.peer(c) == nil {
 			return graphlink.ErrWrongState
 		}
+		phone, first, k = *c, c.Call.Name, r.newConsultation(c, p.peer(c), r.jobID())
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
-	v := r.dialVariables()
-	for _, name := range rights {
-		v.Copy(name, phone[variable+name])
+	command, err := r.consultCommand(k, &phone, dump, to)
+	if err != nil {
+		return err
 	}
-	v.Set("loopback_bowout", esl.Phrase("false"))
-	v.Set("origination_caller_id_name", esl.Data(device))
-	v.Set("origination_caller_id_number", esl.Data(device))
 	return r.until(func(p *picture) bool {
-		switch c := p.Channels[id]; {
+		switch c := p.Channels[phone.ID]; {
 		case !c.InCall():
 			r.Refuse(graphlink.ErrNoConnection)
 		case c.Call.Name != first:
 			r.Result.Connection = &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Device}
-		case r.last.Name() == "CHANNEL_EXECUTE_COMPLETE" && r.last[channelID] == id:
+		case r.last.Name() == "CHANNEL_EXECUTE_COMPLETE" && r.last["Application"] == "att_xfer" && r.last[channelID] == c.ID:
 			r.Refuse(graphlink.ErrDestination) // it has dialled nothing
 		default:
 			return false
 		}
 		return true
-	}, esl.Execute(esl.ID(id), "att_xfer", esl.Phrase("%sloopback/%s/%s", v.Word(), to, esl.Name(r.own.Context))))
+	}, command)
 }
 
-// endConsultation is TransferCall, ConferenceCall and ReconnectCall.
-func (r *request) endConsultation() error {
-	var commands []esl.Command
-	var active, held *callgraph.Call
-	plan := func(p *picture) (err error) {
-		var c *callgraph.Channel
-		if _, err = r.phone(p); err != nil {
-			return err
+func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump esl.Event, to esl.Word) (esl.Command, error) {
+	v := r.dialVariables()
+	v.Set("origination_caller_id_name", esl.Data(phone.Device))
+	v.Set("origination_caller_id_number", esl.Data(phone.Device))
+	granted, err := r.rightsOf(dump, phone.Endpoint)
+	if err != nil {
+		return esl.Command{}, err
+	}
+	dial := r.dial(to, granted, v)
+	if r.needsAttXfer(dump) {
+		return attXferCommand(phone, dial)
+	}
+	if phone.IsHeld() {
+		return k.beginFromHold(dial).command(k.phone, k.caller, k.caller), nil
+	}
+	return k.begin(nil, dial).command(k.phone, k.caller, k.caller), nil
+}
+
+// twoCalls are the calls of a request, and the channels next to their phone. They are for use in turn.
+type twoCalls struct {
+	active, held *callgraph.Call
+	phone        *callgraph.Channel // in the active call
+	heldLine     *callgraph.Channel // the phone's channel in the held call; nil if one channel has both
+	peer         *callgraph.Channel // of phone; nil until the answer
+	next         *callgraph.Channel // see nextTo
+	waiting      *callgraph.Channel // the held channel
+}
+
+func (r *request) twoCalls(p *picture) (twoCalls, error) {
+	c, err := r.phone(p)
+	if err != nil {
+		return twoCalls{}, err
+	}
+	t := twoCalls{active: c.Call, held: p.Calls[r.Second.GetCall()], phone: c, peer: p.peer(c), next: p.nextTo(c)}
+	switch {
+	case t.held == nil || t.held == t.active:
+	case p.HeldCall(c) == t.held:
+		t.waiting = p.waitingFor(c)
+	case p.HeldCall(c) == nil && p.SteersBridges():
+		t.heldLine = t.held.Find(func(x *callgraph.Channel) bool { return x.Device == c.Device && x.Talks() && p.HeldCall(x) == nil })
+		if t.heldLine != nil {
+			t.waiting = p.peer(t.heldLine)
 		}
-		if c, held, err = r.Consulting(p.Graph); err != nil {
-			return err
+	}
+	if t.waiting == nil {
+		return t, graphlink.ErrIncompatible
+	}
+	return t, nil
+}
+
+// consultationOf needs an answered active call, and must be called in turn.
+func (r *request) consultationOf(t twoCalls) consultation {
+	if t.heldLine == nil && t.phone.IsSwapped() {
+		return r.newConsultation(t.phone, t.peer, t.waiting.ID)
+	}
+	return r.newConsultation(t.phone, t.waiting, t.peer.ID)
+}
+
+// planTwoCalls waits for the active call's bridge, and runs plan in turn. attXfer tells it that the phone's
+// channel runs that application.
+func (r *request) planTwoCalls(plan func(t twoCalls, attXfer bool) error) (t twoCalls, err error) {
+	r.InTurn(func() { t, err = r.twoCalls(r.Picture) })
+	if err != nil {
+		return t, err
+	}
+	dump, err := r.awaitMedia()
+	if err != nil {
+		return t, err
+	}
+	r.InTurn(func() {
+		t, err = r.twoCalls(r.Picture) // a party may have left meanwhile
+		if err == nil {
+			err = plan(t, t.heldLine == nil && dump[variable+"soft_holding_uuid"] != "")
 		}
-		switch active = c.Call; {
-		case r.Request.Service == fsmpb.Service_RECONNECT_CALL:
-			commands = hangUp(active.Channels, c)
-		case p.peer(c) == nil: // before the answer, FreeSWITCH would drop the held party
+	})
+	return t, err
+}
+
+// reconnect ends the active call at its other side. FreeSWITCH then returns the phone to the held one.
+func (r *request) reconnect() error {
+	r.refusal = nil // the last channel has ended with the first
+	return r.onConnected(func(p *picture, c *callgraph.Channel) ([]esl.Command, error) {
+		_, _, err := r.Consulting(p.Graph)
+		return hangUp(c.Call.Channels, c), err
+	})
+}
+
+func (r *request) alternate() error {
+	var command esl.Command
+	t, err := r.planTwoCalls(func(t twoCalls, attXfer bool) error {
+		switch {
+		case attXfer || t.heldLine != nil:
+			return graphlink.ErrIncompatible
+		case t.peer == nil || t.phone.IsHeld():
 			return graphlink.ErrWrongState
-		case r.Request.Service == fsmpb.Service_TRANSFER_CALL:
-			commands = hangUp([]*callgraph.Channel{c}, nil)
+		}
+		k := r.consultationOf(t)
+		command = k.command(k.alternate(legOf(t.peer.ID), legOf(t.waiting.ID)))
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return r.until(func(p *picture) bool {
+		switch c := p.Channels[t.phone.ID]; {
+		case c.InCall() && c.Call.Name == t.held.Name:
+		case !c.InCall() || p.HeldCall(c) == nil:
+			r.Refuse(graphlink.ErrNoConnection)
 		default:
-			commands = []esl.Command{esl.API("uuid_recv_dtmf %s 0", esl.ID(c.ID))} // att_xfer's key for a conference
+			return false
+		}
+		return true
+	}, command)
+}
+
+func (r *request) transfer() error {
+	var commands []esl.Command
+	var redial *redirection
+	var to esl.Word
+	t, err := r.planTwoCalls(func(t twoCalls, attXfer bool) error {
+		switch {
+		case t.heldLine != nil && t.peer != nil:
+			k := r.consultationOf(t)
+			commands = append(commands, k.command(k.joinLines(legOf(t.heldLine.ID))))
+		case t.heldLine != nil: // no other channel can take over the phone's dial, queue or menu
+			to = esl.Number(t.active.Called)
+			if !to.Valid() || !t.phone.IsCaller() {
+				return graphlink.ErrWrongState
+			}
+			redial = new(r.blindTransfer(t.heldLine, to))
+			commands = hangUp([]*callgraph.Channel{t.phone}, nil)
+		case attXfer && t.peer == nil, t.phone.IsHeld(): // FreeSWITCH would drop a party
+			return graphlink.ErrWrongState
+		case attXfer:
+			commands = hangUp([]*callgraph.Channel{t.phone}, nil)
+		case t.next == t.phone: // the dial has failed, and the phone is about to return
+			return graphlink.ErrWrongState
+		default:
+			phone := legOf(t.phone.ID)
+			commands = append(commands, batch{phone.hangUp()}.command(phone, legOf(t.next.ID), legOf(t.waiting.ID)))
 		}
 		return nil
-	}
-	if err := r.inPicture(plan); err != nil {
+	})
+	if err != nil {
 		return err
 	}
-	if r.Request.Service == fsmpb.Service_RECONNECT_CALL {
-		r.refusal = nil // the last channel has ended with the first
-		return r.finish(commands...)
+	if redial != nil {
+		more, err := r.redirect(*redial, to)
+		if err != nil {
+			return err
+		}
+		return r.until(func(p *picture) bool { return r.Joined(p.Graph, t.active, t.held) }, append(commands, more...)...)
 	}
-	if _, err := r.awaitBridge(); err != nil {
-		return err
-	}
-	if err := r.inPicture(plan); err != nil { // the consulted party may have left meanwhile
-		return err
-	}
-	return r.until(func(p *picture) bool { return r.Joined(p.Graph, active, held) }, commands...)
+	return r.untilJoined(t, commands...)
 }
 
-// hangUp returns the commands that end some channels of a call, except one and those that are
-// another tenant's to end.
-func hangUp(channels []*callgraph.Channel, except *callgraph.Channel) (commands []esl.Command) {
-	for _, c := range channels {
-		if c != except && c.Call.MayClear(c) {
-			commands = append(commands, esl.API("uuid_kill %s", esl.ID(c.ID)))
-		}
+func (r *request) conference() error {
+	hasRooms, err := r.query(esl.API("module_exists mod_conference"))
+	if err != nil {
+		return err
 	}
-	return commands
+	var command esl.Command
+	t, err := r.planTwoCalls(func(t twoCalls, attXfer bool) error {
+		switch {
+		case t.peer == nil || t.phone.IsHeld():
+			return graphlink.ErrWrongState
+		case attXfer:
+			command = attXferConference(t.phone)
+			return nil
+		case strings.TrimSpace(hasRooms) == "false":
+			r.o.Logger.Warn("conference refused: FreeSWITCH has not loaded mod_conference; add it to modules.conf.xml", "link", r.o.Name, "intent", r.Intent)
+			return graphlink.ErrNotSupported
+		}
+		k, room := r.consultationOf(t), roomName(t.phone, t.peer, t.waiting)
+		steps := k.confer(room, legOf(t.peer.ID), legOf(t.waiting.ID))
+		if t.heldLine != nil {
+			line := legOf(t.heldLine.ID)
+			steps = batch{line.set(esl.Phrase(confers+"=%s", room))}.then(steps...).then(line.hangUp())
+		}
+		command = k.command(steps)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return r.untilJoined(t, command)
+}
+
+// untilJoined settles the request when one of its calls is gone. It is refused if that call has ended instead.
+func (r *request) untilJoined(t twoCalls, commands ...esl.Command) error {
+	return r.until(func(p *picture) bool {
+		if !r.Joined(p.Graph, t.active, t.held) {
+			return false
+		}
+		if p.Channels[t.waiting.ID] == nil || p.Channels[t.next.ID] == nil {
+			r.Refuse(graphlink.ErrNoConnection)
+		}
+		return true
+	}, commands...)
 }

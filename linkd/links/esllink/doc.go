@@ -8,6 +8,9 @@
 // channel and shows its answer or its end. Holds and moves count only in the order of their numbers.
 // The end of a bridge is never read: it follows from the next bridge, dial or hang-up.
 //
-// Every destination goes through the tenant's dialplan (requests.go). The driver never sends a dial
+// A request that moves a caller is one command (inline.go), which also tells FreeSWITCH what to do at each
+// later hang-up (consultation.go).
+//
+// Every destination goes through the tenant's dialplan (transfer.go). The driver never sends a dial
 // string of a client's, changes the server's configuration, or repeats a request.
 package esllink

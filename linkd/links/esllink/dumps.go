@@ -43,7 +43,7 @@ type drawing struct {
 	*picture
 	listing *callgraph.Listing
 	byID    map[string]esl.Event // the dumps of all tenants
-	holders map[string]string    // the channel that holds each one while it runs att_xfer
+	holders map[string]string    // the channel that holds each one while it consults
 	heirs   map[string]string    // the transferee that has taken over the dial of each ended channel
 	lists
 }
@@ -52,7 +52,7 @@ type drawing struct {
 func (d drawing) selectRows() []esl.Event {
 	all := slices.DeleteFunc(slices.Clone(d.dumps), func(e esl.Event) bool { return e[channelID] == "" || hasEnded(e) })
 	for _, e := range all {
-		d.byID[e[channelID]], d.holders[e[variable+"soft_holding_uuid"]], d.heirs[e[variable+"att_xfer_kill_uuid"]] = e, e[channelID], e[channelID]
+		d.byID[e[channelID]], d.holders[heldID(e)], d.heirs[e[variable+"att_xfer_kill_uuid"]] = e, e[channelID], e[channelID]
 	}
 	own := make(map[string]bool)
 	for count := -1; count < len(own); {
@@ -69,6 +69,9 @@ func (d drawing) selectRows() []esl.Event {
 	return slices.DeleteFunc(all, func(e esl.Event) bool { return !own[e[channelID]] })
 }
 
+// heldID returns the channel that waits while a dump's consults; empty if there is none.
+func heldID(e esl.Event) string { return cmp.Or(e[variable+holds], e[variable+"soft_holding_uuid"]) }
+
 func (d drawing) isOwn(e esl.Event) bool {
 	_, ownQueue := d.queue(d.queueOf(e))
 	return d.calls[e[channelID]] != "" || ownQueue || d.isNamedBy(e)
@@ -78,6 +81,9 @@ func (d drawing) isOwn(e esl.Event) bool {
 func (d drawing) diallerOf(e esl.Event) string {
 	id := diallerOf(e)
 	if id != "" && d.byID[id] == nil {
+		if peer := e[variable+"bridge_uuid"]; d.byID[peer][variable+consultsBy] == e[channelID] {
+			return peer // it has been transferred to the loopback
+		}
 		return d.heirs[id]
 	}
 	return id
@@ -109,7 +115,11 @@ func (d drawing) peerOf(e esl.Event) string {
 
 // queueOf returns the queue in which a dump's channel waits.
 func (d drawing) queueOf(e esl.Event) string {
-	if e[variable+"current_application"] != "callcenter" || d.peerOf(e) != "" || d.holders[e[channelID]] != "" {
+	application := e[variable+"current_application"]
+	if application == "multiunset" && e[variable+"cc_queue"] != "" { // its answer has ended a loopback's rights
+		application = "callcenter"
+	}
+	if application != "callcenter" || d.peerOf(e) != "" || d.holders[e[channelID]] != "" {
 		return ""
 	}
 	return cmp.Or(e[variable+"cc_queue"], e[variable+"current_application_data"])
@@ -184,8 +194,8 @@ func (d drawing) connect(c *callgraph.Channel, e esl.Event) {
 
 // complete adds what needs the whole call.
 func (d drawing) complete(c *callgraph.Channel, e esl.Event) {
-	if held := d.Channels[e[variable+"soft_holding_uuid"]]; held != nil && held.Call != c.Call && !c.IsWire() {
-		d.listing.Consults(c, held, false)
+	if held := d.Channels[heldID(e)]; held != nil && held.Call != c.Call && !c.IsWire() {
+		d.listing.Consults(c, held, held.ID == e[variable+consultsBy])
 	}
 	if device := d.servedAgent(c, e); d.Graph.Agents[device] != nil {
 		d.listing.Serves(c, device)

@@ -61,7 +61,7 @@ type hop struct{ number, context string }
 // hopsOf reads a channel's transfer_history, oldest first. An item is TIME:UUID:bl_xfer:NUMBER/CONTEXT/XML.
 func hopsOf(e esl.Event) (hops []hop) {
 	for item := range strings.SplitSeq(e[variable+"transfer_history"], "|:") {
-		if _, target, ok := strings.Cut(item, ":bl_xfer:"); ok {
+		if _, target, ok := strings.Cut(item, ":bl_xfer:"); ok && !strings.HasPrefix(target, inlinePrefix) {
 			number, rest, _ := strings.Cut(target, "/")
 			context, _, _ := strings.Cut(rest, "/")
 			hops = append(hops, hop{number, context})

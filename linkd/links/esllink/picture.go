@@ -77,7 +77,7 @@ func (p *picture) change(c *callgraph.Channel, e esl.Event) {
 		}
 		if e.Name() == "CHANNEL_HOLD" {
 			p.Hold(c, true, "")
-		} else {
+		} else if !p.holdsPeer(c, e) { // a consultation continues the hold
 			p.RetrieveSoon(c)
 		}
 	case "CHANNEL_BRIDGE":
@@ -169,7 +169,7 @@ func (p *picture) create(e esl.Event) *callgraph.Channel {
 	switch from := p.dialler(e); {
 	case from != nil:
 		if e[variable+"cc_member_session_uuid"] != from.ID && !hasEnded(e) && advance(&from.MoveEvent, e) {
-			p.beforeDial(from, c)
+			p.beforeDial(from, c, e)
 			p.Locate(from, p.dialplanOf(e), "") // its EXECUTE may still be on its way
 		}
 		if c.IsWire() { // any other channel's device is its number

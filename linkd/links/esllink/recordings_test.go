@@ -50,6 +50,20 @@ var flows = map[string]string{
 	"transfer-attended":  consults + "established 2/102, held 2/101, transferred 1/101, cleared 1/5559001, cleared 1/102",
 	"transfer-blind":     inbound + "held 1/101, transferred 1/101, delivered 1/102, established 1/102, cleared 1/5559001, cleared 1/102",
 	"two-tenants":        "",
+
+	"steered/alternate":        consults + "established 2/102, held 2/101, retrieved 1/101, transferred 1/101, cleared 1/102, cleared 1/5559001",
+	"steered/blind-wrong":      inbound + "transferred 1/101, delivered 1/101, established 1/101, cleared 1/101, cleared 1/5559001",
+	"steered/blind-abandons":   inbound + "transferred 1/101, queued 1/600, cleared 1/5559001, cleared 1/600",
+	"steered/caller-leaves":    consults + "established 2/102, cleared 1/5559001, cleared 1/101, cleared 2/101, cleared 2/102",
+	"steered/conference":       consults + "established 2/102, conferenced 1/101, cleared 1/101, cleared 1/102, cleared 1/5559001",
+	"steered/consult-wrong":    inbound + "held 1/101, originated 2/101, cleared 2/101, retrieved 1/101, cleared 1/101, cleared 1/5559001",
+	"steered/deflect":          "delivered 1/101, diverted 1/101, delivered 1/102, established 1/102, cleared 1/102, cleared 1/5559001",
+	"steered/from-hold":        consults + "established 2/102, cleared 2/102, cleared 2/101, retrieved 1/101, cleared 1/101, cleared 1/5559001",
+	"steered/lines-conference": consults + "established 2/102, conferenced 1/101, cleared 1/101, cleared 1/102, cleared 1/5559001",
+	"steered/lines-transfer":   consults + "established 2/102, transferred 1/101, cleared 1/102, cleared 1/5559001",
+	"steered/transfer-ringing": consults + "transferred 1/101, established 1/102, cleared 1/102, cleared 1/5559001",
+	"steered/transfer-rejected": inbound + "held 1/101, originated 2/101, delivered 2/111, transferred 1/101, failed 1/111, diverted 1/111, " +
+		"delivered 1/101, established 1/101, cleared 1/101, cleared 1/5559001",
 }
 
 func eachRecording(t *testing.T, test func(t *testing.T, name string, r recording)) {

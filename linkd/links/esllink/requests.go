@@ -31,9 +31,10 @@ var scripts = map[fsmpb.Service]func(*request) error{
 	fsmpb.Service_DEFLECT_CALL:         (*request).deflect,
 	fsmpb.Service_SINGLE_STEP_TRANSFER: (*request).singleStepTransfer,
 	fsmpb.Service_CONSULTATION_CALL:    (*request).consult,
-	fsmpb.Service_RECONNECT_CALL:       (*request).endConsultation,
-	fsmpb.Service_TRANSFER_CALL:        (*request).endConsultation,
-	fsmpb.Service_CONFERENCE_CALL:      (*request).endConsultation,
+	fsmpb.Service_RECONNECT_CALL:       (*request).reconnect,
+	fsmpb.Service_TRANSFER_CALL:        (*request).transfer,
+	fsmpb.Service_CONFERENCE_CALL:      (*request).conference,
+	fsmpb.Service_ALTERNATE_CALL:       (*request).alternate,
 	fsmpb.Service_GENERATE_DIGITS:      (*request).digits,
 	fsmpb.Service_ASSOCIATE_DATA:       (*request).associate,
 	fsmpb.Service_SET_AGENT_STATE:      (*request).setAgentState,
@@ -204,7 +205,7 @@ func (r *request) associate() error {
 	return r.finish(commands...)
 }
 
-// jobID returns the Job-UUID of the request's originate.
+// jobID returns a UUID for the job or channel that the request creates.
 func (r *request) jobID() string {
 	h := sha256.Sum256(fmt.Appendf(nil, "%s/%s/%d", r.o.Cluster, r.o.Switch, r.Intent))
 	h[6], h[8] = h[6]&0x0f|0x80, h[8]&0x3f|0x80 // version 8 of RFC 9562
@@ -286,6 +287,17 @@ func (r *request) clear() error {
 	return r.finish(commands...)
 }
 
+// hangUp returns the commands that end some channels of a call, except one and those that are
+// another tenant's to end.
+func hangUp(channels []*callgraph.Channel, except *callgraph.Channel) (commands []esl.Command) {
+	for _, c := range channels {
+		if c != except && c.Call.MayClear(c) {
+			commands = append(commands, esl.API("uuid_kill %s", esl.ID(c.ID)))
+		}
+	}
+	return commands
+}
+
 // phone returns the request's connected channel if it is a phone of the tenant. Any other party has its
 // own rights, and may be another tenant's phone.
 func (r *request) phone(p *picture) (*callgraph.Channel, error) {
@@ -338,47 +350,6 @@ func (r *request) digits() error {
 			return []esl.Command{esl.API("uuid_send_dtmf %s %s", esl.ID(peer.ID), digits)}, nil
 		}
 		return []esl.Command{esl.API("uuid_recv_dtmf %s %s", esl.ID(c.ID), digits)}, nil
-	})
-}
-
-// transferTo returns the command that sends a channel into the tenant's dialplan.
-func (r *request) transferTo(c *callgraph.Channel, to esl.Word) esl.Command {
-	return esl.API("uuid_transfer %s %s XML %s", esl.ID(c.ID), to, esl.Name(r.own.Context))
-}
-
-func (r *request) deflect() error {
-	to, err := r.destination(true)
-	if err != nil {
-		return err
-	}
-	var commands []esl.Command
-	if err := r.inPicture(func(p *picture) error {
-		caller, err := r.Deflected(p.Graph)
-		if err == nil {
-			commands = append(r.setData(caller.Call), r.transferTo(caller, to))
-		}
-		return err
-	}); err != nil {
-		return err
-	}
-	return r.finish(commands...)
-}
-
-// singleStepTransfer names the peer itself: without a bridge, the option -bleg would transfer the phone.
-func (r *request) singleStepTransfer() error {
-	to, err := r.destination(true)
-	if err != nil {
-		return err
-	}
-	if _, err := r.awaitBridge(); err != nil {
-		return err
-	}
-	return r.onConnected(func(p *picture, c *callgraph.Channel) ([]esl.Command, error) {
-		peer := p.peer(c)
-		if peer == nil || p.HeldCall(c) != nil {
-			return nil, graphlink.ErrWrongState
-		}
-		return append(r.setData(c.Call), esl.API("uuid_setvar %s "+transfersTo+" %s", esl.ID(c.ID), to), r.transferTo(peer, to)), nil
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
@@ -23,9 +24,14 @@ type desk struct {
 }
 
 func atMark(t *testing.T, name, mark string, test func(d *desk)) {
+	atLevelAndMark(t, fsm.MaxLevel, name, mark, test)
+}
+
+func atLevelAndMark(t *testing.T, level uint32, name, mark string, test func(d *desk)) {
 	r := load(t, name)
 	synctest.Test(t, func(t *testing.T) {
 		d := &desk{pbx: newPBX(t, r), k: newCluster()}
+		d.k.level = level
 		d.c = d.connect(d.k)
 		d.k.lead(d.c)
 		d.rest = d.playUntil(r, mark)
@@ -101,27 +107,25 @@ func TestRequestsBecomeCommands(t *testing.T) {
 		{"inbound-hold", "start", "", &q{Service: fsmpb.Service_MAKE_CALL, Device: "101@beta.test", Destination: "102"}, "invalidCallingDeviceID"},
 		{"inbound-hold", "ringing", "101", &q{Service: fsmpb.Service_ANSWER_CALL}, "uuid_phone_event <101> talk"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_ANSWER_CALL}, "invalidConnectionState"},
-		{"inbound-hold", "ringing", "101", &q{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}, "uuid_transfer <5559001> 102 XML acme.test"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}, "invalidConnectionState"},
-		{"queue-answer", "waiting", "600", &q{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}, "uuid_transfer <5559001> 102 XML acme.test"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_HOLD_CALL}, "uuid_hold <101>"},
 		{"inbound-hold", "held", "101", &q{Service: fsmpb.Service_RETRIEVE_CALL}, "uuid_hold off <101>"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "uuid_setvar <101> holdline_cleared true; uuid_kill <101>"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CLEAR_CALL}, "uuid_kill <5559001>; uuid_kill <101>"},
 		{"inbound-hold", "talking", "102", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "invalidConnectionID"},
-		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "102"}, "uuid_setvar <101> holdline_transfer 102; uuid_transfer <5559001> 102 XML acme.test"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_GENERATE_DIGITS}, "uuid_send_dtmf <5559001> 1w#"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_ASSOCIATE_DATA, Data: ticket("ticket", "${x}")}, "uuid_setvar <5559001> ticket %24%7Bx%7D; uuid_setvar <101> ticket %24%7Bx%7D"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_ASSOCIATE_DATA, Data: ticket("ticket", strings.Repeat("x", 1025))}, "uuid_setvar <5559001> ticket; uuid_setvar <101> ticket"},
-		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CONSULTATION_CALL, Destination: "102"},
-			"sendmsg <101>\ncall-command: execute\nhold-bleg: true\nexecute-app-name: att_xfer\nexecute-app-arg: " +
-				"{domain_name=acme.test,loopback_bowout=false,origination_caller_id_name=101,origination_caller_id_number=101}loopback/102/acme.test"},
+		{"consultation-by-program", "consulting", "101", &q{Service: fsmpb.Service_ALTERNATE_CALL}, "requestIncompatibleWithConnection"},
+		{"steered/alternate", "ringing", "101", &q{Service: fsmpb.Service_ALTERNATE_CALL}, "invalidConnectionState"},
+		{"steered/alternate", "ringing", "101", &q{Service: fsmpb.Service_CONFERENCE_CALL}, "invalidConnectionState"},
+		{"steered/alternate", "alternated", "101", &q{Service: fsmpb.Service_RECONNECT_CALL}, "uuid_kill <5559001>"},
 		{"consultation-by-program", "consulting", "101", &q{Service: fsmpb.Service_TRANSFER_CALL}, "uuid_kill <101>"},
 		{"consultation-by-program", "ringing", "101", &q{Service: fsmpb.Service_TRANSFER_CALL}, "invalidConnectionState"},
 		{"consultation-by-program", "consulting", "101", &q{Service: fsmpb.Service_CONFERENCE_CALL}, "uuid_recv_dtmf <101> 0"},
 		{"consultation-by-program", "consulting", "101", &q{Service: fsmpb.Service_RECONNECT_CALL}, "uuid_kill <102>"},
 		{"consultation-by-program", "consulting", "101", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "uuid_kill <102>"},
-		{"transfer-attended", "consulting", "101", &q{Service: fsmpb.Service_TRANSFER_CALL}, "requestIncompatibleWithConnection"},
+		{"transfer-attended", "consulting", "101", &q{Service: fsmpb.Service_ALTERNATE_CALL}, "requestIncompatibleWithConnection"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_RECORD_MESSAGE}, "serviceNotSupported"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_SINGLE_STEP_CONFERENCE, Destination: "102"}, "serviceNotSupported"},
 		{"agent-states", "start", "", state("loggedOn", "600"), agent + "'Available'"},
@@ -135,7 +139,9 @@ func TestRequestsBecomeCommands(t *testing.T) {
 		atMark(t, x.recording, x.mark, func(d *desk) {
 			o := d.order(x.device, x.q)
 			o.Secret = secret.Secret{Digits: []byte("1,#")}
-			got := d.start(o) + d.outcome().GetValue()
+			got := d.start(o)
+			time.Sleep(time.Second) // a request may wait for a bridge before it is refused
+			got += strings.Join(d.sent(), "; ") + d.outcome().GetValue()
 			if want := strings.ReplaceAll(x.want, "<agent>", "NEW"); got != want {
 				t.Errorf("%s at %s of %s:\ngot  %q\nwant %q", x.q.Service, x.mark, x.recording, got, want)
 			}
@@ -303,7 +309,7 @@ func TestNoFieldReachesACommandUnchecked(t *testing.T) {
 	}
 	encoded := regexp.MustCompile(`ticket[= ][A-Za-z0-9.+%-]*`)
 	var obeyed []fsmpb.Service
-	for _, at := range [][2]string{{"queue-answer", "ringing"}, {"queue-answer", "talking"}, {"consultation-by-program", "consulting"}} {
+	for _, at := range [][2]string{{"queue-answer", "ringing"}, {"queue-answer", "talking"}, {"steered/alternate", "consulting"}} {
 		atMark(t, at[0], at[1], func(d *desk) {
 			for service := range scripts {
 				for field, set := range fields {

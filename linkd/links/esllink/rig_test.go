@@ -87,7 +87,9 @@ func (p *pbx) dial(context.Context, string) (net.Conn, error) {
 	}()
 	go func() {
 		for in, command := bufio.NewScanner(there), ""; in.Scan(); {
-			if command += in.Text() + "\n"; in.Text() == "" {
+			command += in.Text() + "\n"
+			awaitsBody := header(command, "content-length") != "" && strings.Count(command, "\n\n") < 2
+			if in.Text() == "" && !awaitsBody {
 				time.Sleep(p.delay)
 				p.obey(there, out, strings.TrimSpace(command))
 				command = ""
@@ -113,7 +115,7 @@ func (p *pbx) obey(peer net.Conn, out chan string, command string) {
 	switch {
 	case known && strings.HasPrefix(rest, "uuid_dump"):
 		answer = p.stamp(answer, 0)
-	case known:
+	case known, strings.HasPrefix(rest, "user_data"), rest == "module_exists mod_conference":
 	case strings.HasPrefix(rest, "uuid_dump"):
 		answer = "-ERR No such channel!"
 	case verb == "auth" && rest != "secret":

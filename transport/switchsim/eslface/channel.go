@@ -47,6 +47,8 @@ type channel struct {
 	app      string // the application that waits for EXECUTE_COMPLETE
 	job      string // Job-UUID of the originate that waits for its answer
 
+	afterBridge string // the inline dialplan in transfer_after_bridge
+
 	created, destroyed time.Time
 }
 

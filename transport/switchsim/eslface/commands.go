@@ -63,6 +63,8 @@ func (f *Face) query(name, arguments string) string {
 		return f.listRooms()
 	case name == "list_users":
 		return f.listUsers(strings.TrimPrefix(arguments, "domain "))
+	case name == "user_data": // no user has variables
+		return "-ERR no reply\n"
 	case name == "xml_locate":
 		return f.dialplan()
 	case name == "uuid_dump":
@@ -167,6 +169,9 @@ func (s *session) sendMessage(c command) string {
 	t, app, data := s.f.tenants[0], c.header("execute-app-name"), c.header("execute-app-arg")
 	err := s.record(app, []string{c.arguments, data}, func() error {
 		return t.on(c.arguments, func(call *call, x *channel) error {
+			if app == "eval" {
+				return t.expand(c.body)
+			}
 			if app != "att_xfer" {
 				return errFailed
 			}
@@ -282,10 +287,21 @@ func (t *tenant) kill(c *call, x *channel, _ []string) error {
 
 // transfer sends a channel, or with -bleg its peer, to a number. Whoever it called or talked to leaves the call.
 func (t *tenant) transfer(c *call, x *channel, arguments []string) error {
+	if arguments[1] == "inline" {
+		return t.runInline(c, x, arguments[0])
+	}
 	if arguments[0] == "-bleg" && x.peer != nil {
 		x, arguments = x.peer, arguments[1:]
 	}
-	live, to := t.m.Calls.Live(c.id), arguments[0]
+	if t.redirect(c, x, arguments[0]) != nil {
+		t.m.Calls.ClearAll(t.m.Calls.Live(c.id), "", "destNotObtainable")
+	}
+	return nil
+}
+
+// redirect deflects or transfers a channel, unless the model refuses the number.
+func (t *tenant) redirect(c *call, x *channel, to string) error {
+	live := t.m.Calls.Live(c.id)
 	from := live.Far(x.device)
 	if x.loop != nil && x.peer != nil {
 		from = x.peer.device
@@ -296,10 +312,7 @@ func (t *tenant) transfer(c *call, x *channel, arguments []string) error {
 	} else if err = t.m.Phones.TransferTo(live, from, to, model.Data{}); err == nil {
 		t.causes[c.id] = new(cause)
 	}
-	if err != nil {
-		t.m.Calls.ClearAll(live, "", "destNotObtainable")
-	}
-	return nil
+	return err
 }
 
 // setAgent is "callcenter_config agent set status|state NAME VALUE".

@@ -6,15 +6,33 @@ import (
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
-// consultation is the application att_xfer to a loopback channel. The consulting channel is in both
+// consultation is a dial of a loopback channel, by att_xfer or by a batch. The consulting channel is in both
 // calls. The loopback's b leg runs the dialplan, so it is the second call's first channel, without a device.
 type consultation struct {
 	first, second *call
 	data          string // of the application
 	wire          *channel
+	// With a batch: the phone's first peer, and the channel that hears music. Both are nil with att_xfer.
+	caller, waiting *channel
 }
 
-// consult starts att_xfer.
+func (k *consultation) isSteered() bool { return k.caller != nil }
+
+func (k *consultation) held() *call {
+	if k.waiting == k.caller {
+		return k.first
+	}
+	return k.second
+}
+
+func (k *consultation) active() *call {
+	if k.waiting == k.caller {
+		return k.second
+	}
+	return k.first
+}
+
+// consult starts a consultation with a dial string.
 func (t *tenant) consult(c *call, x *channel, data string) error {
 	_, target := splitDialString(data)
 	parts := strings.Split(target, "/")
@@ -31,11 +49,11 @@ func (t *tenant) consult(c *call, x *channel, data string) error {
 // answered reports whether the consulted party has answered.
 func (k *consultation) answered() bool { return k.wire.answer == "answered" }
 
-// mergeConsultation ends a consultation as the digit 0 does, or as the consulting channel's hang-up does. That
-// ends both calls while the consulted party rings.
+// mergeConsultation ends a consultation as the digit 0 does, or as the consulting channel's hang-up does. With
+// att_xfer, that ends both calls while the consulted party rings.
 func (t *tenant) mergeConsultation(x *channel, stays bool) (err error) {
-	held, active := t.m.Calls.Live(x.consults.first.id), t.m.Calls.Live(x.consults.second.id)
-	if held != nil && x.consults.answered() {
+	held, active := t.m.Calls.Live(x.consults.held().id), t.m.Calls.Live(x.consults.active().id)
+	if held != nil && (x.consults.isSteered() || x.consults.answered()) {
 		_, _, err = t.m.Phones.Merge(held, active, x.device, stays)
 		return err
 	}
@@ -57,6 +75,9 @@ func (t *tenant) hearConsultation(c *call, ev *model.Event) bool {
 	}
 	if x == nil {
 		return false
+	}
+	if x.consults.isSteered() {
+		return t.hearSteered(c, x, ev)
 	}
 	switch k := x.consults; ev.Kind {
 	case model.EvHeld, model.EvRetrieved, model.EvServiceInitiated:
@@ -115,8 +136,13 @@ func (t *tenant) reconnect(x *channel) {
 	default:
 		t.endConsultation(x, nil, nil)
 	}
+	t.retrieveSoon(k.first, x)
+}
+
+// retrieveSoon has the model follow a channel back into its held call.
+func (t *tenant) retrieveSoon(c *call, x *channel) {
 	t.m.After(0, func() {
-		if held := t.m.Calls.Live(k.first.id); held != nil && held.State(x.device) == model.Hold {
+		if held := t.m.Calls.Live(c.id); held != nil && held.State(x.device) == model.Hold {
 			_ = t.m.Phones.Retrieve(held, x.device) // the model's station may have another call by now
 		}
 	})
@@ -138,14 +164,16 @@ func (t *tenant) endConsultation(x, a, b *channel) {
 	}
 }
 
-// answerWire passes an answer on to a loopback's a leg. The consulting channel's first bridge remains.
+// answerWire passes an answer on to a loopback's a leg. With att_xfer, the phone's first bridge remains.
 func (t *tenant) answerWire(a *channel) {
 	x := a.dialler
 	t.pickUp(a)
 	x.set("variable_originate_disposition", "SUCCESS")
 	peer, bridgeA := x.peer, x.bridgeA
 	t.bridge(x, a)
-	x.peer, x.bridgeA = peer, bridgeA
+	if x.consults != nil && !x.consults.isSteered() {
+		x.peer, x.bridgeA = peer, bridgeA
+	}
 }
 
 // cutWire ends a call's loopback channel, if it has one.

@@ -210,7 +210,7 @@ func (f *Face) Truth() Truth {
 				switch {
 				case x.loop != nil:
 					continue
-				case x.state == "HELD", x.consults != nil && x.consults.first == c:
+				case x.state == "HELD", x.consults != nil && x.consults.held() == c:
 					state = model.Hold
 				case x.answer == "answered", x.headers["Call-Direction"] == "inbound":
 				case x.dialler == nil:

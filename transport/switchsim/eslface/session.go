@@ -33,6 +33,7 @@ type session struct {
 type command struct {
 	verb, arguments string
 	headers         []string // name, value, …
+	body            string   // one line
 }
 
 func (c command) header(name string) string {
@@ -80,6 +81,9 @@ func (s *session) read(commands chan<- command) {
 			name, value, _ := strings.Cut(line, ":")
 			c.headers = append(c.headers, name, strings.TrimLeft(value, " "))
 		default:
+			if c.header("content-length") != "" && in.Scan() {
+				c.body = in.Text()
+			}
 			commands <- c
 			c = command{}
 		}

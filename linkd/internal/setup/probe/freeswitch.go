@@ -86,6 +86,6 @@ func describeTenant(row func(name, format string, args ...any), t *inventory.Ten
 	case t.ChecksNumbers:
 		row("dialplan", "context %s: transfers to unknown numbers are refused", t.Context)
 	default:
-		row("dialplan", "context %s cannot be read or matches any number: a transfer to an unknown one loses the call, so limit the clients' destinations", t.Context)
+		row("dialplan", "context %s cannot be read or matches any number: after a transfer to an unknown one, the caller returns to the phone", t.Context)
 	}
 }

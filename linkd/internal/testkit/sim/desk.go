@@ -74,10 +74,6 @@ func (k *desk) lacks() string {
 }
 
 func (k *desk) run(ctx context.Context) {
-	consultations := consultations
-	if own := k.w.protocol.consultations; own != nil {
-		consultations = own
-	}
 	for i := 0; ctx.Err() == nil; i++ {
 		k.awaitTraffic(ctx)
 		k.w.hangUp(deskAgent)

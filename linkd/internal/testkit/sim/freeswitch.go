@@ -13,14 +13,6 @@ import (
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
-// attXferConsultations have the steps that FreeSWITCH's att_xfer allows: it cannot alternate, and
-// transfers only after the answer.
-var attXferConsultations = [][]deskStep{
-	{consult, answer, {"TransferCall", transferred}},
-	{consult, answer, {"ConferenceCall", conferenced}},
-	{consult, {"ReconnectCall", talking}, consult, answer, {"ReconnectCall", talking}, consult, answer, {"TransferCall", transferred}},
-}
-
 // setUpFreeSWITCH lets a channel's events change places with even seeds, and adds a second tenant to a third of them.
 func setUpFreeSWITCH(d *domain, o switchsim.Options, ports []net.Listener) error {
 	settings, err := fixture.FreeSWITCHSettings(d.o.Dir, "pbx.example", "secret")

@@ -35,8 +35,6 @@ type protocol struct {
 	channels bool
 	// noRoutes says that the driver has no route points.
 	noRoutes bool
-	// consultations are the desk's; nil: all of them.
-	consultations [][]deskStep
 	// traits are those that a switch without CSTA can have.
 	traits []Trait
 	// setUp makes a domain's switch and judge, and adds to its settings.
@@ -63,7 +61,7 @@ var protocols = map[Protocol]*protocol{
 		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, restart: failApplicationServer,
 	},
 	FreeSWITCH: {
-		channels: true, noRoutes: true, consultations: attXferConsultations, traits: []Trait{Cold, TwoLinks, Restarts},
+		channels: true, noRoutes: true, traits: []Trait{Cold, TwoLinks, Restarts},
 		setUp: setUpFreeSWITCH, truth: freeSWITCHTruth, standbys: sessions, request: callTo, restart: restartFreeSWITCH,
 	},
 }

@@ -1,0 +1,97 @@
+package esllink
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
+	"github.com/holdline/holdline/transport/esl"
+)
+
+var dumpHeaders = esl.NewHeaders(append(variables(rights...), variable+"bridge_uuid", variable+"signal_bridge_to",
+	variable+"cc_agent_type", variable+"soft_holding_uuid", "Call-Direction", bridgedAt)...)
+
+// dump returns the headers of a channel that requests need; none if it has ended.
+func (r *request) dump(id string) (esl.Event, error) {
+	text, err := r.query(esl.API("uuid_dump %s", esl.ID(id)))
+	return dumpHeaders.Parse([]byte(text)), err
+}
+
+// The wait for a bridge that follows an answer.
+const (
+	bridgeWait  = 800 * time.Millisecond
+	mediaWait   = 2 * time.Second // for the re-INVITEs that end bypass_media
+	bridgePause = 25 * time.Millisecond
+	// bridgeStart covers its first 11 frames. A party that is held before them gets no music until the
+	// hold has ended, and then hears nothing else.
+	bridgeStart = 400 * time.Millisecond
+	bridgedAt   = "Caller-Channel-Bridged-Time"
+)
+
+// isBridgedTo reports whether a dump's channel is in a running bridge with a peer.
+func isBridgedTo(dump esl.Event, peer string) bool {
+	at, _ := strconv.ParseInt(dump[bridgedAt], 10, 64) // anything else is long ago
+	return dump[variable+"bridge_uuid"] == peer && dump[bridgedAt] != "0" && dump.Time().Sub(time.UnixMicro(at)).Abs() >= bridgeStart
+}
+
+// awaitBridge returns the dump of the request's connected channel once FreeSWITCH has bridged it, or has
+// had the time to. Established is reported at the answer, a moment before that.
+func (r *request) awaitBridge() (dump esl.Event, err error) {
+	for began := time.Now(); time.Since(began) < bridgeWait; {
+		var id, peer string
+		if err := r.inPicture(func(p *picture) error {
+			c, err := r.phone(p)
+			if err == nil && mayBeBridged(c) {
+				id, peer = c.ID, p.nextTo(c).ID
+			}
+			return err
+		}); err != nil || id == "" {
+			return nil, err
+		}
+		dump, err = r.dump(id)
+		if err != nil || len(dump) == 0 || isBridgedTo(dump, peer) || bypassPeer(dump) != "" {
+			return dump, err
+		}
+		r.Pause(bridgePause)
+	}
+	return dump, nil
+}
+
+// mayBeBridged reports whether a channel has a bridge or may get one, as the last two in a conference do.
+func mayBeBridged(c *callgraph.Channel) bool {
+	return c.App == "" && (!c.InRoom() || len(c.Call.Talking(c.Device)) == 1)
+}
+
+// nextTo returns the channel that c is bridged to or dials, or else c.
+func (p *picture) nextTo(c *callgraph.Channel) *callgraph.Channel {
+	if peer := p.peer(c); peer != nil {
+		return peer
+	}
+	for _, x := range c.Call.Members() {
+		if x.Dialler == c {
+			return x
+		}
+	}
+	return c
+}
+
+// bypassPeer returns the channel with which a dump's exchanges media directly; empty if there is none.
+func bypassPeer(dump esl.Event) string { return dump[variable+"signal_bridge_to"] }
+
+// awaitMedia is awaitBridge, and ends bypass_media. With that, a channel's transfer would hang up its peer.
+func (r *request) awaitMedia() (esl.Event, error) {
+	dump, err := r.awaitBridge()
+	if err != nil || bypassPeer(dump) == "" || !r.tenant.names.SteersBridges() {
+		return dump, err
+	}
+	err = r.write(false, esl.Background(esl.ID(r.jobID()), "uuid_media %s", esl.ID(bypassPeer(dump))))
+	for began := time.Now(); err == nil && bypassPeer(dump) != ""; {
+		if time.Since(began) > mediaWait {
+			return nil, graphlink.ErrWrongState
+		}
+		r.Pause(bridgeStart)
+		dump, err = r.awaitBridge()
+	}
+	return dump, err
+}

@@ -1,0 +1,169 @@
+package esllink
+
+import "github.com/holdline/holdline/transport/esl"
+
+// A consultation has three channels: the phone, the caller, and a loopback that dials the target. The phone
+// is bridged to one of the others, and the third hears music. Each request leaves instructions for every
+// hang-up on these channels, so a consultation needs neither a leader nor any state in the driver:
+//
+//	Hang-up of            FreeSWITCH then
+//	the phone             bridges the other two, and calls the phone back if the target does not answer
+//	the phone's peer      bridges the phone to the waiting channel
+//	the waiting channel   removes the instructions
+//	a conference member   bridges the other two
+//
+// The phone does not run the dialplan itself, because that would hang up on it after a wrong number.
+type consultation struct {
+	phone, caller, target leg
+	outbound              bool     // the caller is an external party that was dialled
+	callerNumber          esl.Word // as the target may see it
+	home                  extension
+}
+
+// The variables from which every node reads the state of a consultation (steered.go).
+const (
+	// holds is on the phone's channel, and has the ID of the waiting one.
+	holds = "holdline_holds"
+	// consultsBy is on the phone's and the caller's channels, and has the ID of their last consultation's loopback.
+	consultsBy = "holdline_loopback"
+	// confers is on the held channel of a phone that confers on its other one, and has the room's name.
+	confers = "holdline_conference"
+	// joins is on both channels of a phone whose calls are transferred, and has their IDs, the held one first.
+	joins = "holdline_joins"
+)
+
+const (
+	// outlivesPhone keeps the phone's peer until the phone's hangupHook has run.
+	outlivesPhone = "park_after_bridge=true;park_timeout=60"
+	endsWithPeer  = "park_after_bridge;park_timeout"
+	// freshTransfers restarts the count of transfers, at whose end FreeSWITCH hangs up.
+	freshTransfers = "max_session_transfers=70"
+)
+
+// afterMoves delays a batch until the last request's channels have arrived. A channel that is still being routed
+// misses a uuid_bridge.
+func afterMoves(b batch) batch { return batch{esl.Phrase("${msleep(100)}")}.then(b...) }
+
+// command runs a batch if none of the three has hung up.
+func (k consultation) command(b batch) esl.Command { return b.command(k.phone, k.caller, k.target) }
+
+// begin holds the caller, and has the phone run first and dial the target.
+func (k consultation) begin(first inline, d loopbackDial) batch {
+	d.variables.Set("origination_uuid", k.target.id)
+	// With early media the loopback is bridged at once. Until then, it would end with the phone.
+	d.variables.Set("execute_on_originate_media", esl.Phrase("pre_answer"))
+	d.variables.Set("execute_on_originate_park", esl.Phrase("multiset park_after_bridge=true park_timeout=60"))
+	dial := first.then(unbindKeys()...).then(esl.Phrase("set:hangup_after_bridge=false")).then(d.inline()...)
+	mark := esl.Phrase(consultsBy+"=%s;"+bridgeHook, k.target.id)
+	steps := batch{k.phone.set(mark), k.caller.set(mark), k.phone.onHangup(k.handOver())}
+	if k.outbound { // uuid_bridge gives it the phone's caller ID
+		steps = steps.then(k.caller.set(esl.Phrase("effective_caller_id_number=%s;effective_caller_id_name=%s", k.callerNumber, k.callerNumber)))
+	}
+	return steps.then(k.hold(k.caller, dial)...)
+}
+
+// beginFromHold ends the phone's hold, whether a request or its own key has begun it. The NOTIFY is for the
+// latter. It waits, or the phone's re-INVITE would cross FreeSWITCH's.
+func (k consultation) beginFromHold(d loopbackDial) batch {
+	notify := inline{esl.Phrase("sleep:300"), esl.Phrase("eval:${uuid_phone_event(%s talk)}", k.phone.id)}
+	retrieve := batch{k.phone.set(esl.Phrase(holds+"=%s", k.caller.id)), esl.Phrase("${uuid_hold(off %s)}", k.phone.id)}
+	return retrieve.then(k.begin(notify, d)...)
+}
+
+// alternate holds the phone's peer, and bridges the phone to the waiting channel.
+func (k consultation) alternate(peer, waiting leg) batch {
+	swap := batch{k.phone.runAfterBridge(k.resume(peer)), k.phone.bridge(waiting)}
+	return batch{waiting.set(esl.Phrase(outlivesPhone + ";" + hangupHook))}.then(k.hold(peer, inline{swap.application()})...)
+}
+
+// hold plays music to the phone's peer. The phone runs an inline, and resumes the call if that ends.
+func (k consultation) hold(peer leg, next inline) batch {
+	return batch{
+		k.phone.set(esl.Phrase(holds+"=%s;"+survivesSetUp+"=true;"+endsWithPeer+";"+freshTransfers, peer.id)),
+		k.phone.runAfterBridge(next.then(k.resume(peer)...)),
+		peer.set(esl.Phrase(survivesSetUp + ";" + freshTransfers)),
+		peer.onHangup(afterMoves(k.release())),
+		peer.run(inline{
+			batch{peer.hangUpWithout(k.phone)}.application(), // the phone has hung up just before the request
+			esl.Phrase("endless_playback:${hold_music}"),
+			esl.Phrase("endless_playback:silence_stream://-1"),
+		}),
+	}
+}
+
+// resume is the phone's return to the waiting channel. It pauses as afterMoves does, but ends with the phone.
+func (k consultation) resume(waiting leg) inline {
+	a, b := waiting, k.phone
+	if k.outbound || waiting == k.target {
+		a, b = b, a
+	}
+	return inline{esl.Phrase("sleep:100"), k.connect(a, b).application()}
+}
+
+// connect ends the consultation with a bridge of two channels, the calling one first.
+func (k consultation) connect(a, b leg) batch {
+	return batch{a.bridge(b)}.then(k.release()...).then(a.endTogether(b)...)
+}
+
+// release removes the instructions. Those of a phone that has just hung up still run.
+func (k consultation) release() batch {
+	const common = hangupHook + ";" + endsWithPeer + ";conference_controls"
+	return batch{
+		k.phone.set(esl.Phrase(common + ";" + holds + ";" + afterBridge + ";" + survivesSetUp)),
+		k.caller.set(esl.Phrase(common)),
+		k.target.set(esl.Phrase(common)),
+	}
+}
+
+// prepareCaller precedes the caller's bridge to the target. The target can end at any point of its set-up, and
+// FreeSWITCH reads another variable at each. The caller's own afterBridge, such as a survey, is restored later.
+func (k consultation) prepareCaller() inline {
+	const restore = bridgeHook + "_restore"
+	return unbindKeys().then(
+		esl.Phrase("set:"+restore+"=uuid_setvar_multi %s "+restore+";"+afterBridge+"=${"+afterBridge+"}", k.caller.id),
+		esl.Phrase("multiset:continue_on_fail=true "+survivesSetUp+"=true "+afterBridge+"=%s:XML:%s", k.home.number, k.home.context),
+	)
+}
+
+// handOver completes the transfer.
+func (k consultation) handOver() batch {
+	steps := k.prepareCaller().then(k.connect(k.caller, k.target).application())
+	return batch{
+		k.presentCaller(),
+		k.caller.onHangup(batch{k.target.hangUp()}),
+		k.caller.run(steps.then(k.home.recall()...)),
+		k.target.hangUpWithout(k.caller),
+	}
+}
+
+// presentCaller gives the loopback the caller's number in place of the phone's, for all that it dials later.
+func (k consultation) presentCaller() esl.Word {
+	n := k.callerNumber
+	return k.target.otherHalf().set(esl.Phrase("origination_caller_id_number;origination_caller_id_name;"+
+		"effective_caller_id_number=%s;effective_caller_id_name=%s;caller_id_number=%s;caller_id_name=%s", n, n, n, n))
+}
+
+// confer moves the three channels into a new room. The last two are bridged again, because a member of a
+// room can neither hold nor transfer.
+func (k consultation) confer(room esl.Word, peer, waiting leg) batch {
+	enter := unbindKeys().then(esl.Phrase("conference:%s+flags{nomoh}", room))
+	steps := k.release().then(k.presentCaller())
+	members := []leg{k.phone, k.caller, k.target}
+	for i, stay := range [][2]leg{{k.caller, k.target}, {k.phone, k.target}, {k.caller, k.phone}} {
+		a, b := stay[0], stay[1]
+		steps = steps.then(
+			members[i].set(esl.Phrase("conference_controls=none")),
+			members[i].onHangup(afterMoves(k.connect(a, b)).then(a.hangUpWithout(b), b.hangUpWithout(a))),
+		)
+	}
+	return steps.then(k.phone.runAfterBridge(enter), waiting.run(enter), peer.run(enter))
+}
+
+// joinLines bridges the peers of two channels of one phone. The target's channel makes the bridge, after
+// both have unbound their keys. If it has ended, the caller returns.
+func (k consultation) joinLines(heldLine leg) batch {
+	mark := esl.Phrase(joins+"=%s,%s", heldLine.id, k.phone.id)
+	fetch := batch{k.target.run(unbindKeys().then(k.connect(k.caller, k.target).application())), heldLine.hangUp(), k.phone.hangUp()}
+	wait := k.prepareCaller().then(fetch.application(), esl.Phrase("sleep:3000"))
+	return batch{k.phone.set(mark), heldLine.set(mark), k.caller.run(wait.then(k.home.recall()...))}
+}

@@ -1,0 +1,111 @@
+package esllink
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/transport/esl"
+)
+
+// A batch is a list of console commands that FreeSWITCH runs while it expands one text. It is sent as one
+// command, so a failover cannot split it. A command for a channel that has ended does nothing.
+type batch []esl.Word
+
+// An inline is a list of applications, each as NAME:DATA, that a channel runs in place of its dialplan.
+// A transfer of the channel skips the rest, and a uuid_bridge postpones it. After the last one, the channel
+// hangs up.
+type inline []esl.Word
+
+func joinWords(separator esl.Word, words []esl.Word) esl.Word {
+	all := words[0]
+	for _, w := range words[1:] {
+		all = esl.Phrase("%s%s%s", all, separator, w)
+	}
+	return all
+}
+
+func (b batch) text() esl.Word { return joinWords(esl.Phrase(""), b) }
+
+// command has a phone's channel run the batch. It does nothing if one of the others has ended, which the
+// picture may not show yet. Each expansion removes one Literal.
+func (b batch) command(phone, one, other leg) esl.Command {
+	return esl.Evaluate(phone.id, esl.Phrase("${expand(${cond(${uuid_exists(%s)}${uuid_exists(%s)} == truetrue ? eval : none)} %s)}",
+		one.id, other.id, esl.Literal(esl.Literal(b.text()))))
+}
+
+// application runs the batch as a step of an inline.
+func (b batch) application() esl.Word { return esl.Phrase("eval:%s", b.text()) }
+
+func (b batch) then(commands ...esl.Word) batch { return slices.Concat(b, commands) }
+
+// inlinePrefix declares the separator of an inline's applications.
+const inlinePrefix = "m:|:"
+
+func (s inline) text() esl.Word { return esl.Phrase(inlinePrefix+"%s", joinWords(esl.Phrase("|"), s)) }
+
+func (s inline) then(applications ...esl.Word) inline { return slices.Concat(s, applications) }
+
+// The variables by which FreeSWITCH continues a call without the driver.
+const (
+	// hangupHook is a command that follows a channel's hang-up and its CDR. Dialplans use api_hangup_hook.
+	hangupHook = "api_reporting_hook"
+	// afterBridge is where a channel goes, once, when its answered peer has left.
+	afterBridge = "transfer_after_bridge"
+	// survivesSetUp lets a channel continue its inline if its peer ends while uuid_bridge connects them.
+	survivesSetUp = "uuid_bridge_continue_on_cancel"
+	// bridgeHook is a command that runs once a bridge carries audio.
+	bridgeHook = "api_before_bridge_holdline"
+)
+
+// leg is a channel in a batch. Its methods return commands.
+type leg struct{ id esl.Word }
+
+func legOf(id string) leg { return leg{esl.ID(id)} }
+
+// set takes assignments that are separated by semicolons. A name without a value unsets its variable.
+func (l leg) set(assignments esl.Word) esl.Word {
+	return esl.Phrase("${uuid_setvar_multi(%s %s)}", l.id, assignments)
+}
+
+// onHangup runs a batch when the channel has hung up.
+func (l leg) onHangup(b batch) esl.Word {
+	return esl.Phrase("${uuid_setvar(%s "+hangupHook+" eval %s)}", l.id, esl.Literal(b.text()))
+}
+
+// runAfterBridge starts an inline when the channel's answered peer has left.
+func (l leg) runAfterBridge(s inline) esl.Word {
+	return esl.Phrase("${uuid_setvar(%s "+afterBridge+" %s)}", l.id, esl.Literal(esl.Phrase("^^~%s~inline", s.text())))
+}
+
+// run takes the channel out of its bridge or application, and starts an inline.
+func (l leg) run(s inline) esl.Word {
+	return esl.Phrase("${uuid_transfer(%s %s inline)}", l.id, esl.Literal(esl.Phrase("'%s'", s.text())))
+}
+
+func (l leg) bridge(peer leg) esl.Word { return esl.Phrase("${uuid_bridge(%s %s)}", l.id, peer.id) }
+
+// endTogether follows a bridge that is an ordinary call again. If the channel hung up before that bridge is
+// set up, FreeSWITCH would leave the peer alone for ever.
+func (l leg) endTogether(peer leg) batch {
+	return batch{
+		l.set(esl.Phrase("hangup_after_bridge=true;"+hangupHook+"=uuid_kill %s", peer.id)),
+		esl.Phrase("${uuid_setvar(%s "+bridgeHook+" uuid_setvar_multi %s "+hangupHook+";"+survivesSetUp+";"+bridgeHook+")}", l.id, l.id),
+	}
+}
+
+func (l leg) hangUp() esl.Word { return esl.Phrase("${uuid_kill(%s)}", l.id) }
+
+// hangUpWithout ends the channel if another one has ended.
+func (l leg) hangUpWithout(other leg) esl.Word {
+	return esl.Phrase("${uuid_kill(${cond(${uuid_exists(%s)} == true ? none : %s)})}", other.id, l.id)
+}
+
+// otherHalf returns the channel that runs the dialplan for a loopback.
+func (l leg) otherHalf() leg {
+	return leg{esl.Phrase("${uuid_getvar(%s other_loopback_leg_uuid)}", l.id)}
+}
+
+// unbindKeys precedes a channel's bridge to a new peer. A dialplan binds the called phone's feature keys on
+// the caller's channel, so any later peer could use them.
+func unbindKeys() inline {
+	return inline{esl.Phrase("unbind_meta_app"), esl.Phrase("clear_digit_action:all,peer")}
+}
