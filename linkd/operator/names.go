@@ -2,6 +2,7 @@ package operator
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -32,7 +33,7 @@ func (n *callNames) learn(v *fsm.State, also func(*fsm.Record)) {
 		n.ours, n.theirs = make(map[linkName][]naming), make(map[uint64][]*fsmpb.CallName)
 		for c := range v.Calls() { // whose beginning the feed may have forgotten
 			for _, name := range c.Names {
-				n.add(c.Id, name, fsm.BeganWallMS(c))
+				n.add(v, c.Id, name, fsm.BeganWallMS(c))
 			}
 		}
 	}
@@ -42,16 +43,28 @@ func (n *callNames) learn(v *fsm.State, also func(*fsm.Record)) {
 	_ = v.Feed().After(n.at, func(r *fsm.Record) bool {
 		also(r)
 		if c := r.GetCall(); c.GetNamed() != nil {
-			n.add(c.Call, c.Named, fsm.RecordWallMS(r))
+			n.add(v, c.Call, c.Named, fsm.RecordWallMS(r))
 		} else if to := r.GetRenamed(); to != nil {
-			n.add(to.Call, &fsmpb.CallName{Link: to.Link, Call: to.To}, fsm.RecordWallMS(r))
+			n.add(v, to.Call, &fsmpb.CallName{Link: to.Link, Call: to.To}, fsm.RecordWallMS(r))
 		}
 		return true
 	})
 	n.at = v.Feed().Last()
 }
 
-func (n *callNames) add(call uint64, name *fsmpb.CallName, ms int64) {
+// onItsServer returns a call ID as the traced messages of one of several servers have it.
+func onItsServer(v *fsm.State, name *fsmpb.CallName) *fsmpb.CallName {
+	carrier, _ := v.Link(name.Link)
+	sw, _ := v.Switch(carrier.GetSwitch())
+	server, id, _ := strings.Cut(name.Call, fsm.ServerSeparator)
+	if fsm.ServerNamed(sw, server) == nil {
+		return name
+	}
+	return &fsmpb.CallName{Link: server, Call: id}
+}
+
+func (n *callNames) add(v *fsm.State, call uint64, name *fsmpb.CallName, ms int64) {
+	name = onItsServer(v, name)
 	key := linkName{name.Link, name.Call}
 	for _, known := range n.ours[key] {
 		if known.call == call {
@@ -79,7 +92,7 @@ func (n *callNames) find(v *fsm.State, text string) (id uint64) {
 		return callNumber(v, ours)
 	}
 	for key, calls := range n.ours {
-		if key.call == text {
+		if key.call == text || key.link+fsm.ServerSeparator+key.call == text {
 			for _, k := range calls {
 				id = max(id, k.call)
 			}

@@ -165,6 +165,9 @@ func combinedService(views []*fsmpb.ServerView) (service fsmpb.ServiceState) {
 	return service
 }
 
+// missedCall is the reason of a short pause that one server's queue imposes. The others are not expected to have it.
+const missedCall = "missed-call"
+
 // combinedQueues returns the queues of all views. Each has its most available membership.
 func combinedQueues(views []*fsmpb.ServerView) (all []*fsmpb.Membership, pausesDiffer bool) {
 	for _, v := range views {
@@ -173,7 +176,7 @@ func combinedQueues(views []*fsmpb.ServerView) (all []*fsmpb.Membership, pausesD
 			if !found {
 				all = slices.Insert(all, i, m)
 			}
-			pausesDiffer = pausesDiffer || all[i].Paused != m.Paused
+			pausesDiffer = pausesDiffer || all[i].Paused != m.Paused && cmp.Or(all[i].Reason, m.Reason) != missedCall
 			if availability(m) > availability(all[i]) {
 				all[i] = m
 			}

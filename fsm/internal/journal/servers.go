@@ -10,8 +10,14 @@ import (
 // followServer handles the effects of a server's report that the feed does not show.
 func (t *Journals) followServer(sw string, f *fsmpb.Fact) {
 	r := f.GetServerReport()
-	if r != nil && r.Kind != fsmpb.ServerReport_MISSED_REQUEST && t.HasJournal(sw) {
-		t.publishAllAgents(sw)
+	if r == nil || r.Kind == fsmpb.ServerReport_MISSED_REQUEST || !t.HasJournal(sw) {
+		return
+	}
+	t.publishAllAgents(sw)
+	s, now := state.ServerNamed(t.Switches.At(sw), f.Server), t.Now()
+	if r.Kind == fsmpb.ServerReport_JOINED && s.GetGap() && s.LostMs != 0 { // it may have had calls meanwhile
+		outage := &fsmpb.Outage{FromMs: min(s.LostMs+now.SteppedMS, now.WallMS), ToMs: now.WallMS}
+		t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { addOutages(j, outage) })
 	}
 }
 

@@ -133,3 +133,27 @@ func TestCallBetweenServersHasOneRecordWhicheverEndsFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestServersGapIsAnOutageFromItsLoss(t *testing.T) {
+	r := newTwoServers(t)
+	r.Pass(1000)
+	lost := r.Now
+	r.report("one", fsmpb.ServerReport_LOST)
+	r.Pass(5000)
+	r.Fact(&fsmpb.Fact{Server: "one", Body: &fsmpb.Fact_ServerReport{ServerReport: &fsmpb.ServerReport{Kind: fsmpb.ServerReport_JOINED, Gap: true}}})
+	if got := outages(r.Rig, lost); got != "0..5000 " {
+		t.Errorf("outages %q", got)
+	}
+}
+
+func TestRecoveredCallKeepsItsRecord(t *testing.T) {
+	r := newTwoServers(t)
+	r.answer("one", "A", "A: ")
+	r.report("one", fsmpb.ServerReport_LOST)
+	r.Fact(&fsmpb.Fact{Server: "two", Body: &fsmpb.Fact_Recovered{Recovered: &fsmpb.CallRecovered{Call: "x", FromServer: "one"}}})
+	r.Pass(2 * fsm.DefaultLinger)
+	r.hangUp("two", "A", "A: ")
+	if all := r.endedRecords(); len(all) != 1 || all[1].GetTalkMs() < 2*fsm.DefaultLinger {
+		t.Errorf("the records are %v", all)
+	}
+}

@@ -35,7 +35,7 @@ func (t *Links) editServer(sw, link string, change func(*fsmpb.Server)) {
 func (t *Links) setReachable(sw, link string, reachable bool) {
 	t.editServer(sw, link, func(s *fsmpb.Server) {
 		if s.Reachable && !reachable {
-			s.LostMs = cmp.Or(t.ReceivedMS, t.SteadyMS(t.TimeMS))
+			s.LostMs = t.Now().WallMS - t.Now().SteppedMS
 		}
 		if s.Reachable != reachable {
 			s.Reachable, s.SinceMs = reachable, t.TimeMS

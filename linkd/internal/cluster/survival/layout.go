@@ -95,7 +95,8 @@ func Configured(v *fsm.State) *Layout {
 		}
 	}
 	for sw := range v.Switches() {
-		own := links[sw.Name]
+		isDuplicate := func(l Link) bool { return fsm.ServerNamed(sw, l.Name).GetSameAs() != "" }
+		own := slices.DeleteFunc(links[sw.Name], isDuplicate)
 		if len(own) == 0 {
 			continue
 		}

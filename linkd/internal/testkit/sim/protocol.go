@@ -53,7 +53,7 @@ var protocols = map[Protocol]*protocol{
 	XML: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, restart: restartCSTA},
 	BER: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, restart: restartCSTA},
 	Asterisk: {
-		channels: true, traits: []Trait{Cold, TwoLinks, Restarts},
+		channels: true, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
 		setUp: setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, restart: restartAsterisk,
 	},
 	BroadWorks: {
@@ -61,7 +61,7 @@ var protocols = map[Protocol]*protocol{
 		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, restart: failApplicationServer,
 	},
 	FreeSWITCH: {
-		channels: true, noRoutes: true, traits: []Trait{Cold, TwoLinks, Restarts},
+		channels: true, noRoutes: true, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
 		setUp: setUpFreeSWITCH, truth: freeSWITCHTruth, standbys: sessions, request: callTo, restart: restartFreeSWITCH,
 	},
 }
@@ -72,7 +72,7 @@ func Protocols() []Protocol { return slices.Sorted(maps.Keys(protocols)) }
 // Supported returns those of the traits that a switch of the protocol can have.
 func (p Protocol) Supported(traits []Trait) []Trait {
 	if protocols[p] == nil || protocols[p].csta {
-		return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return t == SlowHeartbeat })
+		return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return t == SlowHeartbeat || t == Servers })
 	}
 	return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return t != Edge && t != Sites && !slices.Contains(protocols[p].traits, t) })
 }

@@ -87,7 +87,7 @@ func traits(t *testing.T, seed uint64) []Trait {
 	t.Helper()
 	list := func(variable string) (all []Trait) {
 		for name := range strings.FieldsSeq(os.Getenv(variable)) {
-			if !slices.Contains(append(slices.Concat(choices...), VendorTraits()...), Trait(name)) {
+			if !slices.Contains(append(slices.Concat(choices...), VendorTraits()...), Trait(name)) && Trait(name) != Servers {
 				t.Fatalf("%s: %q is no trait; traits.go lists them", variable, name)
 			}
 			all = append(all, Trait(name))

@@ -15,6 +15,11 @@ type Servers interface {
 	OtherServers() map[string]driver.Notebook
 }
 
+// IsRequestedPause reports whether a membership has a pause that a request can set, and not one of the PBX's own.
+func IsRequestedPause(m *fsmpb.Membership) bool {
+	return m.Paused && m.Reason != doNotDisturbReason && m.Reason != missedCallReason
+}
+
 // Registered reports whether one of a device's phones is known to be registered.
 func (g *Graph) Registered(device string) bool {
 	endpoint := g.Endpoint(g.Resolve(device))

@@ -8,6 +8,7 @@
 //	standby.go     numbers facts by their event, and keeps them until the Raft log has them
 //	checkpoint.go  replicates the picture, so that a new connection continues from it
 //	revision.go    makes standbys follow a correction by the lists
+//	servers.go     reads the SIP Call-IDs that link the calls of separate servers
 //	timers.go      sets a fence when a timer of the picture is due
 //	task.go        runs requests of several steps, in order for each call
 //

@@ -11,7 +11,7 @@ import (
 // A call between two of a switch's separate servers has the same SIP Call-ID on both. The active link reads
 // that of each external party. It is no part of the picture, so a new leader reads them all again.
 
-// DialogReader is implemented by a PBX that can read a channel's SIP Call-ID.
+// DialogReader must be implemented by a PBX that can be one of several servers.
 type DialogReader interface {
 	// ReadCallID returns an empty ID if the channel has none. It is called out of turn.
 	ReadCallID(channel string) string

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -94,11 +95,22 @@ func (c *Conn) collect(attempts []*attempt) (*fsmpb.Outcome, error) {
 	for _, a := range attempts {
 		o := a.outcome.Load()
 		if o.GetResult() == fsmpb.OutcomeResult_DONE {
+			c.logRefusals(attempts)
 			return o, nil
 		}
 		refusal = cmp.Or(refusal, o)
 	}
 	return cmp.Or(refusal, noServer()), errors.Join(failures...)
+}
+
+// logRefusals logs the refusals that the client does not receive.
+func (c *Conn) logRefusals(attempts []*attempt) {
+	for _, a := range attempts {
+		if o := a.outcome.Load(); o.GetResult() == fsmpb.OutcomeResult_REFUSED {
+			order, _ := a.order() // it has succeeded before
+			c.o.Logger.Info("agent request accepted by only some servers", "refused_by", a.m.link, "device", order.Request.Device, "error", o.Value)
+		}
+	}
 }
 
 // reportMissed reports the servers that have not responded to an agent request.
@@ -186,7 +198,7 @@ func shows(view *fsmpb.ServerView, r *fsmpb.Request, later []*fsmpb.Request) boo
 		overridden := slices.ContainsFunc(later, func(x *fsmpb.Request) bool { return x.Group == q.Queue })
 		if q.Queue == r.Group || r.Group == "" && !overridden {
 			members++
-			if q.Paused {
+			if callgraph.IsRequestedPause(q) {
 				paused++
 			}
 		}
