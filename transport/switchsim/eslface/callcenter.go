@@ -22,6 +22,7 @@ const (
 type agent struct {
 	name, device  string
 	status, state string
+	readyTime     string   // only stored and listed
 	queues        []string // its tiers, by DN
 	serves        *member
 }
@@ -44,7 +45,7 @@ func (t *tenant) makeAgents() {
 		}
 	}
 	for i, own := range t.m.Agents.All {
-		a := &agent{name: t.f.uuid(), device: t.m.Devices[i].ID, state: waiting}
+		a := &agent{name: t.f.uuid(), device: t.m.Devices[i].ID, state: waiting, readyTime: "0"}
 		for _, g := range own.Groups {
 			a.queues = append(a.queues, g.Group)
 		}

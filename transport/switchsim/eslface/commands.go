@@ -322,6 +322,10 @@ func (t *tenant) setAgent(words []string) error {
 		return refusal("Invalid Agent!")
 	}
 	a, value := t.agents[i], words[4]
+	if words[2] == "ready_time" {
+		a.readyTime = value
+		return nil
+	}
 	if words[2] == "state" {
 		t.setState(a, value)
 		return nil

@@ -122,7 +122,7 @@ func (f *Face) listAgents() string {
 	return f.table(heading, func(t *tenant, add func(map[string]string)) {
 		for _, a := range t.agents {
 			row := map[string]string{"name": a.name, "instance_id": "single_box", "uuid": "", "type": "callback", "status": a.status, "state": a.state,
-				"contact": "{call_timeout=20,domain_name=" + t.domain + "}" + t.dialString(a.device)}
+				"contact": "{call_timeout=20,domain_name=" + t.domain + "}" + t.dialString(a.device), "ready_time": a.readyTime}
 			for _, x := range f.listed {
 				if x.agent == a && a.state == inCall && x.destroyed.IsZero() {
 					row["uuid"] = x.id
