@@ -151,3 +151,11 @@ func TestClearConnectionMarksItsParty(t *testing.T) {
 		k.expect("ClearConnection", "Setvar "+phone+" HOLDLINE_CLEARED 1", "Hangup "+phone+" 16")
 	})
 }
+
+func TestRefusalMayPrecedeItsDial(t *testing.T) {
+	const name = "flows/outbound-wrong-number"
+	events := eventsOf(t, name)
+	dial, refusal := indexOf(t, events, "DialBegin", ""), indexOf(t, events, "HangupRequest", "")
+	events = slices.Concat(events[:dial], events[dial+1:refusal+1], events[dial:dial+1], events[refusal+1:])
+	followingScene(t, scope{}).play(events).expectRecords(name, flows[name])
+}

@@ -26,7 +26,8 @@ func (g *Graph) RequestHangup(c *Channel, q850 int, up bool) {
 		return
 	}
 	g.noteHangupRequest(c)
-	if g.corrects() && c.WasDialled() && !c.Talks() {
+	mayBeDialled := c.WasDialled() || g.RecordsOnlyShown() // a quick refusal overtakes the start of its dial
+	if g.corrects() && mayBeDialled && !c.Talks() {
 		c.refusal = failures[q850]
 	}
 	cause, called := failures[q850], g.Resolve(c.exten)
