@@ -94,6 +94,8 @@ func TestEditIsPendingUntilItIsUndoneOrInTheCluster(t *testing.T) {
 		{"a new edit", "6", "3", 1},
 		{"the cluster gets it", "6", "6", 0},
 		{"the cluster moves on", "6", "7", 0},
+		{"another edit", "8", "7", 1},
+		{"the cluster gets it and moves on between two checks", "8", "9", 0},
 	} {
 		file := edited(t, "5038", step.file).Shared()
 		seed := LoadSeed(dir, "cluster", file)

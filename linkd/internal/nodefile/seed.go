@@ -19,7 +19,7 @@ import (
 const seedFile = "seed.json"
 
 // Seed follows the cluster-wide blocks of a node's file. An edit of them is pending until it is undone,
-// or until the cluster has the same value.
+// or until the cluster has the same value or changes its own.
 type Seed struct {
 	Cluster string `json:"cluster"`
 	Text    string `json:"text"`    // the blocks as they were last seen
@@ -41,6 +41,8 @@ type edit struct {
 	item
 	Was string `json:"was"`
 	Is  string `json:"is"`
+	// Cluster is the cluster's value when Settle first saw the edit; nil before that.
+	Cluster *string `json:"cluster,omitempty"`
 }
 
 // LoadSeed returns the Seed that was saved for a cluster, or else one that begins with first.
@@ -97,16 +99,22 @@ func (s *Seed) Observe(file *config.Shared) {
 	s.Text, s.Pending, s.unsaved = text, nil, true
 	for it := range both {
 		if was[it] != is[it] && stated[it.Group] {
-			s.Pending = append(s.Pending, edit{it, was[it], is[it]})
+			s.Pending = append(s.Pending, edit{item: it, Was: was[it], Is: is[it]})
 		}
 	}
 	slices.SortFunc(s.Pending, func(a, b edit) int { return cmp.Or(cmp.Compare(a.Block, b.Block), cmp.Compare(a.Setting, b.Setting)) })
 }
 
-// Settle forgets the edits that the cluster has too.
+// Settle forgets the edits that the cluster has too, and those whose item it has changed since. The
+// cluster may have had the edited value between two calls.
 func (s *Seed) Settle(cluster *config.Shared) {
 	has, before := flatten(cluster), len(s.Pending)
-	s.Pending = slices.DeleteFunc(s.Pending, func(e edit) bool { return has[e.item] == e.Is })
+	for i, e := range s.Pending {
+		if e.Cluster == nil {
+			s.Pending[i].Cluster = new(has[e.item])
+		}
+	}
+	s.Pending = slices.DeleteFunc(s.Pending, func(e edit) bool { return has[e.item] == e.Is || has[e.item] != *e.Cluster })
 	s.unsaved = s.unsaved || len(s.Pending) < before
 }
 
