@@ -159,7 +159,7 @@ func TestSwitchAndPasswordTakeOneCommandOnEachHost(t *testing.T) {
 			r.edit(t, r.Cluster.Nodes[i], add, "mistyped", want)
 		}
 		password := setup.Changes{Password: "branch", Seed: setup.Seed{PasswordFile: "-"}}
-		r.edit(t, n1, password, "mistyped", "a test of it failed")
+		r.edit(t, n1, password, "mistyped", "If it is mistyped, repeat this command")
 		time.Sleep(5 * time.Second) // every node's link is rejected, and pauses for minutes
 		for _, n := range r.Cluster.Nodes {
 			r.edit(t, n, password, branchPassword, "accepts the password")

@@ -203,7 +203,8 @@ func (e *editor) tryLogin(ctx context.Context, sw *config.Switch) {
 	}
 	r, err := e.node.Discover(ctx, &apipb.DiscoverRequest{Switch: sw.Name})
 	if err != nil {
-		e.printf("Warning: the password is stored, but a test of it failed: %v\n", err)
+		e.printf("Warning: the password is stored, but a test of it failed: %s\n", reasonOf(err))
+		e.printf("If it is mistyped, repeat this command now: with a wrong one, this node cannot reopen its links.\n")
 		return
 	}
 	e.printf("Switch %s accepts the password.\n", sw.Name)
@@ -213,7 +214,8 @@ func (e *editor) tryLogin(ctx context.Context, sw *config.Switch) {
 }
 
 // putCredentials stores the contents of a switch's files, by setting, and names them in the node's file.
-// A file that another switch uses too is left to that one.
+// A file that another switch uses too is left to that one. A relative path is replaced, because it depends
+// on the node's working directory.
 func (e *editor) putCredentials(sw *config.Switch, contents map[string][]byte) error {
 	f, err := parseText(e.text)
 	if err != nil {
@@ -228,7 +230,7 @@ func (e *editor) putCredentials(sw *config.Switch, contents map[string][]byte) e
 	newPaths := make(map[string]string)
 	for _, setting := range slices.Sorted(maps.Keys(contents)) {
 		path := e.file.Files(sw.Name)[setting]
-		if path == "" || e.isUsedByOther(sw.Name, path) {
+		if !filepath.IsAbs(path) || e.isUsedByOther(sw.Name, path) {
 			path = unusedPath(filepath.Join(filepath.Dir(e.path), sw.Name+"."+strings.TrimSuffix(setting, "_file")))
 			newPaths[setting] = path
 		}

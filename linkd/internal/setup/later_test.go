@@ -206,6 +206,7 @@ func TestEdgeOfSeveralSwitchesInheritsTheirListeners(t *testing.T) {
 func TestPasswordGetsAPrivateFileOfItsOwn(t *testing.T) {
 	for name, block := range map[string]string{
 		"none so far": `asterisk { user = "cti" }`,
+		"relative":    "asterisk {\nuser = \"cti\"\npassword_file = \"west.secret\"\n}",
 		"shared":      "asterisk {\nuser = \"cti\"\npassword_file = \"DIR/etc/pbx.password\"\n}",
 	} {
 		t.Run(name, func(t *testing.T) {

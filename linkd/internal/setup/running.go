@@ -46,6 +46,14 @@ func asNotRunning(err error) error {
 	return fmt.Errorf("%w at %s: %s", errNotRunning, e.Attempts[0].Endpoint, e.Attempts[0].Reason())
 }
 
+// reasonOf returns the node's own text of an error, without the request's name and the socket.
+func reasonOf(err error) string {
+	if e, ok := errors.AsType[*api.Error](err); ok && len(e.Attempts) > 0 {
+		return e.Attempts[0].Reason()
+	}
+	return err.Error()
+}
+
 // clusterConfig returns the configuration as the leader has it.
 func clusterConfig(ctx context.Context, node *api.Client) (*config.Shared, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
