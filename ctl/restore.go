@@ -144,7 +144,9 @@ func (r *restoration) sendParts(ctx context.Context, activity string, dryRun boo
 	confirmed := r.rebinds()
 	r.tokens = nil
 	return r.file.Parts(func(part *apipb.BackupPart) error {
-		q := &apipb.RestoreRequest{Level: r.file.Header.Level, Data: part.Data, DryRun: dryRun, Rebind: confirmed, SkipTokens: r.Bool("skip-tokens")}
+		q := &apipb.RestoreRequest{
+			Level: r.file.Header.Level, ClusterId: r.file.Header.ClusterId, Data: part.Data, DryRun: dryRun, Rebind: confirmed, SkipTokens: r.Bool("skip-tokens"),
+		}
 		res, err := r.api.Restore(ctx, q)
 		if err != nil {
 			return err

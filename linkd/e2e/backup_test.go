@@ -155,3 +155,16 @@ func inTurn(t *testing.T, part func(*testing.T, *testbed.Bed)) {
 		t.FailNow()
 	}
 }
+
+func TestRestoreDoesNotReviveARevokedTokenThatWasReplaced(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "backup")
+	inTurn(t, func(t *testing.T, bed *testbed.Bed) {
+		r := start(t, bed, drill.SceneOptions{Apps: true})
+		r.operate(t, 0, "", "client", "add", "--token", "--may", "monitor", "tv")
+		r.operate(t, 0, "1 token", "backup", file)
+		time.Sleep(5 * time.Second)
+		r.operate(t, 0, "", "token", "revoke", "tv")
+		r.operate(t, 0, "", "token", "create", "--role", "application", "tv")
+		r.operate(t, 0, "skip     token tv", "restore", "--yes", file)
+	})
+}

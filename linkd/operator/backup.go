@@ -121,7 +121,7 @@ func (s *Service) chooseTokens(q *apipb.RestoreRequest, all []*fsm.Token, r *api
 	for _, t := range all {
 		action, note := backup.Skip, ""
 		if !q.SkipTokens {
-			action, note = into.Judge(t)
+			action, note = into.Judge(t, q.ClusterId)
 		}
 		r.Tokens = append(r.Tokens, &apipb.RestoredToken{Name: t.Name, Action: string(action), Note: note})
 		switch {

@@ -8548,6 +8548,7 @@ type RestoreRequest struct {
 	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	Rebind        bool                   `protobuf:"varint,4,opt,name=rebind,proto3" json:"rebind,omitempty"` // confirms that applications' tokens of another cluster secret are bound to this one
 	SkipTokens    bool                   `protobuf:"varint,5,opt,name=skip_tokens,json=skipTokens,proto3" json:"skip_tokens,omitempty"`
+	ClusterId     string                 `protobuf:"bytes,6,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"` // of the header
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8615,6 +8616,13 @@ func (x *RestoreRequest) GetSkipTokens() bool {
 		return x.SkipTokens
 	}
 	return false
+}
+
+func (x *RestoreRequest) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
 }
 
 type RestoreResponse struct {
@@ -10079,14 +10087,16 @@ const file_api_proto_rawDesc = "" +
 	"\atime_ms\x18\x03 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05calls\x18\x04 \x01(\rR\x05calls\x12\x16\n" +
 	"\x06tokens\x18\x05 \x01(\rR\x06tokens\x12$\n" +
-	"\rconfiguration\x18\x06 \x01(\tR\rconfiguration\"\x8c\x01\n" +
+	"\rconfiguration\x18\x06 \x01(\tR\rconfiguration\"\xab\x01\n" +
 	"\x0eRestoreRequest\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\rR\x05level\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x16\n" +
 	"\x06rebind\x18\x04 \x01(\bR\x06rebind\x12\x1f\n" +
 	"\vskip_tokens\x18\x05 \x01(\bR\n" +
-	"skipTokens\"_\n" +
+	"skipTokens\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x06 \x01(\tR\tclusterId\"_\n" +
 	"\x0fRestoreResponse\x12\x14\n" +
 	"\x05calls\x18\x01 \x01(\rR\x05calls\x126\n" +
 	"\x06tokens\x18\x02 \x03(\v2\x1e.holdline.api.v1.RestoredTokenR\x06tokens\"O\n" +

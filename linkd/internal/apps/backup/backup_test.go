@@ -46,7 +46,19 @@ func TestOnlyValidTokensAreSavedAndNoOperatorIsLockedOut(t *testing.T) {
 		beforeRenewal: Keep, afterRenewal: Restore, renewable: Restore,
 		token("eva", 9, "own", admin): Skip, token("max", 9, "other", admin): Skip, token("max", 9, "own", admin): Restore, expired: Skip,
 	} {
-		if got, _ := clusterOf(p).Judge(saved); got != want {
+		if got, _ := clusterOf(p).Judge(saved, "another"); got != want {
+			t.Errorf("%v: %s, want %s", saved, got, want)
+		}
+	}
+}
+
+func TestOwnBackupRevivesNoDiscardedToken(t *testing.T) {
+	p := instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel)
+	present, replaced, newer := token("crm", 1, "own", 0), token("crm", 2, "own", 0), token("crm", 3, "own", 0)
+	replaced.MadeMs, present.MadeMs, newer.MadeMs = 1, 2, 3
+	restore(t, p, &fsmpb.Restore{Tokens: []*fsm.Token{present}})
+	for saved, want := range map[*fsm.Token]Action{present: Keep, replaced: Skip, newer: Restore, token("removed", 4, "own", 0): Skip} {
+		if got, _ := clusterOf(p).Judge(saved, p.View().ClusterID()); got != want {
 			t.Errorf("%v: %s, want %s", saved, got, want)
 		}
 	}

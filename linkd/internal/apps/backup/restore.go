@@ -21,13 +21,16 @@ const (
 	Skip    Action = "skip"
 )
 
-// Judge decides on a backup's token. note is for the operator.
-func (s Cluster) Judge(t *fsm.Token) (action Action, note string) {
+// Judge decides on a token in a backup of the cluster with ID origin. note is for the operator.
+func (s Cluster) Judge(t *fsm.Token, origin string) (action Action, note string) {
 	present, exists := s.State.Token(t.Name)
 	inUse, same := exists && s.valid(present), bytes.Equal(present.GetHash(), t.Hash)
+	discarded := !exists || !same && present.MadeMs >= t.MadeMs
 	switch {
 	case same && present.Revoked:
 		return Skip, "it was revoked"
+	case discarded && origin == s.State.ClusterID(): // a revocation is discarded with its token
+		return Skip, "this cluster has replaced or removed it"
 	case inUse && same && t.EndsMs <= present.EndsMs:
 		return Keep, ""
 	case !fsm.Counts(t, s.NowMS) && t.Application && !exists: // it may have been renewed after the backup
