@@ -116,7 +116,7 @@ func (j *judgement) servers() {
 				j.say("", serverLost.Finding(Degraded, s.Link, todo,
 					"server %s of switch %s is down, and its calls are not reported%s", s.Link, sw.Name, because(j.linkError(s.Link, sw.Node))))
 			case s.State == serverStateDuplicate:
-				todo := "give each server one link: linkctl export FILE, correct or remove a link, then linkctl apply FILE"
+				todo := "correct the address with linkctl links move, or run linkctl links disable " + s.Link
 				j.say("", serverDuplicate.Finding(Degraded, s.Link, todo,
 					"links %s and %s of switch %s lead to the same server: only %[1]s is read", s.SameAs, s.Link, sw.Name))
 			}
