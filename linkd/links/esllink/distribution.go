@@ -41,6 +41,9 @@ func (p *picture) answerQueued(caller, c *callgraph.Channel) {
 // connectOvertaken takes a queue's bridge from the variables of a later event. A call that is held or ends
 // at once may have no BRIDGE.
 func (p *picture) connectOvertaken(c *callgraph.Channel, e esl.Event) {
+	if e[bridgedAt] == "0" { // uuid_bridge sets the variables first, and fails if a party hangs up then
+		return
+	}
 	peer := p.Channels[e[variable+"bridge_uuid"]]
 	if !peer.InCall() || peer.Call != c.Call || !p.RecordsOnlyShown() {
 		return

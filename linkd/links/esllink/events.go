@@ -43,7 +43,7 @@ const (
 var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State Channel-Presence-ID Call-Direction Answer-State Hangup-Cause
 	Caller-Caller-ID-Number Caller-Caller-ID-Name Caller-Orig-Caller-ID-Number Caller-Orig-Caller-ID-Name Caller-Destination-Number Caller-Context
 	Caller-Privacy-Hide-Number Caller-Privacy-Hide-Name Caller-Channel-Answered-Time Bridge-A-Unique-ID Bridge-B-Unique-ID
-	Application Application-Data Job-UUID Job-Command Action Conference-Name Conference-Unique-ID Valet-Extension Bridge-To-UUID
+	Caller-Channel-Bridged-Time Application Application-Data Job-UUID Job-Command Action Conference-Name Conference-Unique-ID Valet-Extension Bridge-To-UUID
 	CC-Action CC-Queue CC-Agent CC-Agent-Status CC-Agent-State CC-Agent-Contact CC-Agent-Bridged CC-Member-Session-UUID CC-Cause CC-Hangup-Cause CC-Cancel-Reason
 	from-user from-host user host call-id`), variables(requestedTo, requestedBy, transfersTo, clearedByClient, mailboxAction, mailboxID,
 	redirects, holds, consultsBy, confers, joins,

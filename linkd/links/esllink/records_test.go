@@ -137,6 +137,20 @@ func TestVisitIsAnsweredWithoutItsBridgeEvent(t *testing.T) {
 	}
 }
 
+func TestCallerWhoLeavesWhileTheBridgeIsSetUpHasAbandoned(t *testing.T) {
+	const name = "caller-leaves-during-the-announcement"
+	events := parseEvents(load(t, "records/"+name))
+	start := slices.IndexFunc(events, func(e esl.Event) bool { return e["CC-Action"] == "bridge-agent-start" })
+	agent, caller := events[start][channelID], events[start]["CC-Member-Session-UUID"]
+	peers := map[string]string{agent: caller, caller: agent}
+	for _, e := range events[start+1:] {
+		e[variable+"bridge_uuid"], e[bridgedAt] = peers[e[channelID]], "0"
+	}
+	if got := recordsOf(t, events); got != recordFlows[name] {
+		t.Errorf("got %s\nwant %s", got, recordFlows[name])
+	}
+}
+
 func TestMailboxScriptReachesThePictureFromLevel14(t *testing.T) {
 	events := parseEvents(load(t, "records/mailbox-directly"))
 	script := events[slices.IndexFunc(events, func(e esl.Event) bool { return e["Application"] == "lua" })]
