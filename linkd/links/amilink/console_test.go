@@ -72,6 +72,7 @@ func newConsoleOf(t *testing.T, state driver.State) *console {
 	})
 	k.conn = conn.(*Conn)
 	conn.Lead(k)
+	synctest.Wait() // the first actions read values, which tests set without the lock
 	return k
 }
 
