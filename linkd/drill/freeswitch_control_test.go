@@ -136,6 +136,7 @@ func TestRealFreeSWITCHControl(t *testing.T) {
 		agent.Becomes("over")
 		mobile := phones[asterisk.Mobile].Rings()
 		mobile.Take()
+		time.Sleep(time.Second) // a hang-up before the bridge would return the caller
 		mobile.HangUp()
 		caller.Becomes("over")
 	})
@@ -167,7 +168,7 @@ func TestRealFreeSWITCHControl(t *testing.T) {
 		call, caller, _ := x.talk()
 		returns := func(target *asterisk.Leg) *asterisk.Leg {
 			d.next("<TransferedEvent", "<transferringDevice>1020")
-			target.HangUp()
+			target.Decline()
 			agent := phones["1020"].Rings()
 			agent.Take()
 			call = first(d.next("<EstablishedEvent", "<answeringDevice>1020"), "callID")
