@@ -28,6 +28,14 @@ func (r record) isUnseen(ch *fsmpb.CallChange) bool {
 	return ch.Course.GetUnseen() && r.s.RecordsOnlyShown(r.Switch)
 }
 
+// returnToQueue ends the talk of an earlier visit, so that a new one can begin. Asterisk can report the
+// agent's transfer only after the caller is back in the queue.
+func (r record) returnToQueue(queue string) {
+	if r.s.RecordsOnlyShown(r.Switch) {
+		r.editVisits(func(v *fsmpb.Visit) bool { return v.Talking && v.Queue == queue }, func(v *fsmpb.Visit) { v.Talking = false })
+	}
+}
+
 // confirmHangUp checks HungUpBy against the driver's list. Until then it is only the party that was
 // cleared first, and a switch can report the two ends of a call in either order.
 func (r record) confirmHangUp(shown *fsmpb.HangUps) {

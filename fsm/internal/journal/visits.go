@@ -133,6 +133,9 @@ func (r record) enterQueues(ch *fsmpb.CallChange, before []*fsmpb.CallParty) {
 		joins := p.Left == 0 && (i < 0 || before[i].Left != 0)
 		// A switch may show a call that finds a free agent only as redirected by the queue.
 		passes := i < 0 && p.Device == r.queueOf(ch) && !slices.ContainsFunc(r.Visits, func(v *fsmpb.Visit) bool { return v.Queue == p.Device })
+		if joins && ch.Type == fsmpb.EventType_QUEUED && !ch.Reconstructed {
+			r.returnToQueue(p.Device)
+		}
 		if (joins || passes) && r.countsVisits(p.Device, ch) {
 			r.enter(p.Device)
 		}

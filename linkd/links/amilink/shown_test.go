@@ -159,3 +159,13 @@ func TestRefusalMayPrecedeItsDial(t *testing.T) {
 	events = slices.Concat(events[:dial], events[dial+1:refusal+1], events[dial:dial+1], events[refusal+1:])
 	followingScene(t, scope{}).play(events).expectRecords(name, flows[name])
 }
+
+func TestReturnToTheSameQueueMayPrecedeItsTransfer(t *testing.T) {
+	const name = "flows/blind-transfer-reported-late"
+	events := rewritten(t, name, func(_ *ami.Message, h *ami.Header) {
+		if h.Value == "7000" {
+			h.Value = "7001"
+		}
+	})
+	followingScene(t, scope{}).play(events).expectRecords(name, strings.ReplaceAll(flows[name], "7000", "7001"))
+}
