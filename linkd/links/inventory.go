@@ -29,6 +29,7 @@ func (m *Manager) Discover(ctx context.Context, name string, contexts []string) 
 		if l == nil {
 			continue
 		}
+		l = l.shown()
 		if l.failedNow() && m.otherWorks(l) { // a dead host would use up the request's time
 			all.Warnings = append(all.Warnings, fmt.Sprintf("link %s is down, and was not queried", info.Name))
 			continue
