@@ -31,9 +31,12 @@ func (p *picture) memberChanged(m *ami.Message) {
 
 // Values of a member's Status, which is the device state of its state interface.
 const (
+	statusInUse       = "2"
 	statusBusy        = "3"
 	statusInvalid     = "4"
 	statusUnavailable = "5"
+	statusRingInUse   = "7"
+	statusOnHold      = "8"
 )
 
 func (p *picture) availabilityOf(m *ami.Message, stateInterface string) callgraph.Availability {
@@ -44,6 +47,8 @@ func (p *picture) availabilityOf(m *ami.Message, stateInterface string) callgrap
 	case status == "", p.DN(interfaceEndpoint(stateInterface)) != "": // the phone's own events show the rest
 	case status == statusBusy:
 		a.Reach, a.Activity = fsmpb.Membership_REACHABLE, callgraph.Declines
+	case status == statusInUse, status == statusRingInUse, status == statusOnHold:
+		a.Reach, a.Activity = fsmpb.Membership_REACHABLE, callgraph.InUse
 	default:
 		a.Reach = fsmpb.Membership_REACHABLE
 	}

@@ -48,9 +48,9 @@ func (p *picture) agentCommands(a *agent, option string) ([]esl.Command, error) 
 	}
 	switch option {
 	case "loggedOff":
-		return a.withdraw(esl.Phrase(loggedOut)), nil
+		return p.withdraw(a, esl.Phrase(loggedOut)), nil
 	case "notReady":
-		return a.withdraw(esl.Phrase(onBreak)), nil
+		return p.withdraw(a, esl.Phrase(onBreak)), nil
 	case "workingAfterCall":
 		return p.wrapUpCommands(a)
 	case "loggedOn":
@@ -66,9 +66,9 @@ func (p *picture) agentCommands(a *agent, option string) ([]esl.Command, error) 
 }
 
 // withdraw returns the commands for a status without calls. It replaces a pending wrap-up.
-func (a *agent) withdraw(status esl.Word) []esl.Command {
+func (p *picture) withdraw(a *agent, status esl.Word) []esl.Command {
 	commands := []esl.Command{a.setStatus(status)}
-	if a.hasPendingWrapUp() {
+	if p.mayHavePendingWrapUp(a) {
 		commands = append(commands, a.setReadyTime(0, status)...)
 	}
 	return commands
@@ -80,11 +80,15 @@ func (p *picture) readyCommands(a *agent) (commands []esl.Command) {
 		commands = append(commands, a.setState(esl.Phrase(stateWaiting)))
 	}
 	commands = append(commands, a.makeAvailable()...)
-	mayBePending := a.state == stateInCall // the lists may not show the last request yet
-	if p.FollowsQueues() && (a.readyAt.After(p.Now) || mayBePending) {
+	if p.mayHavePendingWrapUp(a) || p.FollowsQueues() && a.readyAt.After(p.Now) {
 		commands = append(commands, a.setReadyTime(0, a.availableStatus())...)
 	}
 	return commands
+}
+
+// mayHavePendingWrapUp allows for a request during a call that the lists have yet to show.
+func (p *picture) mayHavePendingWrapUp(a *agent) bool {
+	return p.FollowsQueues() && (a.hasPendingWrapUp() || a.state == stateInCall)
 }
 
 // isStuck reports whether mod_callcenter has an agent in a call that has no channel.

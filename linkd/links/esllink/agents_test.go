@@ -165,6 +165,7 @@ func TestAgentRequestTakesEffectOrIsRefused(t *testing.T) {
 		{"wrap-up-time", "wrapping", "ready", "invalidObjectState"},
 		{"wrap-up-time", "wrapping", "workingAfterCall", "state Idle"},
 		{"wrap-up-request", "talking", "workingAfterCall", "ready_time 2147483647; status 'Available'"},
+		{"wrap-up-request", "talking", "loggedOff", "status 'Logged Out'; ready_time 0; status 'Logged Out'"},
 		{"wrap-up-request", "pending", "ready", "ready_time 0; status 'Available'"},
 		{"wrap-up-request", "pending", "notReady", "status 'On Break'; ready_time 0; status 'On Break'"},
 		{"wrap-up-request", "wrapping", "ready", "state Waiting"},

@@ -8,6 +8,6 @@ var remedies = map[string]string{
 
 	"invalidAgentIdentifier": ": check the agent's ID; on FreeSWITCH, an agent of mod_callcenter must have the DN as its contact",
 	"invalidObjectState":     ": the call's or agent's state forbids it; on Asterisk and FreeSWITCH, an agent cannot be ready until the queue's wrap-up time has passed",
-	"invalidDeviceState":     ": the phone's state forbids it; an agent cannot be ready with do not disturb, or on FreeSWITCH start wrap-up while the queue rings it",
+	"invalidDeviceState":     ": the phone's state forbids it; an agent cannot be ready with do not disturb or an unreachable phone, or on FreeSWITCH start wrap-up while the queue rings it",
 	"invalidCallingDeviceID": ": check that the DN has a phone, and that it is registered",
 }

@@ -35,6 +35,7 @@ type Activity int
 const (
 	Free     Activity = iota
 	Engaged           // the queue has not released the member from its last call
+	InUse             // it is in a call, which need not be a queue's
 	Declines          // by do not disturb, or because its phone has reached its call limit
 )
 
@@ -54,8 +55,11 @@ type condition struct {
 func (x *Member) isEngaged() bool { return x.condition.activity == Engaged }
 func (x *Member) isSkipped() bool { return x.Paused || x.condition.obstacle != "" }
 
-// DoesNotDisturb reports whether do not disturb keeps a queue from calling a member.
-func (x *Member) DoesNotDisturb() bool { return x.condition.obstacle == doNotDisturbReason }
+// IsBlocked reports whether a request for ready would leave a member without calls: it has do not disturb,
+// or it is unreachable and has no pause to end.
+func (x *Member) IsBlocked() bool {
+	return x.condition.obstacle == doNotDisturbReason || x.condition.reach == fsmpb.Membership_UNREACHABLE && !x.Paused
+}
 
 // obstacle returns the reason for which all queues skip an agent; empty if one does not.
 func (a *Agent) obstacle() (reason string) {

@@ -71,3 +71,41 @@ func TestWrapUpOutlastsALogOffThatTheQueueIgnores(t *testing.T) {
 		t.Errorf("events %q, want %q", *events, want)
 	}
 }
+
+func TestUnmonitoredMemberIsReportedInTheOrderOfItsQueues(t *testing.T) {
+	g, _ := memberGraph()
+	g.Wanted = func(device string) bool { return device != "555" }
+	member := Member{MemberKey: MemberKey{Queue: "7001"}}
+	g.PutMember("555", member)
+	g.PutMember("555", Member{MemberKey: MemberKey{Queue: "7000"}})
+	var got []string
+	g.Emit = func(f *fsmpb.Fact) { got = append(got, f.GetAgent().Device+" "+f.GetAgent().Member.State.String()) }
+	member.Activity = InUse
+	g.PutMember("555", member)
+	if want := []string{"7000 AGENT_BUSY", "7001 AGENT_BUSY"}; !slices.Equal(got, want) {
+		t.Errorf("reports %q, want %q", got, want)
+	}
+}
+
+func TestPhoneThatRegistersWaitsOutItsDelay(t *testing.T) {
+	g, _ := memberGraph()
+	g.Emit, g.Dialect.IsEndpoint = func(*fsmpb.Fact) {}, func(string) bool { return true }
+	g.Apply(time.Unix(100, 0), func() {
+		g.SetEndpoint("101", "101", false)
+		g.PutMember("101", Member{Availability: Availability{RestUntil: time.Unix(105, 0)}})
+		g.SetEndpoint("101", "101", true)
+	})
+	if _, reason := g.Agents["101"].State(); reason != missedCallReason {
+		t.Errorf("the reason is %q, want %q", reason, missedCallReason)
+	}
+}
+
+func TestUnreachableMemberCanOnlyEndItsPause(t *testing.T) {
+	g, _ := memberGraph()
+	for _, paused := range []bool{true, false} {
+		g.PutMember("101", Member{Paused: paused, Availability: Availability{Reach: fsmpb.Membership_UNREACHABLE}})
+		if blocked := g.MembersAt("101")[0].IsBlocked(); blocked == paused {
+			t.Errorf("paused %t: blocked %t", paused, blocked)
+		}
+	}
+}

@@ -25,6 +25,9 @@ func (g *Graph) SetEndpoint(endpoint, dialString string, registered bool) {
 	if g.Unregistered[endpoint] = !registered; registered {
 		delete(g.Unregistered, endpoint)
 	}
+	if g.Agents[device] != nil && g.FollowsQueues() {
+		g.reviewAgent(device) // see rests
+	}
 	if g.outOfService(device) != was && g.Wanted(device) {
 		g.Emit(g.ServiceFact(device))
 	}

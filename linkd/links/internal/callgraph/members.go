@@ -58,7 +58,11 @@ func (a *Agent) stateIn(queue string) fsmpb.AgentState {
 		return x.Queue == queue && !x.isSkipped() && x.condition.reach != fsmpb.Membership_UNREACHABLE
 	}
 	state, _ := a.State()
-	if state == fsmpb.AgentState_AGENT_READY && !slices.ContainsFunc(a.Members, takesCalls) {
+	switch {
+	case state != fsmpb.AgentState_AGENT_READY:
+	case slices.ContainsFunc(a.Members, func(x *Member) bool { return x.condition.activity == InUse }):
+		return fsmpb.AgentState_AGENT_BUSY // as a monitored agent is on any call
+	case !slices.ContainsFunc(a.Members, takesCalls):
 		return fsmpb.AgentState_AGENT_NOT_READY
 	}
 	return state
@@ -76,6 +80,8 @@ func (g *Graph) reportToQueues(device string, a *Agent) {
 			a.counted = append(a.counted, queueState{x.Queue, a.stateIn(x.Queue)})
 		}
 	}
+	slices.SortFunc(a.counted, func(x, y queueState) int { return cmp.Compare(x.queue, y.queue) }) // lists and events differ in their order
+	a.counted = slices.Compact(a.counted)
 	report := func(queue string, state fsmpb.AgentState) {
 		if dn := g.DN(queue); dn != "" {
 			g.reportAgent(&fsmpb.AgentEvent{Device: dn, Member: &fsmpb.QueueMember{Name: printable(device), State: state}})
