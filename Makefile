@@ -52,6 +52,10 @@ TESTS    ?= .
 COUNT    ?= 200
 TIME     ?= 1m
 
+# Random calls can change twice within a monitor's lag, which the guarantees exclude. So only the long
+# simulations draw late monitors; the fixed schedules keep theirs.
+PROMISED := SIM_WITHOUT=late-monitors
+
 # How many faults make simulate injects, and its first seed.
 FAULTS ?= 10000
 SEED   ?= 1
@@ -87,7 +91,7 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 test test-quick test-repeat test-programs: export GOGC = 300
 
 test: test-programs ## every test that fits into minutes; lint runs vet
-	go test -vet=off -timeout 20m $(call except,$(CLUSTERS))
+	$(PROMISED) go test -vet=off -timeout 20m $(call except,$(CLUSTERS))
 # Uncached: Go's test cache doesn't see the programs change.
 	$(PROGRAMS) go test -vet=off -p 1 -count 1 -timeout 20m $(CLUSTERS)
 
@@ -158,7 +162,7 @@ simulate-cuts: ## every combination of cuts, 20 times, with and without witness 
 	SIM_CUTS=1280 go test ./linkd/internal/testkit/sim -run TestEveryCut -count 1 -timeout 0 -v
 
 simulate-race: ## a short simulation under the race detector
-	SIM_FAULTS=80 SIM_CONTROL=0 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
+	$(PROMISED) SIM_FAULTS=80 SIM_CONTROL=0 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
 
 # The source of the last release.
 OLD := bin/release-$(RELEASE)
