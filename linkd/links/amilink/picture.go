@@ -36,6 +36,9 @@ func (p *picture) Take(m *ami.Message) {
 		if f := handlers[m.Event()]; f != nil {
 			p.tenantID = p.tenantID || m.Event() == "Newchannel" && m.Get("Tenantid") != ""
 			p.locate(p.known(m), m)
+			if mayStartRecord(m) {
+				p.present(p.known(m), m)
+			}
 			f(p, m)
 		}
 	})
@@ -47,9 +50,7 @@ func (p *picture) seen(m *ami.Message, prefix string) *callgraph.Channel {
 	switch prefix {
 	case "":
 		c := p.See(event.channel)
-		if event.presentation != "" {
-			p.Present(c, prohibited(event.presentation))
-		}
+		p.present(c, m)
 		return c
 	case "Dest":
 		return p.See(event.dest)

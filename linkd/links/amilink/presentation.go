@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -25,6 +26,22 @@ func presentationIn(m *ami.Message) string {
 		}
 	}
 	return ""
+}
+
+// present takes the presentation that an event shows for its channel, which may be nil.
+func (p *picture) present(c *callgraph.Channel, m *ami.Message) {
+	if value := p.summaryOf(m).presentation; value != "" {
+		p.Present(c, prohibited(value))
+	}
+}
+
+// mayStartRecord reports whether an event can report a caller although it is no sighting of its channel.
+func mayStartRecord(m *ami.Message) bool {
+	switch m.Event() {
+	case "HangupRequest", "SoftHangupRequest", "Hangup":
+		return true
+	}
+	return m.Event() == "VarSet" && m.Get("Variable") == voicemailVariable
 }
 
 func prohibited(presentation string) bool { return strings.HasPrefix(presentation, "prohib") }
@@ -65,7 +82,7 @@ func (s *server) readPresentation(m *ami.Message, links []*Conn) *presentation {
 	}
 	p := s.readVariable(m, presentationVariable)
 	p.links, p.shown = links, shown
-	if m.Event() == "Newstate" && links[0].names.RecordsOnlyShown() { // a route may answer first, and reset it before the reading
+	if !shown && links[0].names.RecordsOnlyShown() { // a route may answer first, and reset it before the reading
 		p.saved = s.readVariable(m, savedPresentationVariable)
 	}
 	return p

@@ -169,3 +169,12 @@ func TestReturnToTheSameQueueMayPrecedeItsTransfer(t *testing.T) {
 	})
 	followingScene(t, scope{}).play(events).expectRecords(name, strings.ReplaceAll(flows[name], "7000", "7001"))
 }
+
+func TestDialplanWithholdsACallerThatItRejects(t *testing.T) {
+	events := recordFlow(t, "missing-mailbox")
+	events = slices.Concat(events[:1], events[indexOf(t, events, "SoftHangupRequest", ""):])
+	for _, m := range events[1:] {
+		m.Headers = slices.Insert(m.Headers, 1, ami.Header{Key: "ChanVariable", Value: presentationVariable + "=prohib"})
+	}
+	followingScene(t, scope{}).play(events).expectRecords("never answered", "inbound >5559500 no_answer withheld")
+}

@@ -103,12 +103,19 @@ func (g *Graph) startTentatively(c *Call) {
 	}
 }
 
+// maxTentativeMS exceeds the time for which carriers leave a call unanswered. A greater age means that the
+// PBX's clock was set forward.
+const maxTentativeMS = 5 * 60_000
+
 // begin starts the record of a tentative call. c may be nil.
 func (g *Graph) begin(c *Call) {
 	if c == nil || !c.tentative {
 		return
 	}
 	age := g.Now.UnixMilli() - c.sinceMS
+	if age > maxTentativeMS && g.RecordsOnlyShown() {
+		age = 0
+	}
 	c.tentative, c.sinceMS = false, 0
 	g.changed.call(c)
 	if c.Part(c.Calling) != nil && g.followFromStart(c) {

@@ -29,5 +29,5 @@ func (g *Graph) mayWithhold(c *Channel) bool {
 	if !c.InCall() || c.IsWire() || c.WasDialled() {
 		return false
 	}
-	return (c.Phase == PhaseCalling || c.Phase == PhaseUp) && g.RecordsOnlyShown()
+	return (c.IsCaller() || c.Phase == PhaseCalling || c.Phase == PhaseUp) && g.RecordsOnlyShown()
 }

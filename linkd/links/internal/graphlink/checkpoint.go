@@ -44,17 +44,17 @@ type checkpoint[E, L any] struct {
 // origin is all that a connection has received.
 type origin[E, L any] struct {
 	lists    L
-	span     int         // the number of events before the fence of the lists
-	events   []E         // starting with the span of the lists
-	occurred []time.Time // of each event
-	withheld map[string]bool
+	span     int          // the number of events before the fence of the lists
+	events   []E          // starting with the span of the lists
+	occurred []time.Time  // of each event
+	withheld map[int]bool // by the index of an event: its channel was withheld after it
 
 	mu    sync.Mutex     // for Overlapped, which reads index out of turn
 	index map[string]int // by event ID
 }
 
 func (c *Conn[E, L, P]) newOrigin(l L, span []E) *origin[E, L] {
-	o := &origin[E, L]{lists: l, span: len(span), index: make(map[string]int), withheld: make(map[string]bool)}
+	o := &origin[E, L]{lists: l, span: len(span), index: make(map[string]int), withheld: make(map[int]bool)}
 	for _, m := range span {
 		o.add(m, c.pbx.EventID(m), time.Now())
 	}
@@ -86,7 +86,7 @@ func (c *Conn[E, L, P]) Follow(m E) time.Time {
 		return at
 	}
 	if x := c.graph().Channels[c.pbx.ChannelID(m)]; x != nil && x.IsWithheld() {
-		o.withheld[x.ID] = true
+		o.withheld[len(o.events)] = true
 	}
 	o.add(m, c.pbx.EventID(m), at)
 	if len(o.events) > MaxOrigin {
@@ -165,7 +165,7 @@ func (c *Conn[E, L, P]) applyCheckpoint(notes map[string]string) {
 	c.use(p)
 	c.kept.restart(exact)
 	for i, m := range o.events[span:] {
-		if x := g.Channels[c.pbx.ChannelID(m)]; x != nil && o.withheld[x.ID] {
+		if x := g.Channels[c.pbx.ChannelID(m)]; x != nil && o.withheld[span+i] {
 			x.SetWithheld(true)
 		}
 		facts := c.FactsOf(m)
