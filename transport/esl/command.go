@@ -30,7 +30,7 @@ var (
 	isDigits = regexp.MustCompile(`^[0-9*#A-Dw]{1,128}$`).MatchString
 	isName   = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+._@-]{0,254}$`).MatchString
 	isID     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9+._@:=-]{0,254}$`).MatchString
-	isList   = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+._@,-]{0,254}$`).MatchString
+	isList   = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+._@,: -]{0,254}$`).MatchString
 )
 
 // Number is a number to dial: digits, *, # and +.
@@ -94,9 +94,10 @@ func (v *Variables) Set(name string, value Word) {
 	}
 }
 
-// Copy adds a variable with a value from the server, such as a list with commas. It omits any other value.
+// Copy adds a variable with a value from the server, such as a list with commas, colons or spaces. It omits
+// any other value.
 func (v *Variables) Copy(name, value string) {
-	if isList(value) {
+	if isList(value) && !strings.Contains(value, ":_:") {
 		v.Set(name, Word{value, true})
 	}
 }

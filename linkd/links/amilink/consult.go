@@ -40,7 +40,7 @@ func (r *request) consult() error {
 	}); err != nil {
 		return err
 	}
-	check := transferCheck{channel: c.ID, device: r.First.Device, context: r.own.Context, exten: exten}
+	check := transferCheck{channel: c.ID, device: r.names.Resolve(r.First.Device), context: r.own.Context, exten: exten}
 	if err := check.run(r.get); err != nil {
 		return err
 	}

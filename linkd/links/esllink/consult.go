@@ -223,7 +223,9 @@ func (r *request) transfer() error {
 		if err != nil {
 			return err
 		}
-		return r.until(func(p *picture) bool { return r.Joined(p.Graph, t.active, t.held) }, append(commands, more...)...)
+		return r.until(func(p *picture) bool {
+			return !p.Channels[t.heldLine.ID].InCall() && r.Joined(p.Graph, t.active, t.held)
+		}, append(commands, more...)...)
 	}
 	return r.untilJoined(t, commands...)
 }

@@ -78,11 +78,13 @@ func (k consultation) alternate(peer, waiting leg) batch {
 
 // hold plays music to the phone's peer. The phone runs an inline, and resumes the call if that ends.
 func (k consultation) hold(peer leg, next inline) batch {
+	// A slow CDR can delay the peer's hook until the phone's next consultation.
+	isCurrent := esl.Phrase("${uuid_getvar(%s "+consultsBy+")} == %s", k.phone.id, k.target.id)
 	return batch{
 		k.phone.set(esl.Phrase(holds+"=%s;"+survivesSetUp+"=true;"+endsWithPeer+";"+freshTransfers, peer.id)),
 		k.phone.runAfterBridge(next.then(k.resume(peer)...)),
 		peer.set(esl.Phrase(survivesSetUp + ";" + freshTransfers)),
-		peer.onHangup(afterMoves(k.release())),
+		peer.onHangup(afterMoves(k.release().onlyIf(isCurrent))),
 		peer.run(inline{
 			batch{peer.hangUpWithout(k.phone)}.application(), // the phone has hung up just before the request
 			esl.Phrase("endless_playback:${hold_music}"),
@@ -156,7 +158,10 @@ func (k consultation) confer(room esl.Word, peer, waiting leg) batch {
 			members[i].onHangup(afterMoves(k.connect(a, b)).then(a.hangUpWithout(b), b.hangUpWithout(a))),
 		)
 	}
-	return steps.then(k.phone.runAfterBridge(enter), waiting.run(enter), peer.run(enter))
+	// If the room fails, the target hangs up, and its hook bridges the others.
+	stay := enter.then(esl.Phrase("sleep:3000"))
+	inlines := map[leg]inline{k.caller: stay, k.target: enter}
+	return steps.then(k.phone.runAfterBridge(stay), waiting.run(inlines[waiting]), peer.run(inlines[peer]))
 }
 
 // joinLines bridges the peers of two channels of one phone. The target's channel makes the bridge, after

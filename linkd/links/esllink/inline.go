@@ -26,10 +26,14 @@ func joinWords(separator esl.Word, words []esl.Word) esl.Word {
 func (b batch) text() esl.Word { return joinWords(esl.Phrase(""), b) }
 
 // command has a phone's channel run the batch. It does nothing if one of the others has ended, which the
-// picture may not show yet. Each expansion removes one Literal.
+// picture may not show yet.
 func (b batch) command(phone, one, other leg) esl.Command {
-	return esl.Evaluate(phone.id, esl.Phrase("${expand(${cond(${uuid_exists(%s)}${uuid_exists(%s)} == truetrue ? eval : none)} %s)}",
-		one.id, other.id, esl.Literal(esl.Literal(b.text()))))
+	return esl.Evaluate(phone.id, b.onlyIf(esl.Phrase("${uuid_exists(%s)}${uuid_exists(%s)} == truetrue", one.id, other.id)).text())
+}
+
+// onlyIf makes the batch depend on a comparison. Each expansion removes one Literal.
+func (b batch) onlyIf(comparison esl.Word) batch {
+	return batch{esl.Phrase("${expand(${cond(%s ? eval : none)} %s)}", comparison, esl.Literal(esl.Literal(b.text())))}
 }
 
 // application runs the batch as a step of an inline.

@@ -86,12 +86,12 @@ func TestJoinIsRefusedIfAPartyHangsUpFirst(t *testing.T) {
 func TestOnlyTheLoopbackGetsThePhonesRights(t *testing.T) {
 	for _, service := range []fsmpb.Service{fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_CONSULTATION_CALL} {
 		atMark(t, "inbound-hold", "talking", func(d *desk) {
-			d.answers["user_data 101@acme.test var toll_allow"] = "local,abroad"
-			d.answers["user_data 101@acme.test var accountcode"] = "sales"
+			d.answers["user_data 101@acme.test var toll_allow"] = "local:abroad"
+			d.answers["user_data 101@acme.test var accountcode"] = "Sales Team"
 			sent := unfold(d.start(d.order("101", &fsmpb.Request{Service: service, Destination: "0044"})), "")
 			_, dial, _ := strings.Cut(sent, "bridge:{")
 			dial, _, _ = strings.Cut(dial, "}loopback/0044/acme.test/XML")
-			for _, want := range []string{"toll_allow=local,abroad", "accountcode=sales", "=multiunset toll_allow;", "=unbind_meta_app"} {
+			for _, want := range []string{"toll_allow=local:abroad", "accountcode=Sales Team", "=multiunset toll_allow;", "=unbind_meta_app"} {
 				if !strings.Contains(dial, want) || strings.Count(sent, want) != 1 {
 					t.Errorf("%s: want %q once, in the dial string:\n%s", service, want, sent)
 				}

@@ -19,6 +19,9 @@ type extension struct{ number, context esl.Word }
 func (r *request) extensionOf(device string) extension {
 	number := esl.Number(device)
 	if !number.Valid() {
+		number = esl.Name(device)
+	}
+	if !number.Valid() {
 		number = esl.Data(device)
 	}
 	return extension{number, esl.Name(r.own.Context)}
@@ -27,10 +30,15 @@ func (r *request) extensionOf(device string) extension {
 // recall sends a channel back to the extension, as an ordinary call. The pause lets the phone there finish
 // its hang-up.
 func (x extension) recall() inline {
+	return returnBy(esl.Phrase("transfer:%s XML %s", x.number, x.context))
+}
+
+// returnBy undoes the options of a failed dial, and runs an application.
+func returnBy(application esl.Word) inline {
 	return inline{
-		esl.Phrase("multiunset:continue_on_fail call_timeout " + survivesSetUp),
+		esl.Phrase("multiunset:continue_on_fail call_timeout loopback_no_pre_answer " + survivesSetUp),
 		esl.Phrase("sleep:500"),
-		esl.Phrase("transfer:%s XML %s", x.number, x.context),
+		application,
 	}
 }
 
@@ -82,6 +90,7 @@ func (r *request) dial(to esl.Word, granted map[string]string, v *esl.Variables)
 	v.Set("execute_on_post_originate_account", esl.Phrase("unset execute_on_answer_account"))
 	v.Set("execute_on_pre_bridge_digits", esl.Phrase("clear_digit_action all")) // only the calling side's
 	if r.tenant.names.DN(r.Request.Destination) == "" {                         // a DN keeps its own keys
+		v.Set("execute_on_pre_bridge_peer", esl.Phrase("clear_digit_action all,peer"))
 		v.Set("execute_on_pre_bridge_keys", esl.Phrase("unbind_meta_app"))
 	}
 	return d
@@ -102,7 +111,7 @@ const redirects = "holdline_redirects"
 // redirection sends a caller from a device to a destination.
 type redirection struct {
 	caller string // the ID of its channel
-	device string
+	back   inline // returns it to the device
 	phone  string // the ID of the device's channel; empty for a queue
 	user   string // of that channel
 	data   *esl.Variables
@@ -111,7 +120,11 @@ type redirection struct {
 
 // newRedirection must be called in turn. from is the device's channel, or the caller's if it has none.
 func (r *request) newRedirection(caller, from *callgraph.Channel) redirection {
-	d := redirection{caller: caller.ID, device: r.Picture.Resolve(r.First.Device), before: r.setData(caller.Call), data: r.loopbackData(caller.Call)}
+	device := r.Picture.Resolve(r.First.Device)
+	d := redirection{caller: caller.ID, back: r.extensionOf(device).recall(), before: r.setData(caller.Call), data: r.loopbackData(caller.Call)}
+	if caller.Queue == device && !callgraph.IsNumber(device) { // its name need not be an extension
+		d.back = returnBy(esl.Phrase("callcenter:${cc_queue}"))
+	}
 	if from != caller && from.IsPhone() {
 		d.phone, d.user = from.ID, from.Endpoint
 	}
@@ -152,7 +165,7 @@ func (r *request) redirect(d redirection, to esl.Word) ([]esl.Command, error) {
 	d.data.Set(redirects, esl.ID(d.caller))
 	// The destination's own timeout applies.
 	steps := unbindKeys().then(esl.Phrase("multiset:hangup_after_bridge=true loopback_no_pre_answer=true call_timeout=3600"))
-	steps = steps.then(r.dial(to, granted, d.data).inline()...).then(r.extensionOf(d.device).recall()...)
+	steps = steps.then(r.dial(to, granted, d.data).inline()...).then(d.back...)
 	return append(d.before, esl.API("uuid_transfer %s '%s' inline", esl.ID(d.caller), steps.text())), nil
 }
 
