@@ -55,6 +55,8 @@ type domain struct {
 	recovery  recovery
 	cue       *pendingCue // the switch's mutex guards it
 	faults    int         // of the client, at the last check
+	// lostLinks is expectation.lostServers of the last episode.
+	lostLinks atomic.Pointer[[]string]
 	// standbys had all monitors at the start of the episode, on nodes that it neither harms nor drains.
 	standbys []standby
 

@@ -44,6 +44,7 @@ func (w *world) episode(e Episode) {
 		want.targets = append(want.targets, target(f.Node).ip)
 	}
 	want.lostServers = w.lostServers(e, target)
+	w.lostLinks.Store(&want.lostServers)
 	defer w.watchSparedServers(want)()
 	for _, d := range w.domains {
 		d.standbys = d.healthyStandbys(e, target)

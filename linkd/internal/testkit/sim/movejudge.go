@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
 	"github.com/holdline/holdline/transport/switchsim/xmltree"
@@ -15,7 +16,6 @@ import (
 // moveJudge is the judge for switches without CSTA, whose events do not map one to one to CSTA's.
 // The client must receive the moves that every protocol reports: a station rings, answers, holds
 // and retrieves. The T-Server checks the order of all events, and the control node their content.
-// It is also a face of the switch.
 type moveJudge struct {
 	d *domain
 
@@ -37,13 +37,23 @@ func (j *moveJudge) Close()                         {}
 func (j *moveJudge) Restarted()                     {}
 func (j *moveJudge) Cause(host.Fault) (bool, error) { return false, nil }
 
-func (j *moveJudge) Hear(events []*model.Event) {
+// moveListener is the judge as a face of one server.
+type moveListener struct {
+	*moveJudge
+	server *switchsim.Switch
+}
+
+// Hear notes the moves. Those of a lost server do not count as sent, because no failover can deliver them.
+func (j moveListener) Hear(events []*model.Event) {
+	lost := j.d.isLost(j.server)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, e := range events {
 		if moveSubjects[string(e.Kind)] != "" && slices.Contains(j.d.devices[:agents], e.Device) {
 			j.moves[e.Device] = append(j.moves[e.Device], string(e.Kind))
-			j.sent++
+			if !lost {
+				j.sent++
+			}
 		}
 	}
 }

@@ -168,7 +168,7 @@ func (d *domain) setUpEmulated(o switchsim.Options, settings string) (err error)
 	if d.judge == nil { // servers share one
 		d.judge = newMoveJudge(d)
 	}
-	d.pbx.Add(d.judge.(*moveJudge))
+	d.pbx.Add(moveListener{d.judge.(*moveJudge), d.pbx})
 	return nil
 }
 

@@ -96,6 +96,11 @@ func (w *world) lostServers(e Episode, target func(node int) *machine) (links []
 	return links
 }
 
+func (d *domain) isLost(s *switchsim.Switch) bool {
+	links := d.lostLinks.Load()
+	return links != nil && slices.Contains(*links, d.linkName(slices.Index(d.servers, s)))
+}
+
 // watchSparedServers fails the run if the loss of one server causes a gap on the other, until stop is called.
 func (w *world) watchSparedServers(want *expectation) (stop func()) {
 	ctx, stop := context.WithCancel(context.Background())
