@@ -22,6 +22,16 @@ func (p *picture) agentChosen(caller, c *callgraph.Channel, e esl.Event) {
 	}
 }
 
+// ringsInVain reports whether a queue rings a channel for a caller who has hung up. An answer then connects
+// nobody, and the queue clears the channel.
+func (p *picture) ringsInVain(c *callgraph.Channel, e esl.Event) bool {
+	caller := e[variable+"cc_member_session_uuid"]
+	if caller == "" || !p.RecordsOnlyShown() {
+		return false
+	}
+	return c.Phase == callgraph.PhaseRinging && !c.Dialler.InCall() && p.HasEnded(caller)
+}
+
 // connectQueued precedes the bridge of two channels, of which one may wait in a queue.
 func (p *picture) connectQueued(a, b *callgraph.Channel) {
 	if a.Queue == "" {

@@ -129,7 +129,7 @@ func (p *picture) see(e esl.Event) *callgraph.Channel {
 			}
 		}
 	}
-	if isAnswered(e) && c.Phase != callgraph.PhaseUp {
+	if isAnswered(e) && c.Phase != callgraph.PhaseUp && !p.ringsInVain(c, e) {
 		p.answer(c, e)
 	}
 	return c

@@ -151,6 +151,18 @@ func TestCallerWhoLeavesWhileTheBridgeIsSetUpHasAbandoned(t *testing.T) {
 	}
 }
 
+func TestAgentWhoAnswersAfterTheVisitHasNotAnsweredTheCall(t *testing.T) {
+	events := parseEvents(load(t, "records/caller-leaves-during-the-announcement"))
+	events = slices.DeleteFunc(events, func(e esl.Event) bool { return strings.HasPrefix(e["CC-Action"], "bridge-agent") })
+	answer := slices.IndexFunc(events, func(e esl.Event) bool { return e.Name() == "CHANNEL_ANSWER" && e["Call-Direction"] == "outbound" })
+	end := slices.IndexFunc(events, func(e esl.Event) bool { return e["CC-Action"] == "member-queue-end" })
+	events = slices.Concat(events[:answer], events[end:end+1], events[answer:end], events[end+1:])
+	const want = "5559001 abandoned [600 101] by= hangup=5559001 (abandoned)"
+	if got := recordsOf(t, events); got != want {
+		t.Errorf("got %s\nwant %s", got, want)
+	}
+}
+
 func TestMailboxScriptReachesThePictureFromLevel14(t *testing.T) {
 	events := parseEvents(load(t, "records/mailbox-directly"))
 	script := events[slices.IndexFunc(events, func(e esl.Event) bool { return e["Application"] == "lua" })]
