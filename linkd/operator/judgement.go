@@ -327,7 +327,7 @@ func (j *judgement) switches() {
 		case "initializing", "enabled", "messagesLost", "overloadImminent", "overloadReached", "overloadRelieved":
 			j.say("", SwitchImpaired.Finding(Degraded, s.Name, "linkctl links", "switch %s is %s%s", s.Name, status, because(s.Reason)))
 		default:
-			j.say("", SwitchOutOfService.Finding(Unhealthy, s.Name, j.backToLinks(s.Name), "switch %s is out of service (%s)%s", s.Name, status, because(s.Reason)))
+			j.say("", SwitchOutOfService.Finding(Unhealthy, s.Name, j.backToLinks(s.Name), "switch %s is out of service (system status: %s)%s", s.Name, status, because(s.Reason)))
 		}
 		if i := slices.IndexFunc(j.Links, func(l *apipb.LinkInfo) bool { return l.Switch == s.Name && leadsElsewhere(l) }); i >= 0 {
 			j.say("", ServersDiffer.Finding(Degraded, s.Name, "if the servers are one PBX, set separate_servers = true (docs/guides/redundant-pbx.md); otherwise configure each as its own switch",

@@ -155,7 +155,7 @@ func TestJudgement(t *testing.T) {
 		"the switch is disabled": {func(r *apipb.StatusResponse) {
 			r.Switches[0].Status, r.Switches[0].Reason = "disabled", "all links are down"
 		}, "unhealthy",
-			[]string{"switch_out_of_service pbx: switch pbx is out of service (disabled): all links are down"}},
+			[]string{"switch_out_of_service pbx: switch pbx is out of service (system status: disabled): all links are down"}},
 		"a link is silent": {func(r *apipb.StatusResponse) { r.Links[0].SilentMs = 12_345 }, "degraded",
 			[]string{"link_silent a: link a of switch pbx on n1 is silent: no response for 12.3s"}},
 		"a link is down on one node": {func(r *apipb.StatusResponse) {
@@ -173,9 +173,9 @@ func TestJudgement(t *testing.T) {
 		"the only link that there is":   {func(r *apipb.StatusResponse) { r.Links = r.Links[:2] }, "ok", nil},
 		"all links are disabled": {func(r *apipb.StatusResponse) {
 			r.Switches[0].Status, r.Links = "disabled", r.Links[4:]
-		}, "unhealthy", []string{"switch_out_of_service pbx: switch pbx is out of service (disabled) (linkctl links enable c)"}},
+		}, "unhealthy", []string{"switch_out_of_service pbx: switch pbx is out of service (system status: disabled) (linkctl links enable c)"}},
 		"the worst of several": {func(r *apipb.StatusResponse) { r.Switches[0].Status = "disabled"; lost(r, 2) }, "unhealthy",
-			[]string{"switch_out_of_service pbx: switch pbx is out of service (disabled)", "node_unreachable n3: n3 is unreachable: connection refused"}},
+			[]string{"switch_out_of_service pbx: switch pbx is out of service (system status: disabled)", "node_unreachable n3: n3 is unreachable: connection refused"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := well()
