@@ -30,7 +30,7 @@ var (
 	isDigits = regexp.MustCompile(`^[0-9*#A-Dw]{1,128}$`).MatchString
 	isName   = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+._@-]{0,254}$`).MatchString
 	isID     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9+._@:=-]{0,254}$`).MatchString
-	isList   = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+._@,: -]{0,254}$`).MatchString
+	isList   = regexp.MustCompile(`^[\pL0-9+][\pL0-9+._@,:/#*& -]{0,254}$`).MatchString
 )
 
 // Number is a number to dial: digits, *, # and +.
@@ -97,10 +97,13 @@ func (v *Variables) Set(name string, value Word) {
 // Copy adds a variable with a value from the server, such as a list with commas, colons or spaces. It omits
 // any other value.
 func (v *Variables) Copy(name, value string) {
-	if isList(value) && !strings.Contains(value, ":_:") {
+	if CanCopy(value) {
 		v.Set(name, Word{value, true})
 	}
 }
+
+// CanCopy reports whether [Variables.Copy] adds a value.
+func CanCopy(value string) bool { return isList(value) && !strings.Contains(value, ":_:") }
 
 // Word returns the variables in braces.
 func (v *Variables) Word() Word {

@@ -12,9 +12,9 @@ import (
 // Row is a row of a list, by the names of its columns.
 type Row map[string]string
 
-// table reads a heading and rows whose columns are separated by |. It skips a row with another number
+// Table reads a heading and rows whose columns are separated by |. It skips a row with another number
 // of columns, because values are not escaped.
-func table(text string) (rows []Row) {
+func Table(text string) (rows []Row) {
 	var columns []string
 	for line := range strings.Lines(text) {
 		switch values := cells(line, columns); {
@@ -159,7 +159,7 @@ func (c *Client) CallCenter(ctx context.Context) (CallCenter, error) {
 	if err != nil {
 		return CallCenter{}, err
 	}
-	return CallCenter{Missing: r[0].Err != nil, Queues: table(r[0].Text), Agents: table(r[1].Text), Tiers: table(r[2].Text)}, nil
+	return CallCenter{Missing: r[0].Err != nil, Queues: Table(r[0].Text), Agents: Table(r[1].Text), Tiers: Table(r[2].Text)}, nil
 }
 
 // Users returns the users of all domains. A directory that a script serves, as on FusionPBX, may list none.
@@ -168,7 +168,7 @@ func (c *Client) Users(ctx context.Context) ([]Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	return table(r[0].Text), nil
+	return Table(r[0].Text), nil
 }
 
 var (

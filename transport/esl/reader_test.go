@@ -66,7 +66,7 @@ func FuzzReader(f *testing.F) {
 					t.Fatalf("header %q: %q", name, value)
 				}
 			}
-			table(string(m.body))
+			Table(string(m.body))
 			Contact(string(m.body))
 			Unroutable(string(m.body), "101")
 		}

@@ -9,12 +9,6 @@ import (
 // The application att_xfer is the consultation of a phone's feature code, and that of release 0.13. It cannot
 // alternate, and drops the held party if the phone hangs up before the answer.
 
-// needsAttXfer reports whether a dump's phone cannot leave its bridge to consult. Either nodes of release 0.13
-// must follow the call, or mod_callcenter would send the next caller to an agent who stays on the line.
-func (r *request) needsAttXfer(phone esl.Event) bool {
-	return !r.tenant.names.SteersBridges() || phone[variable+"cc_agent_type"] == "uuid-standby"
-}
-
 // attXferCommand calls through a loopback into the tenant's dialplan, because att_xfer takes a dial string. The
 // loopback must stay: if it left, FreeSWITCH would end the consultation.
 func attXferCommand(phone *callgraph.Channel, d loopbackDial) (esl.Command, error) {

@@ -10,7 +10,7 @@ import (
 )
 
 var dumpHeaders = esl.NewHeaders(append(variables(rights...), variable+"bridge_uuid", variable+"signal_bridge_to",
-	variable+"cc_agent_type", variable+"soft_holding_uuid", "Call-Direction", bridgedAt)...)
+	variable+"cc_agent", variable+"cc_agent_type", variable+"cc_queue", variable+"soft_holding_uuid", channelID, "Call-Direction", bridgedAt)...)
 
 // dump returns the headers of a channel that requests need; none if it has ended.
 func (r *request) dump(id string) (esl.Event, error) {

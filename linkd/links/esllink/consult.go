@@ -81,13 +81,17 @@ func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump 
 		return esl.Command{}, err
 	}
 	dial := r.dial(to, granted, v)
-	if r.needsAttXfer(dump) {
+	if !r.tenant.names.SteersBridges() { // nodes of release 0.13 must follow the call
 		return attXferCommand(phone, dial)
 	}
-	if phone.IsHeld() {
-		return k.beginFromHold(dial).command(k.phone, k.caller, k.caller), nil
+	reserve, err := r.reserveStandby(dump)
+	if err != nil {
+		return esl.Command{}, err
 	}
-	return k.begin(nil, dial).command(k.phone, k.caller, k.caller), nil
+	if phone.IsHeld() {
+		return reserve.then(k.beginFromHold(dial)...).command(k.phone, k.caller, k.caller), nil
+	}
+	return reserve.then(k.begin(nil, dial)...).command(k.phone, k.caller, k.caller), nil
 }
 
 // twoCalls are the calls of a request, and the channels next to their phone. They are for use in turn.
@@ -98,6 +102,7 @@ type twoCalls struct {
 	peer         *callgraph.Channel // of phone; nil until the answer
 	next         *callgraph.Channel // see nextTo
 	waiting      *callgraph.Channel // the held channel
+	dump         esl.Event          // of phone; set by planTwoCalls
 }
 
 func (r *request) twoCalls(p *picture) (twoCalls, error) {
@@ -143,6 +148,7 @@ func (r *request) planTwoCalls(plan func(t twoCalls, attXfer bool) error) (t two
 	}
 	r.InTurn(func() {
 		t, err = r.twoCalls(r.Picture) // a party may have left meanwhile
+		t.dump = dump
 		if err == nil {
 			err = plan(t, t.heldLine == nil && dump[variable+"soft_holding_uuid"] != "")
 		}
@@ -235,31 +241,38 @@ func (r *request) conference() error {
 	if err != nil {
 		return err
 	}
-	var command esl.Command
+	var k consultation
+	var steps batch // nil for att_xfer
 	t, err := r.planTwoCalls(func(t twoCalls, attXfer bool) error {
 		switch {
 		case t.peer == nil || t.phone.IsHeld():
 			return graphlink.ErrWrongState
 		case attXfer:
-			command = attXferConference(t.phone)
 			return nil
 		case strings.TrimSpace(hasRooms) == "false":
 			r.o.Logger.Warn("conference refused: FreeSWITCH has not loaded mod_conference; add it to modules.conf.xml", "link", r.o.Name, "intent", r.Intent)
 			return graphlink.ErrNotSupported
 		}
-		k, room := r.consultationOf(t), roomName(t.phone, t.peer, t.waiting)
-		steps := k.confer(room, legOf(t.peer.ID), legOf(t.waiting.ID))
+		k = r.consultationOf(t)
+		room := roomName(t.phone, t.peer, t.waiting)
+		steps = k.confer(room, legOf(t.peer.ID), legOf(t.waiting.ID))
 		if t.heldLine != nil {
 			line := legOf(t.heldLine.ID)
 			steps = batch{line.set(esl.Phrase(confers+"=%s", room))}.then(steps...).then(line.hangUp())
 		}
-		command = k.command(steps)
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	return r.untilJoined(t, command)
+	if steps == nil {
+		return r.untilJoined(t, attXferConference(t.phone))
+	}
+	reserve, err := r.reserveStandby(t.dump)
+	if err != nil {
+		return err
+	}
+	return r.untilJoined(t, k.command(reserve.then(steps...)))
 }
 
 // untilJoined settles the request when one of its calls is gone. It is refused if that call has ended instead.

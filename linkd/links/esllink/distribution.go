@@ -65,7 +65,7 @@ func (p *picture) connectOvertaken(c *callgraph.Channel, e esl.Event) {
 
 // noteLine recognises the channel of an agent that stays on the line.
 func (p *picture) noteLine(c *callgraph.Channel, e esl.Event) {
-	if e[variable+"cc_agent_type"] == "uuid-standby" {
+	if isStandby(e) {
 		p.KeepLine(c)
 	}
 }

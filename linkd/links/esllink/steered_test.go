@@ -87,14 +87,26 @@ func TestOnlyTheLoopbackGetsThePhonesRights(t *testing.T) {
 	for _, service := range []fsmpb.Service{fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_CONSULTATION_CALL} {
 		atMark(t, "inbound-hold", "talking", func(d *desk) {
 			d.answers["user_data 101@acme.test var toll_allow"] = "local:abroad"
-			d.answers["user_data 101@acme.test var accountcode"] = "Sales Team"
+			d.answers["user_data 101@acme.test var accountcode"] = "Büro R&D/2"
 			sent := unfold(d.start(d.order("101", &fsmpb.Request{Service: service, Destination: "0044"})), "")
 			_, dial, _ := strings.Cut(sent, "bridge:{")
 			dial, _, _ = strings.Cut(dial, "}loopback/0044/acme.test/XML")
-			for _, want := range []string{"toll_allow=local:abroad", "accountcode=Sales Team", "=multiunset toll_allow;", "=unbind_meta_app"} {
+			for _, want := range []string{"toll_allow=local:abroad", "accountcode=Büro R&D/2", "=multiunset toll_allow;", "=unbind_meta_app"} {
 				if !strings.Contains(dial, want) || strings.Count(sent, want) != 1 {
 					t.Errorf("%s: want %q once, in the dial string:\n%s", service, want, sent)
 				}
+			}
+		})
+	}
+}
+
+func TestRequestIsRefusedIfARightCannotBeCopied(t *testing.T) {
+	for name, service := range map[string]fsmpb.Service{"toll_allow": fsmpb.Service_SINGLE_STEP_TRANSFER, "accountcode": fsmpb.Service_CONSULTATION_CALL} {
+		atMark(t, "inbound-hold", "talking", func(d *desk) {
+			d.answers["user_data 101@acme.test var "+name] = "a|b"
+			sent := d.start(d.order("101", &fsmpb.Request{Service: service, Destination: "0044"}))
+			if sent != "" || d.outcome().GetValue() != "serviceNotSupported" {
+				t.Errorf("%s: sent %q, outcome %v", name, sent, d.outcome())
 			}
 		})
 	}

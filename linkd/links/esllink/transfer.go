@@ -33,6 +33,9 @@ func (x extension) recall() inline {
 	return returnBy(esl.Phrase("transfer:%s XML %s", x.number, x.context))
 }
 
+// requeue sends a channel back to its last queue.
+func requeue() inline { return returnBy(esl.Phrase("callcenter:${cc_queue}")) }
+
 // returnBy undoes the options of a failed dial, and runs an application.
 func returnBy(application esl.Word) inline {
 	return inline{
@@ -63,7 +66,22 @@ func (r *request) rightsOf(dump esl.Event, user string) (map[string]string, erro
 		}
 		values[name] = cmp.Or(strings.TrimSpace(listed), values[name])
 	}
-	return values, nil
+	return values, r.checkRights(values)
+}
+
+// checkRights refuses a call that would be restricted or billed wrongly, because its dial string lacks a value.
+func (r *request) checkRights(values map[string]string) error {
+	if !r.tenant.names.SteersBridges() {
+		return nil
+	}
+	for _, name := range []string{"toll_allow", "accountcode"} {
+		if values[name] != "" && !esl.CanCopy(values[name]) {
+			r.o.Logger.Warn("request refused: a dial string cannot carry the variable; begin it with a letter or digit, and use no punctuation but +._@,:/#*&-",
+				"link", r.o.Name, "intent", r.Intent, "variable", name)
+			return graphlink.ErrNotSupported
+		}
+	}
+	return nil
 }
 
 // loopbackDial is a call into the dialplan. Both halves of the loopback receive its variables.
@@ -123,7 +141,7 @@ func (r *request) newRedirection(caller, from *callgraph.Channel) redirection {
 	device := r.Picture.Resolve(r.First.Device)
 	d := redirection{caller: caller.ID, back: r.extensionOf(device).recall(), before: r.setData(caller.Call), data: r.loopbackData(caller.Call)}
 	if caller.Queue == device && !callgraph.IsNumber(device) { // its name need not be an extension
-		d.back = returnBy(esl.Phrase("callcenter:${cc_queue}"))
+		d.back = requeue()
 	}
 	if from != caller && from.IsPhone() {
 		d.phone, d.user = from.ID, from.Endpoint
@@ -161,10 +179,16 @@ func (r *request) redirect(d redirection, to esl.Word) ([]esl.Command, error) {
 	if err != nil {
 		return nil, err
 	}
+	steps := unbindKeys()
+	if isStandby(owner) && caller[variable+"cc_queue"] != "" {
+		// The agent stays on the line: its phone is busy, and a resync would take the two as still bridged.
+		steps = steps.then(esl.Phrase("unset:bridge_uuid"))
+		d.back = requeue()
+	}
 	granted[outboundNumber] = caller[variable+outboundNumber] // the target sees the caller
 	d.data.Set(redirects, esl.ID(d.caller))
 	// The destination's own timeout applies.
-	steps := unbindKeys().then(esl.Phrase("multiset:hangup_after_bridge=true loopback_no_pre_answer=true call_timeout=3600"))
+	steps = steps.then(esl.Phrase("multiset:hangup_after_bridge=true loopback_no_pre_answer=true call_timeout=3600"))
 	steps = steps.then(r.dial(to, granted, d.data).inline()...).then(d.back...)
 	return append(d.before, esl.API("uuid_transfer %s '%s' inline", esl.ID(d.caller), steps.text())), nil
 }
