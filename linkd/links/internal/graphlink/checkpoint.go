@@ -75,8 +75,11 @@ func (o *origin[E, L]) has(event string) bool {
 	return ok
 }
 
-// Follow notes an event that the picture has taken, and returns when it occurred.
-func (c *Conn[E, L, P]) Follow(m E) time.Time {
+// Follow notes an event that the picture has taken.
+func (c *Conn[E, L, P]) Follow(m E) { c.follow(m) }
+
+// follow is Follow, and returns when the event occurred.
+func (c *Conn[E, L, P]) follow(m E) time.Time {
 	at := c.occurred()
 	if c.pbx.IsShared(m) {
 		c.checkpoint.last = &m

@@ -144,7 +144,7 @@ func (c *Conn[E, L, P]) Handle(event E, moves bool) {
 	}
 	c.Heard = time.Now()
 	facts := c.FactsOf(event)
-	occurred := c.Follow(event)
+	occurred := c.follow(event)
 	driver.Received(occurred, facts...)
 	c.wake()
 	if c.Sink == nil {
