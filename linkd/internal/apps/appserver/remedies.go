@@ -2,7 +2,7 @@ package appserver
 
 // remedies follow the CSTA errors whose names do not tell an application's developer what to change.
 var remedies = map[string]string{
-	"serviceNotSupported": ": the switch does not offer this service (docs/reference/compatibility.md); on Asterisk, answer, hold and retrieve need notify = true; on FreeSWITCH, Holdline offers no route points, recording, listening in or alternating",
+	"serviceNotSupported": ": the switch does not offer this service (docs/reference/compatibility.md); on Asterisk, answer, hold and retrieve need notify = true; on FreeSWITCH, Holdline offers no route points, recording or listening in, and the leader's log has any other reason",
 	"invalidAgentState":   ": check that the queue exists, and whether the agent is logged on to it (GET /v1/agents)",
 	"invalidAgentGroup":   `: name a queue of the switch; on an Asterisk with tenants, provision it with kind = "acd"; on FreeSWITCH, the agent needs a tier in it`,
 
