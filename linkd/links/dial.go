@@ -149,7 +149,7 @@ func (l *link) failed(ctx context.Context, err error, s Settings) {
 		pause = deniedWait + rand.N(deniedWait/4)
 	case errors.Is(err, errYielded):
 		pause = s.ReconnectMax
-	case l.isServer && errors.Is(err, errNotReached):
+	case l.isServer && (errors.Is(err, errNotReached) || f.Lasted < serverRetry): // a proxy accepts, and closes at once
 		pause = min(pause, serverRetry)
 	}
 	l.mu.Lock()

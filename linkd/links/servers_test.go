@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -296,5 +297,32 @@ func TestChangingSeparateServersKeepsTheCallsOfTheLinkInUse(t *testing.T) {
 		p.configure("separate_servers", "true")
 		time.Sleep(10 * time.Second)
 		p.wantCalls(map[uint64]string{east: "l1", phones{p.rig}.callAt("1901", "connected"): "l2"})
+	})
+}
+
+// A proxy accepts connections while its server is down.
+func TestServerBehindAProxyIsTriedEverySecond(t *testing.T) {
+	withPair(t, func(t *testing.T, p pair) {
+		proxy, err := p.net.Listen("proxy:1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer proxy.Close()
+		var attempts atomic.Int64
+		go func() {
+			for {
+				conn, err := proxy.Accept()
+				if err != nil {
+					return
+				}
+				attempts.Add(1)
+				conn.Close()
+			}
+		}()
+		p.editLink("l2", func(l *fsmpb.Link) { l.Address = "proxy:1" })
+		time.Sleep(time.Minute)
+		if n := attempts.Load(); n < 100 || n > 200 {
+			t.Errorf("two nodes made %d attempts in a minute, want about 120", n)
+		}
 	})
 }
