@@ -41,8 +41,8 @@ type monitor struct {
 
 // replayWindow is how long before a lost link's last event another can have been
 // heard and be told again: what was delivered is known every 50 ms or 64 events,
-// and that knowledge is some commits old on a busy machine.
-const replayWindow = 5 * time.Second
+// and that knowledge is up to six syncs old, which take a second each on a slow disk.
+const replayWindow = 8 * time.Second
 
 const pastEvents = 512
 
