@@ -10,7 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/hashicorp/go-hclog"
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/activity"
@@ -44,9 +44,9 @@ type Options struct {
 type Guard struct {
 	o       Options
 	refused *prometheus.CounterVec
-	pace    *rate.Limiter // of log lines about strangers
-	strange *lru.Cache    // who was refused and why, and when that was last said
-	apart   func(func())  // runs what nobody waits for
+	pace    *rate.Limiter                    // of log lines about strangers
+	strange *lru.Cache[[3]string, time.Time] // when a rejection was last logged, by host, reason and token
+	apart   func(func())                     // runs what nobody waits for
 	open    questions
 }
 
@@ -55,7 +55,7 @@ func New(o Options) (*Guard, error) {
 	g := &Guard{o: o, pace: rate.NewLimiter(0.1, 20), apart: func(do func()) { go do() }, open: questions{Shares: Shares{What: "open requests", Most: questionsMax, Each: questionsEach}}, refused: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "holdline_api_refused_total", Help: "Operator API requests that were refused, by reason.",
 	}, []string{"reason"})}
-	g.strange, _ = lru.New(4096)
+	g.strange, _ = lru.New[[3]string, time.Time](4096)
 	if err := o.Metrics.Register(g.refused); err != nil {
 		return nil, fmt.Errorf("set up metrics: %w", err)
 	}
@@ -169,7 +169,7 @@ func (g *Guard) refuse(q api.Question, reason, name string, why error) error {
 		host = "" // wherever it comes from: what operators did must not be pushed out by it
 	}
 	said, now := [3]string{host, reason, name}, time.Now()
-	if last, ok := g.strange.Get(said); ok && now.Sub(last.(time.Time)) < sayAgain {
+	if last, ok := g.strange.Get(said); ok && now.Sub(last) < sayAgain {
 		return connect.NewError(code, why)
 	}
 	g.strange.Add(said, now)

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/internal/activity"
@@ -81,15 +81,15 @@ type Listener struct {
 
 	mu        sync.Mutex
 	conns     map[*Conn]struct{}
-	refused   map[string]refusal // strangers, and when they last came
-	delivered *lru.Cache         // by session: up to where this node delivered, to count what is repeated
+	refused   map[string]refusal               // strangers, and when they last came
+	delivered *lru.Cache[uint64, fsm.Position] // by session: up to where this node delivered, to count what is repeated
 }
 
 // New makes a Listener whose clients speak a protocol: what speak makes of a connection. serve is
 // on which nodes it does. said
 // reads what a trace keeps of them, for people; nil: it keeps nothing. Serve it.
 func New(protocol string, at Place, serve Serve, o Options, d Deps, said *trace.Protocol, speak func(*Conn) Dialect) (*Listener, error) {
-	delivered, _ := lru.New(4096) // sessions
+	delivered, _ := lru.New[uint64, fsm.Position](4096) // sessions
 	count, err := NewCount(d.Metrics, protocol, at.Name)
 	if err != nil {
 		return nil, fmt.Errorf("metrics of listener %q: %w", at.Name, err)

@@ -76,8 +76,8 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 func (c *Conn) hearAgain(r *fsm.Record, ok func(*Monitor) bool) {
 	n := c.hear(r, ok)
 	c.Count.replayed.Add(float64(n))
-	known, _ := c.l.delivered.Get(c.Session.ID)
-	if upto, _ := known.(fsm.Position); n > 0 && !upto.Before(fsm.PositionOf(r.Position)) {
+	upto, _ := c.l.delivered.Get(c.Session.ID)
+	if n > 0 && !upto.Before(fsm.PositionOf(r.Position)) {
 		c.Count.repeated.Add(float64(n))
 	}
 }

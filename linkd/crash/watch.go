@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/transport/raftnet"
@@ -109,9 +109,9 @@ type Watch struct {
 
 	mu      sync.Mutex
 	stats   Stats
-	suspect map[Process]bool // to be looked at
-	wake    chan struct{}    // one slot
-	dead    *lru.Cache       // processes that are known to have ended
+	suspect map[Process]bool              // to be looked at
+	wake    chan struct{}                 // one slot
+	dead    *lru.Cache[Process, struct{}] // processes that are known to have ended
 	cases   map[death]*inquest
 	running sync.WaitGroup
 	ctx     context.Context // of Run
@@ -126,7 +126,7 @@ func New(o Options) *Watch {
 		o.Links = func() int { return 0 }
 	}
 	w := &Watch{o: o, log: o.Logger, suspect: make(map[Process]bool), wake: make(chan struct{}, 1), cases: make(map[death]*inquest)}
-	w.dead, _ = lru.New(maxEnded) // fails for sizes below 1 only
+	w.dead, _ = lru.New[Process, struct{}](maxEnded) // fails for sizes below 1 only
 	return w
 }
 

@@ -54,7 +54,7 @@ type inquest struct {
 // found notes this node's own evidence and tells the other voters.
 func (w *Watch) found(p Process) {
 	r := w.report(p)
-	if known, _ := w.dead.ContainsOrAdd(p, nil); known {
+	if known, _ := w.dead.ContainsOrAdd(p, struct{}{}); known {
 		return
 	}
 	w.count(func(s *Stats) { s.Deaths++ })

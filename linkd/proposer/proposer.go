@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -60,8 +60,8 @@ type secretKey struct{ session, attachment, ordinal uint64 }
 // Proposer implements Log and Secrets. Run drives it.
 type Proposer struct {
 	o       Options
-	texts   *texts     // of a command
-	secrets *lru.Cache // what travels beside the log until the request is written, by secretKey
+	texts   *texts                        // of a command
+	secrets *lru.Cache[secretKey, []byte] // kept outside the Raft log until the request is written
 
 	mu      sync.Mutex
 	single  []*item   // commands of Propose and Hand, oldest first
@@ -98,7 +98,7 @@ func New(o Options) *Proposer {
 	}
 	p := &Proposer{o: o, wake: make(chan struct{}, 1), timer: time.NewTimer(0)}
 	p.texts = textsOf(new(fsmpb.Command).ProtoReflect().Descriptor(), make(map[protoreflect.FullName]*texts))
-	p.secrets, _ = lru.New(maxSecrets) // fails for sizes below 1 only
+	p.secrets, _ = lru.New[secretKey, []byte](maxSecrets) // fails for sizes below 1 only
 	return p
 }
 
@@ -109,7 +109,7 @@ func (p *Proposer) Take(session, attachment, ordinal uint64) ([]byte, bool) {
 	if !ok || !p.secrets.Remove(key) {
 		return nil, false
 	}
-	return secret.([]byte), true
+	return secret, true
 }
 
 // Propose implements Log.

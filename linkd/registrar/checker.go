@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/emiago/sipgo/sip"
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/holdline/holdline/transport/sipnet"
 )
 
@@ -45,8 +45,8 @@ type Checker struct {
 	slots chan struct{}
 
 	mu     sync.Mutex
-	kept   *lru.Cache // of *verdict, by target
-	shares *lru.Cache // of chan struct{}, by who wants to know
+	kept   *lru.Cache[target, *verdict]
+	shares *lru.Cache[string, chan struct{}] // by requester
 }
 
 // target is who is asked: URIs that differ in other things lead to the same phone.
@@ -66,8 +66,8 @@ type verdict struct {
 func NewChecker(o CheckOptions) *Checker {
 	c := &Checker{o: o, slots: make(chan struct{}, checksAtOnce)}
 	c.ask = options
-	c.kept, _ = lru.New(checksKept) // fails for sizes below 1 only
-	c.shares, _ = lru.New(checksKept)
+	c.kept, _ = lru.New[target, *verdict](checksKept) // fails for sizes below 1 only
+	c.shares, _ = lru.New[string, chan struct{}](checksKept)
 	return c
 }
 
@@ -126,7 +126,7 @@ func (c *Checker) share(who string) chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if old, ok := c.shares.Get(who); ok {
-		return old.(chan struct{})
+		return old
 	}
 	share := make(chan struct{}, checksForOne)
 	c.shares.Add(who, share)
@@ -138,8 +138,7 @@ func (c *Checker) share(who string) chan struct{} {
 func (c *Checker) verdict(t target, begin bool) (v *verdict, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if old, ok := c.kept.Get(t); ok {
-		v = old.(*verdict)
+	if v, ok := c.kept.Get(t); ok {
 		select {
 		case <-v.done:
 			if time.Since(v.at) < c.o.Keep {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/emiago/sipgo/sip"
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 type history struct {
 	seed maphash.Seed
 	mu   sync.Mutex
-	byDN *lru.Cache // of []change, in order of first arrival
+	byDN *lru.Cache[string, []change] // in order of first arrival
 }
 
 // change is the effect of one transaction on one binding.
@@ -36,7 +36,7 @@ type change struct {
 }
 
 func newHistory() *history {
-	byDN, _ := lru.New(historyDNs) // fails for sizes below 1 only
+	byDN, _ := lru.New[string, []change](historyDNs) // fails for sizes below 1 only
 	return &history{seed: maphash.MakeSeed(), byDN: byDN}
 }
 
@@ -53,8 +53,7 @@ func (h *history) current(dn, binding string, m sip.Message) bool {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	kept, _ := h.byDN.Get(dn)
-	changes, _ := kept.([]change)
+	changes, _ := h.byDN.Get(dn)
 	retransmitted := false
 	for _, old := range changes {
 		switch {

@@ -16,7 +16,7 @@ func (w *wire) hideDigits(e *fsmpb.CallEvent) relay.Secrecy {
 	call := e.GetSubject().GetCall()
 	switch e.GetType() {
 	case fsmpb.EventType_ESTABLISHED:
-		w.answered.Add(call, nil)
+		w.answered.Add(call, struct{}{})
 	case fsmpb.EventType_SERVICE_INITIATED: // the switch may reuse the ID
 		w.answered.Remove(call)
 	case fsmpb.EventType_DIGITS_DIALED:

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/golang-lru/simplelru"
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"github.com/holdline/holdline/linkd/links/driver"
 )
@@ -16,7 +16,7 @@ const maxHandles = 16384
 // association, and the switch's requests that wait for a client's response. They are for whoever
 // has the turn.
 type handles struct {
-	sessions *simplelru.LRU // "element=value" → []uint64
+	sessions *simplelru.LRU[string, []uint64] // by "element=value"
 	waiting  map[uint16]driver.Timer
 }
 
@@ -28,7 +28,7 @@ func (h *handles) own(list []string, sessions []uint64) {
 		return
 	}
 	if h.sessions == nil {
-		h.sessions, _ = simplelru.NewLRU(maxHandles, nil) // fails for sizes below 1 only
+		h.sessions, _ = simplelru.NewLRU[string, []uint64](maxHandles, nil) // fails for sizes below 1 only
 	}
 	for _, handle := range list {
 		h.sessions.Add(handle, sessions)
@@ -39,7 +39,7 @@ func (h *handles) own(list []string, sessions []uint64) {
 func (h *handles) owners(list []string) []uint64 {
 	for i := 0; i < len(list) && h.sessions != nil; i++ {
 		if sessions, ok := h.sessions.Get(list[i]); ok {
-			return sessions.([]uint64)
+			return sessions
 		}
 	}
 	return nil

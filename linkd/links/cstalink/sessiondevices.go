@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -23,13 +23,13 @@ const (
 )
 
 // sessionDevices are the IDs that an association has requested. Nil: the switch has no such IDs.
-type sessionDevices struct{ requested *lru.Cache }
+type sessionDevices struct{ requested *lru.Cache[string, struct{}] }
 
 func newSessionDevices(s *Settings) *sessionDevices {
 	if !s.SessionDeviceIDs {
 		return nil
 	}
-	requested, _ := lru.New(maxSessionDevices) // fails only for a size below 1
+	requested, _ := lru.New[string, struct{}](maxSessionDevices) // fails only for a size below 1
 	return &sessionDevices{requested}
 }
 
@@ -66,7 +66,7 @@ func (w *wire) lookup(d relay.SessionDevice, class driver.Class, then func()) *r
 	return &request{
 		class: class, vendors: true, limit: lookupWait,
 		build: func() (csta.Message, error) { // not earlier: other requests can overtake a queued lookup
-			if had, _ := w.sessionDevices.requested.ContainsOrAdd(strings.ToLower(d.ID), nil); had {
+			if had, _ := w.sessionDevices.requested.ContainsOrAdd(strings.ToLower(d.ID), struct{}{}); had {
 				return nil, errAlready
 			}
 			return &whole{UnknownMessage: csta.UnknownMessage{Root: name}, template: template}, nil

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/csta"
@@ -34,7 +34,7 @@ type wire struct {
 	ber     *cstaber.Endpoint // nil: the link speaks XML
 	unknown atomic.Uint64     // messages that nobody asked for
 
-	answered       *lru.Cache // call IDs: see hideDigits
+	answered       *lru.Cache[string, struct{}] // call IDs: see hideDigits
 	sessionDevices *sessionDevices
 
 	// For whoever has the turn.
@@ -55,7 +55,7 @@ func newWire(nc net.Conn, o Options) *wire {
 		sessionDevices: newSessionDevices(&o.Settings),
 		edition:        o.Edition, pending: make(map[uint16]*request),
 	}
-	w.answered, _ = lru.New(recentAnswers) // fails only for a size below 1
+	w.answered, _ = lru.New[string, struct{}](recentAnswers) // fails only for a size below 1
 	w.Reserve()
 	w.Go(func() {
 		<-w.Done()

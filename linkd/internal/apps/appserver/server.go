@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/clients"
@@ -27,6 +27,7 @@ import (
 	"github.com/holdline/holdline/transport/crowd"
 	"github.com/holdline/holdline/transport/tlsfiles"
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
 )
 
 // Options are one listener's settings.
@@ -95,7 +96,7 @@ type Server struct {
 	log   hclog.Logger
 	known []*fsm.Client
 	tls   *tlsfiles.Latest[*tls.Config] // nil: plain HTTP
-	rates *lru.Cache                    // rated → *rate.Limiter
+	rates *lru.Cache[rated, *rate.Limiter]
 
 	connections *connections
 
@@ -134,7 +135,7 @@ func New(o Options, d Deps) (*Server, error) {
 		return float64(s.open)
 	})
 	s.connections = newConnections(o, func(share string) { s.reached(share, connectionLimit) })
-	s.rates, _ = lru.New(ratedClients) // fails only for a size of 0
+	s.rates, _ = lru.New[rated, *rate.Limiter](ratedClients) // fails only for a size of 0
 	for _, k := range d.Known {
 		s.known = append(s.known, k.Setup())
 	}

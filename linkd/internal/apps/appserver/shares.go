@@ -155,7 +155,7 @@ func (s *Server) limiter(key rated, perSecond, burst int) *rate.Limiter {
 		limiter = rate.NewLimiter(rate.Limit(perSecond), burst)
 		s.rates.Add(key, limiter)
 	}
-	return limiter.(*rate.Limiter)
+	return limiter
 }
 
 func (s *Server) limitRate(q *request, of rateKind) *problem {
