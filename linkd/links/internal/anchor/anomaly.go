@@ -18,9 +18,9 @@ func (b *Buffer) Overtaken() Anomaly { return b.overtaken }
 
 func (b *Buffer) noteReordered(device string) { b.reordered = Anomaly{At: time.Now(), Device: device} }
 
-// checkOffset compares a search's final offset with the one on which its rounds have agreed longest.
-func (b *Buffer) checkOffset(device string, q *search, final int) {
-	if q.longest >= b.lag && q.longestOffset != final {
-		b.overtaken = Anomaly{At: time.Now(), Device: device, Lag: q.longest}
+// noteWrongOffset takes the time for which rounds have agreed on an offset that was wrong.
+func (b *Buffer) noteWrongOffset(device string, agreed time.Duration) {
+	if agreed >= b.lag {
+		b.overtaken = Anomaly{At: time.Now(), Device: device, Lag: agreed}
 	}
 }

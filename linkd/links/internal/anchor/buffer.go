@@ -196,7 +196,7 @@ func (b *Buffer) advance(device string, s *stream, f *fsmpb.Fact) {
 
 // settle makes an offset final. Pairs up to the last one that differs are discarded.
 func (b *Buffer) settle(device string, s *stream, offset int) {
-	b.checkOffset(device, s.search, offset)
+	b.noteWrongOffset(device, s.search.agreedBeside(offset))
 	from, to := s.overlap(offset)
 	for i := from; i < to; i++ {
 		if !Same(s.logged[i+offset], s.own[i].fact) {

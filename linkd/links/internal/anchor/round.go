@@ -71,6 +71,8 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 			continue
 		}
 		s.finishRound(b.callIDs(), r.began, now)
+		// Only one of two offsets can be right, and a device that lags often may never get a final one.
+		b.noteWrongOffset(device, s.search.rival)
 		switch q := s.search; {
 		case q.agreed < MaxLag:
 		case q.found:

@@ -50,6 +50,7 @@ type search struct {
 
 	longest       time.Duration // the longest agreement on any offset
 	longestOffset int
+	rival         time.Duration // the longest agreement on any other offset
 }
 
 // lengths are the number of own events at probe A and of logged events at probe L.
@@ -96,9 +97,30 @@ func (s *stream) finishRound(ids *callIDs, began, now time.Time) {
 			q.since = now
 		}
 	}
-	if q.agreed = max(0, began.Sub(q.since)); q.found && q.agreed > q.longest {
-		q.longest, q.longestOffset = q.agreed, q.offset
+	q.agreed = max(0, began.Sub(q.since))
+	if q.found {
+		q.rankAgreement()
 	}
+}
+
+// rankAgreement enters the present offset's agreement into longest or rival.
+func (q *search) rankAgreement() {
+	switch {
+	case q.offset == q.longestOffset:
+		q.longest = max(q.longest, q.agreed)
+	case q.agreed > q.longest:
+		q.rival, q.longest, q.longestOffset = q.longest, q.agreed, q.offset
+	default:
+		q.rival = max(q.rival, q.agreed)
+	}
+}
+
+// agreedBeside returns the longest agreement on any offset but one.
+func (q *search) agreedBeside(offset int) time.Duration {
+	if offset == q.longestOffset {
+		return q.rival
+	}
+	return q.longest
 }
 
 // onlyOffset returns the consistent offset in a range, if there is exactly one.
