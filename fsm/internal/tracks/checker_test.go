@@ -58,9 +58,14 @@ func (s *tally) playPlots(plots []plot) {
 	}
 }
 
+// maxExamples is how many histories of one fault are shrunk and printed.
+const maxExamples = 5
+
 // example shrinks the first history that has a fault.
-func (s *tally) example(what fault) history {
-	return s.failing[what][0].shrink(func(h history) bool { return slices.Contains(play(s.t, s.level, s.kind, h, nil).faults, what) })
+func (s *tally) example(what fault) history { return s.shrunk(s.failing[what][0], what) }
+
+func (s *tally) shrunk(h history, what fault) history {
+	return h.shrink(func(h history) bool { return slices.Contains(play(s.t, s.level, s.kind, h, nil).faults, what) })
 }
 
 // report fails the test for each fault, except those that are tolerated.
@@ -75,6 +80,9 @@ func (s *tally) report(tolerated ...fault) {
 		h := s.example(what)
 		play(s.t, s.level, s.kind, h, &trace)
 		s.t.Errorf("%s, in %d histories; for example: %v\n%s", what, len(s.failing[what]), h, &trace)
+		for _, other := range s.failing[what][1:min(len(s.failing[what]), maxExamples)] {
+			s.t.Logf("also: %v", s.shrunk(other, what))
+		}
 	}
 }
 
@@ -204,6 +212,34 @@ func TestShrunkHistories(t *testing.T) {
 			s := newTally(t, "parties other-link")
 			s.play(parse(text))
 			s.report()
+		})
+	}
+}
+
+// Only the caller tells these calls from the earlier ones. The checker excuses a shared number only if no
+// message names the caller in time.
+func TestCallWithoutANamedCallerLooksLikeAnEarlierOne(t *testing.T) {
+	const callBack = "200 calls +2 in #1, the gap begins, #1 ends, the link returns, +2 calls 200 in #2, "
+	const crossed = `100 calls 200 in #1, 200 answers #1, 100 holds #1, 200 holds #1, the gap begins, 200 calls 100 in #2,
+		the link returns, 100 answers #2, 200 is monitored, 100 holds #2, `
+	for name, c := range map[string]struct {
+		text      string
+		lookAlike bool
+	}{
+		"a call back is transferred":  {callBack + "200 answers #2, 200 is monitored, 200 passes #2 to 100", true},
+		"its answer names the caller": {callBack + "200 is monitored, 200 answers #2, 200 passes #2 to 100", false},
+		"a busy caller is called back": {`+1 finds 300 busy in #1, the gap begins, #1 ends, the link returns, 100 calls +1 in #2,
+			+1 answers #2, 100 is monitored, 100 passes #2 to 200`, true},
+		"another gap precedes the snapshot": {crossed + "the gap begins", true},
+		"the snapshot names the caller":     {crossed + "100 is resynced, 200 is resynced, the gap begins", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newTally(t, "parties")
+			s.play(parse(c.text))
+			s.report(split)
+			if got := s.lookAlikes > 0; got != c.lookAlike {
+				t.Errorf("two calls share a number: %t, want %t", got, c.lookAlike)
+			}
 		})
 	}
 }

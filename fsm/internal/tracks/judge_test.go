@@ -56,11 +56,32 @@ type life struct {
 	startSeen  bool   // a monitor has reported its start
 	returned   bool   // it has had no monitored party at some time, or has come to a party twice
 	merged     bool   // by a transfer or conference, after which switches disagree on its caller and callee
-	mistaken   bool   // it has the number of a look-alike
+	naming     naming // of its caller
+	takenFor   label  // the look-alike whose number it has had, or 0
 	number     uint64 // the last that clients have received
 	numberedAt int    // the gaps before that
 	original   uint64 // its number when the first gap began
 	atGap      call   // its state then
+}
+
+// naming is what the messages have shown of a call's caller.
+type naming int
+
+const (
+	unreported naming = iota // no message has had the call
+	unnamed                  // messages have had it, but none names its caller
+	named
+	// unnamable: the call was still unnamed at its transfer, after which switches disagree on the caller, or at
+	// the next gap, which forces the decision.
+	unnamable
+)
+
+// then returns the naming after a further message. The first result is final.
+func (n naming) then(next naming) naming {
+	if n >= named {
+		return n
+	}
+	return next
 }
 
 type judge struct {
@@ -102,7 +123,19 @@ func (p *player) noteEvent(x event) {
 	if x.cause == "newCall" && !p.is("lagging") {
 		p.lives[x.call.label].startSeen = true
 	}
+	l := &p.lives[x.call.label]
+	switch {
+	case p.event(x).Calling != nil:
+		l.naming = l.naming.then(named)
+	case x.typ == fsmpb.EventType_TRANSFERRED:
+		l.naming = l.naming.then(unnamable)
+	default:
+		l.naming = l.naming.then(unnamed)
+	}
 }
+
+// noteListing takes a call whose details are in a snapshot.
+func (p *player) noteListing(c call) { p.lives[c.label].naming = p.lives[c.label].naming.then(named) }
 
 // noteMessage returns the text by which the judge recognises a relayed message.
 func (p *player) noteMessage(m message) []byte {
@@ -112,6 +145,11 @@ func (p *player) noteMessage(m message) []byte {
 }
 
 func (p *player) noteGap() {
+	for i := range p.lives {
+		if p.lives[i].naming == unnamed {
+			p.lives[i].naming = unnamable
+		}
+	}
 	for _, c := range p.world.liveCalls() {
 		if l := &p.lives[c.label]; p.gaps == 0 && l.number != 0 { // a lagging monitor may have had all its events
 			l.original, l.atGap = p.modelOf(c).GetId(), c
@@ -180,8 +218,9 @@ func (p *player) judgeNumber(c call, number uint64, m message) {
 	l, owner := &p.lives[c.label], &p.lives[cmp.Or(p.owners[number], c.label)]
 	switch {
 	case owner == l, m.gaps > 0 && c.contains.has(owner.label):
+	case owner.naming == unnamable && owner.takenFor == c.label: // the number returns to its own call
 	case p.looksAlike(owner, l, m):
-		l.returned, l.mistaken = true, true
+		l.returned, l.takenFor = true, owner.label
 		p.lookAlikes++
 	case owner.calling != c.calling:
 		p.fail(foreign)
@@ -202,6 +241,8 @@ func (p *player) looksAlike(earlier, later *life, m message) bool {
 		return false
 	case earlier.merged && earlier.visited&(1<<later.calling) != 0 && !later.startSeen:
 		return true
+	case m.gaps > 0 && later.naming == unnamable && later.hasEndsOf(earlier.call):
+		return true
 	case earlier.calling != later.calling:
 		return false
 	case m.gaps == 0: // the earlier call may have returned from an unmonitored device
@@ -212,6 +253,15 @@ func (p *player) looksAlike(earlier, later *life, m message) bool {
 	callee := earlier.called
 	ringsAgain := callee.isExternal() && earlier.atGap.legs[callee] == connected && later.legs[callee] == alerting
 	return callee == later.called && !ringsAgain
+}
+
+// hasEndsOf reports whether a call has had another one's customer or, if there is none, its caller and callee.
+func (l *life) hasEndsOf(c call) bool {
+	ends := uint16(1)<<c.calling | 1<<c.called
+	if customer := c.customer(); customer != 0 {
+		ends = 1 << customer
+	}
+	return l.visited&ends == ends
 }
 
 // judgeEnd compares the state with the switch, once nothing is under way.
@@ -259,7 +309,7 @@ func (p *player) judgeDevice(device party) {
 // judgeInheritance judges the data and the reference that a call has from others.
 func (p *player) judgeInheritance(c call, m *fsmpb.Call) {
 	hasCustomer := func(l life) bool { return c.data.has(l.label) && l.customer() != 0 }
-	if p.lives[c.label].mistaken && !slices.ContainsFunc(p.lives[:], hasCustomer) {
+	if p.lives[c.label].takenFor != 0 && !slices.ContainsFunc(p.lives[:], hasCustomer) {
 		return // two colleagues' next call has passed for their consultation
 	}
 	for _, v := range m.Data.GetVariables() {

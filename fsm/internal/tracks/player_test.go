@@ -283,7 +283,11 @@ func (p *player) advance(device party) {
 		m.phase = running
 		s := &fsmpb.DeviceSnapshot{Device: device.String(), Began: m.began, CallsKnown: true}
 		for _, c := range m.listed {
-			s.Calls = append(s.Calls, p.listing(device, c, p.world.calls[c.slot]))
+			listing := p.listing(device, c, p.world.calls[c.slot])
+			if listing.Detailed {
+				p.noteListing(p.world.calls[c.slot])
+			}
+			s.Calls = append(s.Calls, listing)
 		}
 		p.send(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: s}})
 	}
