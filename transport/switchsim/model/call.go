@@ -3,6 +3,7 @@ package model
 import (
 	"slices"
 	"strconv"
+	"time"
 )
 
 // State is a local connection state (ECMA-269 6.1.5, spelled as ECMA-323 spells it).
@@ -75,6 +76,8 @@ type Call struct {
 	Conns    []*Connection
 	ACDQueue string // the queue that distributed the call
 	Over     bool
+
+	lastEvent time.Time
 
 	began, version uint64 // sequences of the first and the last change
 	controller     string // of a conference, with whom it ends by BroadWorks' rules

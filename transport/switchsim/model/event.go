@@ -130,7 +130,7 @@ func (m *Model) tell(c *Call, ev Event, left ...string) *Event {
 		}
 	}
 	told := m.emit(ev)
-	c.version = m.Seq
+	c.version, c.lastEvent = m.Seq, m.Now
 	return told
 }
 

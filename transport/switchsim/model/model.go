@@ -32,6 +32,9 @@ type Options struct {
 	// Speed divides the length of everything that people do (ringing, talking, wrapping up). Default: 1, or more if the
 	// agents could not carry the traffic otherwise.
 	Speed float64
+	// Pace is the least time between a call's last event and the traffic's next action on it. Requests and
+	// moves do not wait for it. Default 0: none.
+	Pace time.Duration
 	// MergeID says which call ID a transfer or conference keeps. Default MergeAlternate.
 	MergeID MergeID
 	// Habits are what this switch does otherwise than most.
@@ -84,6 +87,7 @@ func (o *Options) SetDefaults() error {
 		count("route points", o.RoutePoints, maxSmallDevices), count("manual", o.Manual, maxSmallDevices),
 		BadIf(o.Rate < 0, "rate is %g, want 0 or more calls per second", o.Rate),
 		BadIf(o.Speed < 0, "speed is %g, want more than 0", o.Speed),
+		BadIf(o.Pace < 0, "pace is %v, want 0 or more", o.Pace),
 		BadIf(!slices.Contains([]MergeID{MergeAlternate, MergePrimary, MergeSecondary}, o.MergeID),
 			"merge ID is %q, want alternate, primary or secondary", o.MergeID),
 	)

@@ -45,7 +45,7 @@ func (p *people) later(mean time.Duration, move func()) *Timer {
 // then replaces what happens next in a call.
 func (p *people) then(c *Call, mean time.Duration, move func()) {
 	c.next.Stop()
-	c.next = p.later(mean, func() {
+	c.next = p.laterIn(c, mean, func() {
 		if !c.Over {
 			move()
 		}

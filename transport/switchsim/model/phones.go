@@ -81,7 +81,7 @@ func (x Phones) MakeCall(device, to string, prompt bool, d Data) (*Call, error) 
 	}
 	c.Called = to
 	if !from.Manual {
-		x.m.people.later(ringTime, func() { x.goOut(c, device) })
+		x.m.people.laterIn(c, ringTime, func() { x.goOut(c, device) })
 	}
 	return c, nil
 }
@@ -91,7 +91,7 @@ func (x Phones) RingBack(device, to string) *Call {
 	c := x.m.Calls.begin(device, Initiated)
 	c.Called = to
 	x.m.tell(c, Event{Kind: EvServiceInitiated, Device: device, Cause: "makeCall"})
-	x.m.people.later(distributionTime, func() { x.goOut(c, device) })
+	x.m.people.laterIn(c, distributionTime, func() { x.goOut(c, device) })
 	return c
 }
 

@@ -10,18 +10,18 @@ func (p *people) hearRinging(c *Call, device string) {
 	to, forwarded := d.Forward("forwardNoAns")
 	switch {
 	case forwarded:
-		p.later(2*ringTime, func() {
+		p.laterIn(c, 2*ringTime, func() {
 			if c.State(device) == Alerting {
 				p.m.Calls.redirect(c, device, to, "callForwardNoAnswer")
 			}
 		})
 	case d.Manual:
 	case c.script && p.chance(0.06):
-		p.later(ringTime/2, func() { p.abandon(c, device, Alerting) })
+		p.laterIn(c, ringTime/2, func() { p.abandon(c, device, Alerting) })
 	case c.script && c.ACDQueue != "" && d.Kind == Station && p.chance(0.03):
-		p.later(2*ringTime, func() { p.miss(c, device) })
+		p.laterIn(c, 2*ringTime, func() { p.miss(c, device) })
 	default:
-		p.later(ringTime, func() { p.pickUp(c, device) })
+		p.laterIn(c, ringTime, func() { p.pickUp(c, device) })
 	}
 }
 
@@ -30,7 +30,7 @@ func (p *people) pickUp(c *Call, device string) {
 	switch {
 	case c.State(device) != Alerting:
 	case p.m.Calls.talksBeside(c, device):
-		p.later(ringTime, func() { p.pickUp(c, device) })
+		p.laterIn(c, ringTime, func() { p.pickUp(c, device) })
 	default:
 		p.m.Calls.answer(c, device)
 	}
@@ -63,7 +63,7 @@ func (p *people) abandon(c *Call, device string, was State) {
 // wait lets the caller of a traffic call lose patience in a queue.
 func (p *people) wait(c *Call, queue string) {
 	if c.script {
-		p.later(patienceTime, func() { p.abandon(c, queue, Queued) })
+		p.laterIn(c, patienceTime, func() { p.abandon(c, queue, Queued) })
 	}
 }
 

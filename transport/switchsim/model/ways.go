@@ -78,7 +78,7 @@ func (x *ways) ring(c *Call, d *Device, cause string) {
 // leaveNetwork sends a call outside, where the far end rings a moment later.
 func (x *ways) leaveNetwork(c *Call, d *Device, cause string) {
 	x.m.Calls.become(c, d.ID, Connected, EvNetworkReached, cause)
-	x.m.people.later(networkTime, func() {
+	x.m.people.laterIn(c, networkTime, func() {
 		switch {
 		case c.State(d.ID) != Connected:
 		case strings.HasPrefix(d.ID, busyPrefix):
@@ -112,6 +112,10 @@ func (x *ways) distribute(queue string) {
 		return
 	}
 	c := waiting[0]
+	if x.m.PaceLeft(c) > 0 {
+		x.kick(queue)
+		return
+	}
 	c.ACDQueue = queue
 	x.m.Calls.divert(c, queue, a.Device, "distributed")
 	c.hops = 0
@@ -134,7 +138,7 @@ func (x *ways) readyAgent(queue string) *Agent {
 // route asks the registered router about a call at a route point, or takes the default way.
 func (x *ways) route(c *Call, point string) {
 	if !x.m.Router(c, point) {
-		x.m.people.later(distributionTime, func() { x.m.RouteDefault(c, point) })
+		x.m.people.laterIn(c, distributionTime, func() { x.m.RouteDefault(c, point) })
 	}
 }
 

@@ -256,6 +256,7 @@ func (c *control) check(want *expectation) {
 // first clears all calls.
 func (c *control) restart() {
 	w := c.w
+	w.awaitPace(func(m *model.Model) []*model.Call { return m.Calls.All() })
 	w.eachModel(func(m *model.Model) {
 		for _, call := range m.Calls.All() {
 			_, _ = m.Do(model.Move{Action: "clearcall", Call: call.ID.String()}) // it may have ended with another

@@ -80,6 +80,7 @@ func (k *desk) run(ctx context.Context) {
 		k.w.hangUp(deskColleague)
 		k.w.do(model.Move{Action: "inbound", Device: fmt.Sprintf("+1901%07d", i), To: deskAgent})
 		clock.Sleep(ctx, step)
+		k.w.awaitPace(callsAt(deskAgent))
 		k.awaitTraffic(ctx)
 		k.w.do(model.Move{Action: "answer", Device: deskAgent})
 		k.uncertain = false
@@ -109,6 +110,7 @@ func (k *desk) pause(ctx context.Context) {
 		clock.Sleep(ctx, step)
 	}
 	k.stepped = k.w.settled.Load()
+	k.w.awaitPace(callsAt(deskAgent))
 	k.awaitTraffic(ctx)
 }
 

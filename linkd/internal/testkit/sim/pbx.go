@@ -74,7 +74,7 @@ func (d *domain) race(r *host.Request, other string) {
 		return
 	}
 	switch calls := m.Calls.At(r.Devices[0]); {
-	case len(calls) != 1:
+	case len(calls) != 1, paceLeft(m, calls) > 0:
 	case r.Service == "SnapshotDevice" && calls[0].State(r.Devices[0]) == model.Alerting:
 		_, _ = m.Do(model.Move{Action: "answer", Device: r.Devices[0]}) // a refusal changes nothing
 	case r.Service == "SnapshotCall":

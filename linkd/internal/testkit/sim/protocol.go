@@ -94,6 +94,9 @@ type standby struct {
 func setUpCSTA(d *domain, o switchsim.Options, ports []net.Listener) (err error) {
 	o.CSTA.Links = ports
 	d.applyTraits(&o.CSTA)
+	if lag := o.CSTA.Variety.LateMonitors; lag > 0 && d.o.has(PacedCalls) {
+		o.Pace = lag + paceMargin
+	}
 	fidelity := streams.Modelled
 	product, _ := d.o.product()
 	switch d.lag = o.CSTA.Variety.LateMonitors; {

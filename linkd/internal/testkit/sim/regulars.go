@@ -29,7 +29,7 @@ func (d *domain) playRegulars(ctx context.Context) {
 			continue
 		}
 		var moves []model.Move
-		d.pbx.Look(func() { moves = regularMoves(d.pbx.Model, rnd) })
+		d.pbx.Locked(func() { moves = regularMoves(d.pbx.Model, rnd) })
 		for _, move := range moves {
 			move.Correlator = fmt.Sprint("call ", n)
 			d.do(move)
@@ -65,6 +65,9 @@ func regularMoves(m *model.Model, rnd *rand.Rand) []model.Move {
 	calls := m.Calls.At(station)
 	if len(calls) == 0 {
 		return []model.Move{start}
+	}
+	if paceLeft(m, calls) > 0 {
+		return nil
 	}
 	c := calls[len(calls)-1]
 	hangUp := model.Move{Action: "clearcall", Call: c.ID.String()}

@@ -87,6 +87,7 @@ func (d *domain) request(ctx context.Context, number string) {
 
 // hangUp clears all calls of a device at the switch.
 func (d *domain) hangUp(device string) {
+	d.awaitPace(callsAt(device))
 	d.eachModel(func(m *model.Model) {
 		for len(m.Calls.At(device)) > 0 {
 			_, _ = m.Do(model.Move{Action: "clearcall", Call: m.Calls.At(device)[0].ID.String()}) // it is live

@@ -25,6 +25,7 @@ const (
 	NoLinkage      Trait = "no-linkage"   // without the relay there are never linkage IDs
 	Restarts       Trait = "restarts"     // the switch restarts
 	LateMonitors   Trait = "late-monitors"
+	PacedCalls     Trait = "paced-calls"    // two actions on a call are further apart than the late monitors' lag
 	BusyQueue      Trait = "busy-queue"     // a monitored queue has an event before each probe and each of its snapshots
 	Races          Trait = "races"          // calls change just before snapshot requests
 	Regulars       Trait = "regulars"       // a few parties call, redial and transfer all the time
@@ -59,6 +60,9 @@ func DrawTraits(seed uint64) (all []Trait) {
 		if t := choice[rnd.IntN(len(choice))]; t != "" {
 			all = append(all, t)
 		}
+	}
+	if slices.Contains(all, LateMonitors) { // the guarantees assume it
+		all = append(all, PacedCalls)
 	}
 	if slices.Contains(all, Regulars) { // it aims at gaps on a switch that reuses IDs
 		all = slices.DeleteFunc(all, func(t Trait) bool { return t == CountedIDs || t == LowestIDs })
