@@ -30,7 +30,8 @@ except = $$(go list ./... | grep -vxF "$$(go list $(1))")
 PROGRAMS := HOLDLINE_BIN=$(CURDIR)/bin/test
 
 # Where goroutines share things; the race detector makes them several times slower.
-RACE := ./fsm/... ./linkd/... ./transport/api/... ./transport/raftnet/... ./transport/sipnet ./transport/switchsim/... ./transport/xsi ./ctl
+RACE := ./fsm/... ./linkd/... ./ctl/... \
+	$(addprefix ./transport/,ami/... api/... crowd esl/... iolock raftnet/... sipnet switchsim/... syslog tlsfiles xsi)
 # The timers of a synctest bubble share one race context in Go 1.26, so the detector crashes if two
 # threads run them at once (golang/go#78156). It finds races by their order, on one thread too.
 RACE_FLAGS := -race -cpu 1
@@ -52,10 +53,6 @@ TESTS    ?= .
 COUNT    ?= 200
 TIME     ?= 1m
 
-# Random calls can change twice within a monitor's lag, which the guarantees exclude. So only the long
-# simulations draw late monitors; the fixed schedules keep theirs.
-PROMISED := SIM_WITHOUT=late-monitors
-
 # How many faults make simulate injects, and its first seed.
 FAULTS ?= 10000
 SEED   ?= 1
@@ -67,7 +64,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -91,7 +88,7 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 test test-quick test-repeat test-programs: export GOGC = 300
 
 test: test-programs ## every test that fits into minutes; lint runs vet
-	$(PROMISED) go test -vet=off -timeout 20m $(call except,$(CLUSTERS))
+	go test -vet=off -timeout 20m $(call except,$(CLUSTERS))
 # Uncached: Go's test cache doesn't see the programs change.
 	$(PROGRAMS) go test -vet=off -p 1 -count 1 -timeout 20m $(CLUSTERS)
 
@@ -162,7 +159,7 @@ simulate-cuts: ## every combination of cuts, 20 times, with and without witness 
 	SIM_CUTS=1280 go test ./linkd/internal/testkit/sim -run TestEveryCut -count 1 -timeout 0 -v
 
 simulate-race: ## a short simulation under the race detector
-	$(PROMISED) SIM_FAULTS=80 SIM_CONTROL=0 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
+	SIM_FAULTS=80 SIM_CONTROL=0 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
 
 # The source of the last release.
 OLD := bin/release-$(RELEASE)
@@ -258,5 +255,8 @@ pgo: ## make the profile again that bin/linkd is built with
 test-bench: ## the tests of the benchmarks
 	cd cmd/bench && go test -timeout 5m ./...
 
-lint-bench: ## vet and staticcheck of the benchmarks
-	cd cmd/bench && go vet ./... && $(STATICCHECK) ./...
+vet-bench: ## compile and vet the benchmarks
+	cd cmd/bench && go build ./... && go vet ./...
+
+lint-bench: vet-bench ## vet and staticcheck of the benchmarks
+	cd cmd/bench && $(STATICCHECK) ./...

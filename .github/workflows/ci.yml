@@ -10,7 +10,7 @@ permissions:
 jobs:
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 40
     steps:
       - uses: actions/checkout@v4
         with:
@@ -19,6 +19,12 @@ jobs:
         with:
           go-version-file: go.mod
       - run: .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: simulation
+          path: /tmp/holdline-sim-*
+          if-no-files-found: ignore
 
   races:
     runs-on: ubuntu-latest
