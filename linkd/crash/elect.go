@@ -38,6 +38,9 @@ func (w *Watch) stand(ctx context.Context, own Report) {
 	} else if _, follows := w.leads(own.Process); !follows || term != own.Term {
 		return
 	}
+	if w.o.Postponed() {
+		return
+	}
 	w.o.Noticed(Standing, own.Process)
 	w.elect(ctx, "starting election: a majority confirmed that the leader's process exited", own.Process.Node, own.Term)
 }

@@ -77,6 +77,9 @@ func (w *Watch) inquire(ctx context.Context, u Unheard) {
 			break
 		}
 	}
+	if w.o.Postponed() {
+		return
+	}
 	w.count(func(s *Stats) { s.Silences++ })
 	w.o.Noticed(Missed, Process{Node: u.Leader})
 	w.stood.Store(u.Term)

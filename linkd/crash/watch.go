@@ -69,6 +69,8 @@ type Options struct {
 	Configuration func() raft.Configuration
 	// Elect has this node's Raft start an election now.
 	Elect func(ctx context.Context) error
+	// Postponed reports whether an election is waiting for a slow vote, so that no other may start. May be nil.
+	Postponed func() bool
 	// Patience is how long the leader may be silent: Raft's heartbeat timeout.
 	// Without it Raft alone decides.
 	Patience time.Duration
@@ -124,6 +126,9 @@ type Watch struct {
 func New(o Options) *Watch {
 	if o.Links == nil {
 		o.Links = func() int { return 0 }
+	}
+	if o.Postponed == nil {
+		o.Postponed = func() bool { return false }
 	}
 	w := &Watch{o: o, log: o.Logger, suspect: make(map[Process]bool), wake: make(chan struct{}, 1), cases: make(map[death]*inquest)}
 	w.dead, _ = lru.New[Process, struct{}](maxEnded) // fails for sizes below 1 only

@@ -102,6 +102,9 @@ func (g *Group) Late() *LateRaft { return &g.late }
 // Raft is there after Start. Use Transfer instead of its LeadershipTransfer.
 func (g *Group) Raft() *raft.Raft { return g.raft }
 
+// Consensus is Raft with its workarounds. It is nil before Start.
+func (g *Group) Consensus() *consensus.Node { return g.late.node.Load() }
+
 // Bootstrap writes the first members to the empty store. All of them do so, with the same
 // list, before they start.
 func (g *Group) Bootstrap(t raft.Transport, members []raft.Server) error {

@@ -212,10 +212,11 @@ func (n *Node) Start(ctx context.Context) error {
 		return errors.Join(err, n.transport.Close())
 	}
 	ctx, n.ended = context.WithCancel(context.WithoutCancel(ctx))
+	n.exchangeSlowVotes()
 	n.plug()
 	watch := crash.New(crash.Options{
 		Port: n.port, Raft: contacted{n.Raft(), n.Group}, Configuration: n.Configuration, Elect: n.transport.Elect, Links: n.o.Standing, Patience: n.o.Timing.Heartbeat,
-		HandedOver: n.transport.HandedOver, Advice: n.o.Timing.Advice,
+		HandedOver: n.transport.HandedOver, Advice: n.o.Timing.Advice, Postponed: n.Consensus().ElectionPostponed,
 		Logger: n.log.Named("crash"), Noticed: n.noticed,
 	})
 	n.crash.Store(watch)

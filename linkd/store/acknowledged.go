@@ -84,7 +84,7 @@ func (a *acknowledged) rewrite() error {
 	a.mu.Lock()
 	err := a.writeLocked(a.index)
 	a.mu.Unlock()
-	if injected, ok := a.LogStore.(interface{ Sync() error }); ok { // see Options.Disk
+	if injected, ok := a.LogStore.(injectedDisk); ok {
 		err = errors.Join(err, injected.Sync())
 	}
 	return errors.Join(err, a.file.Sync())

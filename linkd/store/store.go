@@ -47,7 +47,8 @@ type Options struct {
 	OnFailed func(op string, err error)
 
 	// Disk, if set, wraps the log of a data directory, to inject faults. If the result has a
-	// method Sync() error, Probe calls it. SegmentBytes is the size of its segment files; 0: 64 MiB.
+	// method Sync() error, that is called for each sync of a probe or a vote. SegmentBytes is the size
+	// of its segment files; 0: 64 MiB.
 	Disk         func(raft.LogStore) raft.LogStore
 	SegmentBytes int
 
@@ -138,7 +139,7 @@ func Open(dir string, opts Options) (_ *Store, err error) {
 	if err := audit(dir, acked, snaps, opts.Logger); err != nil {
 		return nil, err
 	}
-	s := New(acked, bolt, snaps, opts)
+	s := New(acked, withInjectedSyncs(bolt, logs), snaps, opts)
 	s.snaps.dir, s.snaps.acked, s.acked = dir, acked, acked
 	s.bolt, s.Joins = bolt, !LastAside(dir).IsZero()
 	s.close = append(s.close, opened...)

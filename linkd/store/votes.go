@@ -5,9 +5,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // votes writes a node's vote with one synced write. Raft asks for three, one after the
@@ -30,7 +30,7 @@ import (
 type votes struct {
 	raft.StableStore
 
-	mu      sync.Mutex
+	mu      iolock.Mutex
 	read    bool
 	broken  error // a write failed: what is on the disk isn't known
 	ballot  ballot

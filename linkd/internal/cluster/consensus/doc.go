@@ -10,6 +10,9 @@
 //   - membership.go: the latest configuration is known with its index.
 //   - followers.go: replication to a returning follower resumes without back-off, in bounded appends.
 //   - pipeline.go: distant followers get a pipeline that cannot block, and commit notices.
+//   - pace.go, refill.go: a follower with a slow disk gets fewer and larger appends.
+//   - lag.go: the leader knows how long each follower takes to store its log.
+//   - elections.go: an election waits for a vote that is being written to a slow disk.
 //   - compaction.go: the leader keeps the entries that a reachable follower still needs.
 //   - transfer.go: leadership moves only to a live voter that has the whole log (#696).
 //

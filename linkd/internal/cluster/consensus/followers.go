@@ -13,9 +13,17 @@ import (
 
 // follower is what the responses of one term have shown of another member.
 type follower struct {
+	position
+	lag lag
+	// advanced is when it last stored entries.
+	advanced time.Time
+}
+
+// position is the result of the last replication call to a follower.
+type position struct {
 	match       uint64 // its log equals the leader's up to here
 	needs       uint64 // the leader's entries from here on are needed to bring it up to date
-	unreachable bool   // the last replication call failed
+	unreachable bool   // the call failed
 }
 
 // followers tracks replication, which Raft does not expose.
@@ -23,29 +31,25 @@ type followers struct {
 	mu   sync.Mutex
 	term uint64
 	all  map[raft.ServerID]follower
-	rtts map[raft.ServerID][]time.Duration // of the last heartbeats
 }
 
-// matched notes an append that a follower accepted.
-func (f *followers) matched(q *raft.AppendEntriesRequest, id raft.ServerID) {
-	match := q.PrevLogEntry + uint64(len(q.Entries))
-	f.update(q.Term, id, func(f *follower) { *f = follower{match: match, needs: match} })
-}
-
-func (f *followers) measured(id raft.ServerID, rtt time.Duration) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.rtts == nil {
-		f.rtts = make(map[raft.ServerID][]time.Duration)
+// accepted notes an append that was sent at the given time, and that a follower has just accepted.
+func (n *Node) accepted(id raft.ServerID, q *raft.AppendEntriesRequest, sent time.Time) {
+	if len(q.Entries) > 0 {
+		n.paces.stored(id, sent)
 	}
-	last := f.rtts[id]
-	f.rtts[id] = append(last[max(0, len(last)+1-maxSamples):], rtt)
+	match := lastOf(q)
+	n.followers.update(q.Term, id, func(f *follower) {
+		f.position = position{match: match, needs: match}
+		f.lag.matched(match)
+		if len(q.Entries) > 0 {
+			f.advanced = time.Now()
+		}
+	})
 }
 
-func (f *followers) distant(id raft.ServerID) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return len(f.rtts[id]) >= minSamples && slices.Min(f.rtts[id]) >= distant
+func (f *followers) set(term uint64, id raft.ServerID, p position) {
+	f.update(term, id, func(f *follower) { f.position = p })
 }
 
 func (f *followers) update(term uint64, id raft.ServerID, change func(*follower)) {
@@ -76,22 +80,27 @@ func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raf
 		began, round := time.Now(), t.n.confirmed.advance(0)
 		err := t.Transport.AppendEntries(id, to, q, a)
 		if err == nil {
-			t.n.followers.measured(id, time.Since(began))
+			t.n.paces.heartbeat(id, time.Since(began))
 		}
 		if err == nil && a.Success {
 			t.n.confirmed.accepted(id, round)
 		}
 		return err
 	}
+	t.n.measureLag(q.Term, id)
+	if f, _ := t.n.followers.get(q.Term, id); t.n.isFull(q) && f.match == q.PrevLogEntry {
+		t.n.refill(q)
+	}
 	for _, part := range split(q) {
-		if err := t.n.appendUntilAnswered(id, to, part, a); err != nil {
+		sent, err := t.n.appendUntilAnswered(id, to, part, a)
+		if err != nil {
 			return err
 		}
 		if !a.Success {
-			t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{needs: min(part.PrevLogEntry, a.LastLog)} })
+			t.n.followers.set(q.Term, id, position{needs: min(part.PrevLogEntry, a.LastLog)})
 			return nil
 		}
-		t.n.followers.matched(part, id)
+		t.n.accepted(id, part, sent)
 	}
 	return nil
 }
@@ -121,12 +130,13 @@ func (t transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, q *r
 	if !t.n.isMember(id, to) {
 		return fmt.Errorf("%s at %s is no longer a member", id, to)
 	}
-	t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{needs: q.LastLogIndex} })
+	t.n.measureLag(q.Term, id)
+	t.n.followers.set(q.Term, id, position{needs: q.LastLogIndex})
 	err := t.Transport.InstallSnapshot(id, to, q, a, data)
 	if err != nil {
 		// The data cannot be sent again, so Raft learns of the failure once the follower is back.
-		t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{unreachable: true} })
-		_ = t.n.appendUntilAnswered(id, to, &raft.AppendEntriesRequest{RPCHeader: q.RPCHeader, Term: q.Term}, new(raft.AppendEntriesResponse))
+		t.n.followers.set(q.Term, id, position{unreachable: true})
+		_, _ = t.n.appendUntilAnswered(id, to, &raft.AppendEntriesRequest{RPCHeader: q.RPCHeader, Term: q.Term}, new(raft.AppendEntriesResponse))
 	}
 	return err
 }
@@ -134,18 +144,19 @@ func (t transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, q *r
 // appendUntilAnswered repeats a request until the follower responds, leaves the
 // configuration, or the term ends. Raft doubles its pause after each failure that it sees,
 // up to 10 s, and a heartbeat does not end the pause (hashicorp/vault#14153): if the other
-// follower failed in that time, nothing would commit.
-func (n *Node) appendUntilAnswered(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+// follower failed in that time, nothing would commit. It returns when the last attempt was sent.
+func (n *Node) appendUntilAnswered(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) (time.Time, error) {
 	for {
+		sent := time.Now()
 		err := n.wire.AppendEntries(id, to, q, a)
 		if err == nil {
-			return nil
+			return sent, nil
 		}
 		n.config.Logger.Debug("append failed, retrying", "peer", id, "error", err)
-		n.followers.update(q.Term, id, func(f *follower) { *f = follower{unreachable: true} })
+		n.followers.set(q.Term, id, position{unreachable: true})
 		clock.Sleep(n.ctx, n.config.HeartbeatTimeout/10)
 		if !n.leads(q.Term) || !n.isMember(id, to) {
-			return err
+			return sent, err
 		}
 	}
 }

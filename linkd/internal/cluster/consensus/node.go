@@ -23,8 +23,10 @@ type Node struct {
 	installs  chan raft.RPC // snapshots that have arrived whole
 	heard     atomic.Pointer[time.Time]
 	followers followers
+	paces     paces
 	pipelines sync.Map                                 // *pipeline keys
 	notified  atomic.Pointer[func(raft.ServerID) bool] // see NotifyOfCommits
+	elections elections
 	gate      gate
 	confirmed confirmations
 	members   memberships
@@ -49,7 +51,7 @@ func Start(c *raft.Config, fsm raft.FSM, logs raft.LogStore, stable raft.StableS
 		return nil, err
 	}
 	n.ctx, n.stop = context.WithCancel(context.Background())
-	r, err := raft.NewRaft(c, n.orderSnapshots(fsm), membershipLog{compaction{logs, n}}, stable, snaps, transport{wire, n})
+	r, err := raft.NewRaft(c, n.orderSnapshots(fsm), membershipLog{compaction{logs, n}}, ballots{stable, n}, snaps, transport{wire, n})
 	if err != nil {
 		n.stop()
 		return nil, err
@@ -95,6 +97,7 @@ func (t transport) Consumer() <-chan raft.RPC { return t.n.rpcs }
 func (transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 func (t transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
+	t.n.awaitSlowVotes()
 	if wire, ok := t.Transport.(raft.WithPreVote); ok {
 		return wire.RequestPreVote(id, to, q, a)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -19,14 +20,11 @@ import (
 // and fails every later append, which returns Raft to one append at a time.
 
 const (
-	// Window is how many appends may be in flight to a follower. The transport's MaxRPCsInFlight
-	// must be larger.
+	// Window is the most appends that are in flight to a follower, including commit notices. The
+	// transport's MaxRPCsInFlight must be larger.
 	Window = 32
-	// distant is the least round trip that gets a pipeline. Nearer followers gain nothing, and their
-	// entries are larger and cheaper without one. A busy node responds late too, so the shortest round
-	// trip of many heartbeats counts.
-	distant                = 3 * time.Millisecond
-	minSamples, maxSamples = 8, 128
+	// maxQueue is the most work that may wait for a follower's disk in appends that were already sent.
+	maxQueue = time.Second
 )
 
 var errPipelineEnded = errors.New("the replication pipeline is closed")
@@ -37,7 +35,7 @@ func (n *Node) NotifyOfCommits(selected func(raft.ServerID) bool) { n.notified.S
 
 func (n *Node) needsPipeline(id raft.ServerID) bool {
 	notified := n.notified.Load()
-	return n.followers.distant(id) || notified != nil && (*notified)(id)
+	return n.paces.of(id).distant || notified != nil && (*notified)(id)
 }
 
 func (t transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
@@ -63,6 +61,9 @@ type pipeline struct {
 	end       func()
 	running   sync.WaitGroup
 
+	storing atomic.Int32  // appends in flight that have entries
+	stored  chan struct{} // one slot: storing has fallen
+
 	sending chan struct{}              // one slot: a lock that is held while waiting for room
 	tail    *raft.AppendEntriesRequest // an empty append after all that were sent; nil before the first
 	notices sync.Map                   // requests that Raft did not send
@@ -71,7 +72,7 @@ type pipeline struct {
 func (n *Node) newPipeline(id raft.ServerID, wire raft.AppendPipeline) *pipeline {
 	p := &pipeline{
 		n: n, id: id, wire: wire, room: make(chan struct{}, Window), responses: make(chan raft.AppendFuture, Window),
-		sending: make(chan struct{}, 1), committed: make(chan struct{}, 1), ended: make(chan struct{}),
+		sending: make(chan struct{}, 1), committed: make(chan struct{}, 1), stored: make(chan struct{}, 1), ended: make(chan struct{}),
 	}
 	p.end = sync.OnceFunc(func() { close(p.ended); _ = wire.Close() })
 	n.pipelines.Store(p, nil)
@@ -94,9 +95,39 @@ func (p *pipeline) AppendEntries(q *raft.AppendEntriesRequest, a *raft.AppendEnt
 		p.end()
 		return nil, errPipelineEnded
 	}
+	p.n.measureLag(q.Term, p.id)
+	waited, err := p.awaitWindow()
+	if err != nil {
+		return nil, err
+	}
+	if waited || p.n.isFull(q) {
+		p.n.refill(q)
+	}
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
 	return p.send(q, a)
+}
+
+// awaitWindow waits until the follower's disk can take another append. It holds no lock, so commit
+// notices pass meanwhile.
+func (p *pipeline) awaitWindow() (waited bool, err error) {
+	for int(p.storing.Load()) >= p.n.paces.of(p.id).window() {
+		waited = true
+		select {
+		case <-p.stored:
+		case <-p.ended:
+			return waited, errPipelineEnded
+		}
+	}
+	return waited, nil
+}
+
+// congested reports whether the follower's disk has become slow under a wide window. Closing the
+// connection then discards the queued appends, and Raft sends their entries again in one.
+func (p *pipeline) congested() bool {
+	pace := p.n.paces.of(p.id)
+	excess := int(p.storing.Load()) - pace.window()
+	return time.Duration(excess)*pace.sync > maxQueue
 }
 
 // send needs the sending lock.
@@ -109,6 +140,7 @@ func (p *pipeline) send(q *raft.AppendEntriesRequest, a *raft.AppendEntriesRespo
 	tail := *q
 	if n := len(q.Entries); n > 0 {
 		tail.PrevLogEntry, tail.PrevLogTerm, tail.Entries = q.Entries[n-1].Index, q.Entries[n-1].Term, nil
+		p.storing.Add(1)
 	}
 	p.tail = &tail
 	f, err := p.wire.AppendEntries(q, a)
@@ -118,7 +150,7 @@ func (p *pipeline) send(q *raft.AppendEntriesRequest, a *raft.AppendEntriesRespo
 	return f, err
 }
 
-// receive passes responses to Raft until an append fails or is rejected.
+// receive passes responses to Raft until an append fails or is rejected, or the pipeline is congested.
 func (p *pipeline) receive() {
 	defer p.end()
 	for {
@@ -133,7 +165,7 @@ func (p *pipeline) receive() {
 		}
 		q, accepted := f.Request(), f.Response().Success
 		if accepted {
-			p.n.followers.matched(q, p.id)
+			p.n.accepted(p.id, q, f.Start())
 		}
 		if _, ours := p.notices.LoadAndDelete(q); !ours {
 			select {
@@ -142,9 +174,22 @@ func (p *pipeline) receive() {
 				return
 			}
 		}
-		if <-p.room; !accepted {
+		<-p.room
+		if !accepted || p.congested() {
 			return
 		}
+		if len(q.Entries) > 0 {
+			p.storing.Add(-1)
+			signal(p.stored)
+		}
+	}
+}
+
+// signal fills a channel's one slot, unless it is full.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
 	}
 }
 
@@ -174,10 +219,7 @@ func (p *pipeline) announce() {
 // Committed has the commit index sent to each follower with a pipeline. Call it when entries were applied.
 func (n *Node) Committed() {
 	for p := range n.pipelines.Range {
-		select {
-		case p.(*pipeline).committed <- struct{}{}:
-		default:
-		}
+		signal(p.(*pipeline).committed)
 	}
 }
 
@@ -186,7 +228,7 @@ func (n *Node) Committed() {
 func (n *Node) Distant() bool {
 	var pipelined []raft.ServerID
 	for p := range n.pipelines.Range {
-		if id := p.(*pipeline).id; n.followers.distant(id) {
+		if id := p.(*pipeline).id; n.paces.of(id).distant {
 			pipelined = append(pipelined, id)
 		}
 	}

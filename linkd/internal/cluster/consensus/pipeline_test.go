@@ -148,7 +148,7 @@ func TestDistantFollowerAppliesWithinOneAndAHalfRoundTrips(t *testing.T) {
 
 func TestPipelineEndsWhenTheFollowerProvesNear(t *testing.T) {
 	withDistantFollower(t, func() (bool, bool) { return false, false }, func(t *testing.T, leader *Node, applied func() []string) {
-		leader.followers.measured("f", time.Millisecond)
+		leader.paces.heartbeat("f", time.Millisecond)
 		time.Sleep(3 * time.Second) // later heartbeats are slow again, as on a busy node
 		if err := leader.Apply([]byte("x"), 0).Error(); err != nil || leader.Distant() {
 			t.Errorf("after a fast heartbeat: error %v, pipeline %t; want neither", err, leader.Distant())

@@ -76,7 +76,17 @@ func (n *Node) Transfer(ctx context.Context, candidates []raft.Server) error {
 	}
 }
 
-// upToDate commits a barrier, and returns the first candidate that acknowledges it.
+// stepLimit is how long a step of a transfer waits for the given candidates. Its three syncs are the
+// append in progress, the last entries and the vote.
+func (n *Node) stepLimit(candidates ...raft.Server) time.Duration {
+	var sync time.Duration
+	for _, s := range candidates {
+		sync = max(sync, n.paces.of(s.ID).slowestSync)
+	}
+	return n.config.ElectionTimeout + 3*sync
+}
+
+// upToDate commits a barrier, and returns the first candidate that acknowledges it within stepLimit.
 func (n *Node) upToDate(ctx context.Context, term uint64, candidates []raft.Server) (raft.Server, error) {
 	reachable := func(s raft.Server) bool { f, _ := n.followers.get(term, s.ID); return !f.unreachable }
 	if !slices.ContainsFunc(candidates, reachable) {
@@ -86,11 +96,13 @@ func (n *Node) upToDate(ctx context.Context, term uint64, candidates []raft.Serv
 		return raft.Server{}, err
 	}
 	last := n.Raft().LastIndex()
-	ctx, cancel := context.WithTimeout(ctx, n.config.ElectionTimeout)
-	defer cancel()
-	for ; ctx.Err() == nil && slices.ContainsFunc(candidates, reachable); clock.Sleep(ctx, poll) {
+	for began := time.Now(); ; clock.Sleep(ctx, poll) {
 		if !n.leads(term) {
 			return raft.Server{}, raft.ErrLeadershipLost
+		}
+		timedOut := ctx.Err() != nil || time.Since(began) >= n.stepLimit(candidates...)
+		if timedOut || !slices.ContainsFunc(candidates, reachable) {
+			return raft.Server{}, ErrNoSuccessor
 		}
 		for _, s := range candidates {
 			if f, _ := n.followers.get(term, s.ID); f.match >= last {
@@ -98,13 +110,12 @@ func (n *Node) upToDate(ctx context.Context, term uint64, candidates []raft.Serv
 			}
 		}
 	}
-	return raft.Server{}, ErrNoSuccessor
 }
 
 // yieldTo stops new entries, lets the successor receive the last ones, and has it start an
-// election. Writes resume as soon as it fails, and after one election timeout at most.
+// election. Writes resume as soon as it fails, and after stepLimit at most.
 func (n *Node) yieldTo(ctx context.Context, term uint64, to raft.Server) error {
-	ctx, cancel := context.WithTimeout(ctx, n.config.ElectionTimeout)
+	ctx, cancel := context.WithTimeout(ctx, n.stepLimit(to))
 	n.gate.closed.Store(true)
 	opened := make(chan struct{})
 	context.AfterFunc(ctx, func() { n.gate.closed.Store(false); close(opened) })
