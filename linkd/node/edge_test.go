@@ -97,11 +97,11 @@ func TestEdgeReachesTheLeaderThroughAnotherVoter(t *testing.T) {
 			t.Errorf("the term went from %d to %d", term, now)
 		}
 
-		via, other := v.nodes["n1"], v.nodes["n2"]
+		via := v.nodes["n1"]
 		for _, c := range []struct {
 			node     *Node
 			from, to string
-		}{{via, other.o.ID, "n3"}, {via, "e1", "no member"}, {edge, via.o.ID, "e1"}} {
+		}{{via, "e1", "e1"}, {via, "e1", "no member"}, {edge, via.o.ID, "e1"}} {
 			if (detours{c.node}).Forwards(c.from, c.to) {
 				t.Errorf("%s forwards from %s to %s", c.node.o.ID, c.from, c.to)
 			}

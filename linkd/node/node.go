@@ -162,9 +162,9 @@ func New(o Options) (*Node, error) {
 	}
 	n.port, err = raftnet.New(raftnet.Config{
 		NodeID: o.ID, Disk: n.disk, Listener: o.Listener, Advertise: o.Advertise, Dial: o.Dial, TLS: o.TLS, Secret: o.Secret, Open: o.Open,
-		IsPeer:     func(id string) bool { return known[id] || n.isMember(id) },
-		NodeAt:     n.whoIsAt,
-		Detours:    detours{n},
+		IsPeer:  func(id string) bool { return known[id] || n.isMember(id) },
+		NodeAt:  n.whoIsAt,
+		Detours: detours{n}, DetourAfter: detours{n}.after,
 		MaxPending: o.Handshakes, Logger: o.Logger.Named("raftnet"),
 	})
 	if err != nil {

@@ -119,6 +119,7 @@ func TestDeposedLeaderBarsNobody(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.net.Cut(l, b)
+		c.net.Cut("elsewhere", b) // or a detour would commit the removal
 		removed := make(chan error, 1)
 		go func() {
 			err := lead.Raft().RemoveServer(raft.ServerID(a), index, settle).Error()
@@ -131,6 +132,7 @@ func TestDeposedLeaderBarsNobody(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		c.down(l)
+		c.net.Heal("elsewhere", b)
 		c.await(time.Minute, "two of three disks have a leader", func() bool { return c.nodes[b].Role().LeaderKnown() && c.nodes[a].Role().LeaderKnown() })
 	})
 }

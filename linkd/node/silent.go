@@ -28,7 +28,7 @@ func (n *Node) Excluded(ctx context.Context, id string) bool {
 	case string(leader) == n.o.ID:
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.o.Timing.Patience())
+	ctx, cancel := context.WithTimeout(ctx, n.probeLimit(string(address)))
 	defer cancel()
 	response, err := n.port.Call(ctx, string(address), methodSilent, []byte(id))
 	return err == nil && string(response) == "true"
@@ -41,7 +41,7 @@ func (n *Node) Offline(ctx context.Context, id string) bool {
 	if !ok || id == n.o.ID {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.o.Timing.Patience())
+	ctx, cancel := context.WithTimeout(ctx, n.probeLimit(known.RaftAddress))
 	defer cancel()
 	response, err := n.port.Call(ctx, known.RaftAddress, methodOffline, nil)
 	return err == nil && string(response) == "true"

@@ -38,7 +38,7 @@ func (n *Node) Vital(ctx context.Context, id string) crash.Vital {
 	case n.Ended(id):
 		return crash.Ended
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.o.Timing.Patience())
+	ctx, cancel := context.WithTimeout(ctx, n.probeLimit(known.RaftAddress))
 	defer cancel()
 	_, boot, err := n.port.Probe(ctx, known.RaftAddress)
 	switch {
@@ -50,6 +50,15 @@ func (n *Node) Vital(ctx context.Context, id string) crash.Vital {
 		return crash.Ended
 	}
 	return crash.Alive
+}
+
+// probeLimit is how long a node that can be reached may take to respond. A handshake through a detour
+// needs three times the round trips of a direct one.
+func (n *Node) probeLimit(address string) time.Duration {
+	if n.port.Detoured(address) {
+		return 3 * n.o.Timing.Patience()
+	}
+	return n.o.Timing.Patience()
 }
 
 // WaitAlone returns when the process of every other voter and spare has ended, so that nobody is

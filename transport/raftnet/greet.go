@@ -21,12 +21,14 @@ type conn struct {
 	forget   func() bool // has the port not close it any more
 	raw      net.Conn    // below TLS
 	contact  *contact    // of the peer; may be nil
+	path     *path       // on which this node has dialled it; may be nil
 }
 
 func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {
 		c.contact.note()
+		c.path.answered()
 	}
 	return n, err
 }
@@ -177,13 +179,11 @@ func JoinDisk(port, disk string) string {
 	return port + "/" + disk
 }
 
-// dial opens a connection of a kind and takes it through TLS and hello, within
-// ctx and the handshake's time limit. The caller closes the connection.
-func (p *Port) dial(ctx context.Context, kind byte, address string) (*conn, error) {
-	return p.dialBy(ctx, p.dialAround, kind, address)
-}
-
+// dialer opens a plain connection.
 type dialer func(ctx context.Context, address string) (net.Conn, error)
+
+// opener opens a connection of a kind, and takes it through TLS and hello.
+type opener func(ctx context.Context, kind byte, address string) (*conn, error)
 
 func (p *Port) dialBy(ctx context.Context, open dialer, kind byte, address string) (*conn, error) {
 	if p.ctx.Err() != nil {
@@ -264,28 +264,24 @@ func (p *Port) connect(ctx context.Context, open dialer, kind byte, address stri
 		return nil, errors.New("handshake timed out")
 	}
 	who.Address = address
-	c := &conn{Conn: talk, peer: who, forget: forget, raw: raw, contact: p.contactOf(who.NodeID)}
-	if c.detoured() {
-		p.raft.closeDirect(who.NodeID)
-	}
-	return c, nil
+	return &conn{Conn: talk, peer: who, forget: forget, raw: raw, contact: p.contactOf(who.NodeID)}, nil
 }
 
-// Probe asks who answers at an address, on a new connection. A node that is
+// Probe asks who answers at an address, on a new connection over the path in use. A node that is
 // known by its boot ID and answers with another one has restarted; an error
 // that is syscall.ECONNREFUSED says that nobody listens there. A time limit or
 // any other error says nothing about the node.
 func (p *Port) Probe(ctx context.Context, address string) (nodeID, bootID string, err error) {
-	return p.probe(ctx, p.dialAround, address)
+	return identify(p.dial(ctx, kindPeer, address))
 }
 
 // ProbeDirect is Probe without detours.
 func (p *Port) ProbeDirect(ctx context.Context, address string) (nodeID, bootID string, err error) {
-	return p.probe(ctx, p.cfg.Dial, address)
+	return identify(p.dialDirect(ctx, kindPeer, address))
 }
 
-func (p *Port) probe(ctx context.Context, open dialer, address string) (nodeID, bootID string, err error) {
-	c, err := p.dialBy(ctx, open, kindPeer, address)
+// identify closes a probe's connection, and returns who has answered on it.
+func identify(c *conn, err error) (nodeID, bootID string, _ error) {
 	if err != nil {
 		return "", "", err
 	}

@@ -32,7 +32,8 @@ func (p *Port) watch(c *caller, address string) error {
 		case <-c.out.done:
 			return nil
 		}
-		for c.silent(seen, patience) {
+		for since := time.Now(); c.silent(seen, patience); since = time.Now() {
+			c.conn.path.expect(since)
 			if c.ping(); !c.silent(seen, patience) {
 				break
 			}
@@ -78,14 +79,10 @@ func (p *Port) answers(c *caller, address string) bool {
 // closeDialed closes the Raft streams that this node opened to another. It spares those that were
 // transferring within the given time: they work, and their load may have caused the silence.
 func (l *streamLayer) closeDialed(node string, within time.Duration) {
-	l.closeDialedIf(node, func(s *stream) bool { return !s.transferring(within) })
-}
-
-func (l *streamLayer) closeDialedIf(node string, isStale func(*stream) bool) {
 	var stale []*stream
 	l.mu.Lock()
 	for s := range l.open {
-		if !s.accepted && s.peer.NodeID == node && isStale(s) {
+		if !s.accepted && s.peer.NodeID == node && !s.transferring(within) {
 			stale = append(stale, s)
 		}
 	}

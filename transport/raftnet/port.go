@@ -48,6 +48,9 @@ type Config struct {
 	NodeAt func(address string) string
 	// Detours may be nil: all connections are direct then.
 	Detours Detours
+	// DetourAfter returns how long the direct path to an address must have failed before a detour
+	// replaces it. The least is 300 ms, which also applies if DetourAfter is nil.
+	DetourAfter func(address string) time.Duration
 
 	HandshakeTimeout time.Duration // TLS and hello together; default 5 s
 	IdleTimeout      time.Duration // a peer connection without a frame for so long is closed; pinged at a third of it; default 10 s
@@ -144,6 +147,7 @@ type Port struct {
 	mu      sync.Mutex
 	stats   Stats
 	dialed  map[string]*dialing // connections for calls to other nodes, by address
+	paths   map[string]*path    // in use, by address without the disk
 	notices *crowd.Notices      // of far ends that were refused
 }
 
@@ -153,6 +157,7 @@ func New(cfg Config) (*Port, error) {
 		return nil, err
 	}
 	p := &Port{cfg: cfg, began: time.Now(), callBytes: semaphore.NewWeighted(cfg.MaxCallBytes), dialed: make(map[string]*dialing), notices: crowd.NewNotices(1024)}
+	p.paths = make(map[string]*path)
 	var err error
 	if p.ids, err = cfg.identify(); err != nil {
 		return nil, err
@@ -173,7 +178,9 @@ func (p *Port) BootID() string { return p.cfg.BootID }
 // handlers and waits for all goroutines of the port. Close it before
 // raft.Shutdown: Raft's transport reads its streams without a deadline.
 func (p *Port) Close() error {
-	p.stop() // closes the connections
+	p.mu.Lock() // so that no path starts its goroutines during the wait
+	p.stop()    // closes the connections
+	p.mu.Unlock()
 	err := p.cfg.Listener.Close()
 	p.raft.Close()
 	p.wg.Wait()

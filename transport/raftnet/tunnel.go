@@ -27,18 +27,18 @@ func (p *Port) HandleTunnels(r Reacher) { p.reacher.Store(&r) }
 // Tunnel connects to what a name stands for at the node at an address, through that
 // node. Close of the connection ends the tunnel.
 func (p *Port) Tunnel(ctx context.Context, address, name string) (net.Conn, error) {
-	c, err := p.tunnel(ctx, p.dialAround, address, name)
+	c, err := p.tunnel(ctx, p.dial, address, name)
 	if err != nil {
 		return nil, err
 	}
 	return c, nil
 }
 
-func (p *Port) tunnel(ctx context.Context, open dialer, address, name string) (*conn, error) {
+func (p *Port) tunnel(ctx context.Context, open opener, address, name string) (*conn, error) {
 	if len(name) > maxName {
 		return nil, fmt.Errorf("tunnel to %q: the name has more than %d bytes", name, maxName)
 	}
-	c, err := p.dialBy(ctx, open, kindTunnel, address)
+	c, err := open(ctx, kindTunnel, address)
 	if err != nil {
 		return nil, err
 	}
