@@ -15,7 +15,7 @@ import (
 var jsonKeys = map[protoreflect.Name]string{
 	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches edge_health streams",
 	"Member": "id site state state_since voter since error applied last_index behind hash hash_index version boot_id address api_address " +
-		"http_address leader term unreached edge",
+		"http_address leader term unreached edge lag_ms",
 	"Unreached":    "id address error",
 	"Finding":      "name object health node text todo edge",
 	"AlarmInfo":    "id name object health text todo raised cleared",

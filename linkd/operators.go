@@ -36,7 +36,7 @@ func (d *Daemon) operators(others *others) *operator.Service {
 	return operator.New(operator.Options{
 		NodeID: d.c.Node.ID, Edge: d.c.IsEdge(), Version: Version(), BootID: n.Port().BootID(), Replica: served{d}, Log: served{d}, Raft: func() operator.Raft { return d.plane.Load().group.Late() }, Leading: func() bool { return d.plane.Load().group.Role().Leading() },
 		CutOff:  func() bool { return d.node.Role().Isolated() && d.alone() == nil },
-		Members: d.members, Formed: n.Formed, DataRejected: n.DataRejected, Stranded: node.Stranded, Remove: d.node.Members().Remove, Probe: d.probe, Ready: d.notReady, Findings: func() []*apipb.Finding { return d.checks.Findings() }, NoLeader: func() *apipb.AlarmInfo { return d.alarms.NoLeader() },
+		Members: d.members, Formed: n.Formed, DataRejected: n.DataRejected, Stranded: node.Stranded, Remove: d.node.Members().Remove, Probe: d.probe, Lag: d.lag, Ready: d.notReady, Findings: func() []*apipb.Finding { return d.checks.Findings() }, NoLeader: func() *apipb.AlarmInfo { return d.alarms.NoLeader() },
 		DiskStalled: func() *apipb.AlarmInfo { return d.alarms.DiskStalled() },
 		Links:       d.linkInfos, SwitchLink: func(link string) error { return d.plane.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.plane.Load().links.Restart(link) }, Failover: d.failover.Last,
 		Timing: d.c.Node.Timing, Placement: d.c.Cluster.Placement, PreferredSite: d.c.Cluster.PreferredSite, EntryBytes: d.c.Limits.EntryBytes,

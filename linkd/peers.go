@@ -86,6 +86,25 @@ func (d *Daemon) votes(node string) bool {
 	return slices.ContainsFunc(d.node.Configuration().Servers, func(s raft.Server) bool { return string(s.ID) == node && s.Suffrage == raft.Voter })
 }
 
+func (d *Daemon) detoured(node string) bool {
+	address, err := d.raftAddress(node)
+	return err == nil && d.node.Port().Detoured(address)
+}
+
+func (d *Daemon) advancing(node string) bool {
+	c := d.node.Consensus()
+	return c != nil && c.Advancing(raft.ServerID(node))
+}
+
+// lag is how long a member takes to store this leader's entries.
+func (d *Daemon) lag(node string) time.Duration {
+	c := d.node.Consensus()
+	if c == nil {
+		return 0
+	}
+	return c.Lag(raft.ServerID(node))
+}
+
 // handOver gives leadership to another node.
 func (d *Daemon) handOver(ctx context.Context, node string) error {
 	if err := d.node.Transfer(ctx, node); err != nil {

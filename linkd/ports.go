@@ -70,6 +70,7 @@ func (d *Daemon) linkOptions(s *dataPlane) links.Options {
 		Logger:    d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Late: g.Replica().Late, LogTime: g.Replica(), SteadyMS: g.Replica().SteadyMS, Ended: d.node.Ended, Follows: g.Role().LeaderKnown, Busy: s.pressure.Busy, SlowDisk: d.slowDisk,
 		Vital: d.node.Vital, Relay: d.relay, Reach: d.reach, HandOver: d.handOver, Mark: s.failover.Mark, Gaps: s.failover.Gaps, SkipResync: d.faults.SkipResync,
 		Survey: d.survey, Votes: d.votes, Unheard: d.node.Unheard, Nearest: d.c.Cluster.Placement != "stay", PreferredSite: d.c.Cluster.PreferredSite,
+		Advancing: d.advancing, Detoured: d.detoured,
 		MayOverhear: clients.Overhearers(d.c.Clients), Vault: d.vault, Trace: d.trace,
 	}
 }

@@ -110,6 +110,11 @@ type Options struct {
 	// Survey passes a request to another node's Manager.Surveyed, and returns the response. May be
 	// nil: then only Reach is used, a dead link is found by its keepalive, and standbys do not anchor.
 	Survey func(ctx context.Context, node string, request []byte) ([]byte, error)
+	// Advancing reports whether a node has lately stored this leader's entries, so that a failed HandOver
+	// to it is worth repeating. May be nil: it never is.
+	Advancing func(node string) bool
+	// Detoured reports whether this node reaches another only through a third. May be nil.
+	Detoured func(node string) bool
 	// Votes reports whether a node is a voter. May be nil: all are.
 	Votes func(node string) bool
 	// Unheard reports whether the last leader has been silent for its heartbeat timeout. May be nil.

@@ -216,6 +216,17 @@ func (l *link) doubted() bool {
 	return !l.vitals.asked.IsZero()
 }
 
+// isMute reports whether the response to a probe of the link is overdue.
+func (l *link) isMute() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.conn == nil {
+		return false
+	}
+	l.vitals.activity()
+	return l.vitals.mute()
+}
+
 func (l *link) costlyProbes() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 )
 
@@ -24,17 +23,13 @@ const (
 	measureEvery = 5 * time.Second
 	// peerSamples is how many surveys a member's round trip is the minimum of.
 	peerSamples = 120
-	moveRetry   = time.Second // after a transfer that failed
-	// quorumWait bounds a claim's wait for a majority's reports. It lets a request on a silent
-	// connection time out, and be repeated on a new one.
-	quorumWait = 2 * surveyLimit
 )
 
-// placer surveys the members during one term, and moves leadership as placement.Policy decides.
+// placer surveys the members during one term, and moves leadership as placement.Policy decides (moves.go).
 type placer struct {
 	m     *Manager
 	term  uint64
-	asks  chan chan<- bool // for a decision now; each receives whether a claim may follow
+	asks  chan chan<- verdict // for a decision now
 	calls sync.WaitGroup
 	// abandoned has the abandonment of each switch's last consultation.
 	abandoned sync.Map
@@ -47,9 +42,7 @@ type placer struct {
 	retried  map[string]bool      // its links were retried, because another node has one
 	measured time.Time
 	planner  planner
-	warned   map[string]bool // about a failed transfer to these nodes
-	// When a move last failed. An optional one must not delay an urgent one.
-	optionalFailed, urgentFailed time.Time
+	tried    attempts
 
 	mu      sync.Mutex
 	sources map[route]*source
@@ -68,7 +61,7 @@ type route struct{ to, through string }
 // source is what came over a route.
 type source struct {
 	busy   bool
-	silent bool // the last request got no timely response
+	silent bool // the last request got no timely response, or needed a detour
 	report placement.Report
 	at     time.Time
 	rtts   []time.Duration
@@ -86,7 +79,7 @@ func (s *source) rtt() time.Duration {
 }
 
 func newPlacer(m *Manager, term uint64) *placer {
-	return &placer{m: m, term: term, asks: make(chan chan<- bool), retried: make(map[string]bool), warned: make(map[string]bool), sources: make(map[route]*source)}
+	return &placer{m: m, term: term, asks: make(chan chan<- verdict), retried: make(map[string]bool), tried: attempts{warned: make(map[string]bool)}, sources: make(map[route]*source)}
 }
 
 // run surveys and decides until ctx ends.
@@ -95,10 +88,11 @@ func (p *placer) run(ctx context.Context) {
 	p.m.policy.Begin()
 	tick := time.NewTicker(surveyEvery)
 	defer tick.Stop()
-	var asked chan<- bool
+	var asked chan<- verdict
 	for {
-		if mayClaim := p.place(ctx); asked != nil {
-			asked <- mayClaim
+		v := p.place(ctx)
+		if asked != nil {
+			asked <- v
 		}
 		select {
 		case asked = <-p.asks:
@@ -108,44 +102,6 @@ func (p *placer) run(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// consult returns after a new survey and its consequences, for a switch that is about to be claimed
-// with a gap. ctx has ended if leadership moved. The survey is repeated until a majority of the voters
-// responds: the claim cannot commit without them, and one may have the events. An urgent move that
-// fails is repeated within the same bound.
-func (p *placer) consult(ctx context.Context, sw *fsm.Switch, planned bool) error {
-	p.abandoned.Store(sw.Name, abandonment{sw.Epoch, planned})
-	return p.awaitDecision(ctx)
-}
-
-// consultAbout is consult for one of a switch's separate servers. It reports whether this node still leads.
-func (p *placer) consultAbout(link string) bool {
-	p.returning.Store(link, nil)
-	defer p.returning.Delete(link)
-	return p.awaitDecision(p.leading) == nil
-}
-
-func (p *placer) awaitDecision(ctx context.Context) error {
-	end := time.Now().Add(quorumWait)
-	for !p.placeNow(ctx) && p.m.o.HandOver != nil && ctx.Err() == nil && time.Now().Before(end) {
-		clock.Sleep(ctx, surveyEvery/5)
-	}
-	return ctx.Err()
-}
-
-// placeNow asks the run loop for an immediate call of place, and reports whether a claim may follow.
-func (p *placer) placeNow(ctx context.Context) (decided bool) {
-	result := make(chan bool, 1)
-	select {
-	case p.asks <- result:
-		select {
-		case decided = <-result:
-		case <-ctx.Done():
-		}
-	case <-ctx.Done():
-	}
-	return decided
 }
 
 // survey checks this node's links, sends the survey to all members, and waits for those that are
@@ -219,9 +175,12 @@ func (p *placer) ask(ctx context.Context, r route, from *source, s placement.Sur
 	began := time.Now()
 	report, err := p.m.survey(ctx, cmp.Or(r.through, r.to), s)
 	p.m.noteLoad(report)
+	// A detour hides that the path has failed. Placement reaches such a member through the others instead.
+	failed := err != nil || p.m.detoured(cmp.Or(r.through, r.to))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if from.busy, from.silent = false, err != nil; err == nil {
+	from.busy, from.silent = false, failed
+	if !failed {
 		// Ages count from the request, so a slow response makes nothing look recent.
 		from.report, from.at = report, began
 		from.rtts = append(from.rtts[max(0, len(from.rtts)+1-peerSamples):], time.Since(began))
@@ -345,65 +304,6 @@ func (p *placer) switches(v *fsm.State, c *placement.Cluster) {
 	}
 }
 
-// place surveys, and moves leadership if the policy says so. If a successor does not take over, the
-// next best one is tried, because a claim may be waiting for the outcome. It reports whether a
-// majority of the voters took part, and no urgent move is still to be repeated.
-func (p *placer) place(ctx context.Context) (mayClaim bool) {
-	for refused := []string{}; ; {
-		p.survey(ctx)
-		c := p.cluster()
-		first := len(refused) == 0
-		mayClaim = first && c.HasQuorum()
-		p.reclaimAssociations(ctx, c)
-		for i, m := range c.Others {
-			c.Others[i].Voter = m.Voter && !slices.Contains(refused, m.ID)
-		}
-		p.retry(c)
-		move, due := p.m.policy.Decide(time.Now(), c)
-		failed := &p.urgentFailed
-		if move.Optional {
-			failed = &p.optionalFailed
-		}
-		switch {
-		case !due || ctx.Err() != nil || p.m.o.HandOver == nil:
-			return mayClaim
-		case (move.Reason == placement.Proximity || move.Reason == placement.Preferred) && p.m.overloaded():
-			return mayClaim // a switchover would add to the load, which also inflates round trips
-		case first && time.Since(*failed) < moveRetry:
-			return mayClaim && move.Optional
-		case move.Optional && !p.reachesAll(ctx, move.To, c):
-		// Only the first attempt is charged, or a candidate that keeps failing would use up the budget.
-		case first && !p.m.policy.Spend(time.Now(), move), p.move(ctx, move):
-			return mayClaim
-		}
-		if *failed = time.Now(); move.Optional {
-			return mayClaim
-		}
-		refused = append(refused, move.Next)
-	}
-}
-
-// move transfers leadership, and reports whether that worked.
-func (p *placer) move(ctx context.Context, move placement.Move) bool {
-	quiet := p.warned[move.Next]
-	if !quiet && (move.Reason == placement.Reach || move.Reason == placement.Cover) {
-		p.m.log.Warn("transferring leadership to a node with better links", "to", move.To, "next", move.Next, "reason", move.Reason)
-	} else if !quiet {
-		p.m.log.Info("transferring leadership", "to", move.To, "reason", move.Reason)
-	}
-	if err := p.m.o.HandOver(ctx, move.Next); err != nil && ctx.Err() == nil {
-		if p.warned[move.Next] = true; !quiet {
-			p.m.log.Warn("leadership transfer failed", "to", move.Next, "error", err)
-		}
-		return false
-	}
-	select { // no link is claimed before the term's duties have ended
-	case <-ctx.Done():
-	case <-time.After(moveRetry):
-	}
-	return true
-}
-
 // retry cuts short the pause between two attempts to connect, once another node has succeeded.
 func (p *placer) retry(c *placement.Cluster) {
 	for _, sw := range c.Switches {
@@ -415,23 +315,14 @@ func (p *placer) retry(c *placement.Cluster) {
 	}
 }
 
-// reachesAll reports whether a member reaches every other one that this node does.
-func (p *placer) reachesAll(ctx context.Context, node string, c *placement.Cluster) bool {
-	ctx, cancel := context.WithTimeout(ctx, surveyLimit)
-	defer cancel()
-	return !slices.ContainsFunc(c.Others, func(m placement.Member) bool {
-		if m.ID == node || m.Report == nil || len(m.Through) > 0 {
-			return false
-		}
-		_, err := p.m.survey(ctx, node, placement.Survey{For: m.ID})
-		return err != nil
-	})
-}
+// detoured reports whether this node reaches another only through a third.
+func (m *Manager) detoured(node string) bool { return m.o.Detoured != nil && m.o.Detoured(node) }
 
-// tunnelNodes lists the other nodes, first those that respond and have a link to the switch.
+// tunnelNodes lists the other nodes, first those that respond and have a link to the switch. It leaves out
+// those behind a detour, so that a link depends on one other node at most.
 func (m *Manager) tunnelNodes(sw string) (nodes []string) {
 	for n := range m.o.Replica.View().CoreNodes() {
-		if n.Id != m.o.NodeID && !m.o.Ended(n.Id) {
+		if n.Id != m.o.NodeID && !m.o.Ended(n.Id) && !m.detoured(n.Id) {
 			nodes = append(nodes, n.Id)
 		}
 	}

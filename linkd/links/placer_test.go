@@ -182,3 +182,42 @@ func TestPlannedSwitchoverWithAGapDoesNotReturnToTheOldLeader(t *testing.T) {
 		}
 	})
 }
+
+// c has the missing events, but a transfer to it fails for a time.
+func TestClaimWaitsForASuccessorOnlyWhileItAdvances(t *testing.T) {
+	for name, test := range map[string]struct {
+		advancing bool
+		behindFor time.Duration
+		claimant  string
+	}{
+		"it catches up":       {true, successorWait - 3*time.Second, "c"},
+		"it never catches up": {true, time.Hour, "b"},
+		"it has stalled":      {false, 2 * quorumWait, "b"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := stillRig(t, nil, "a", "b", "c")
+				defer r.close()
+				var caughtUp atomic.Bool
+				r.leadWithSurveys(func(_ *rigNode, o *Options) {
+					handOver := o.HandOver
+					o.Advancing = func(string) bool { return test.advancing }
+					o.HandOver = func(ctx context.Context, to string) error {
+						if !caughtUp.Load() {
+							return errors.New("it is behind")
+						}
+						return handOver(ctx, to)
+					}
+				})
+				epoch := r.epoch()
+				defer time.AfterFunc(test.behindFor, func() { caughtUp.Store(true) }).Stop()
+				r.crashToIncompleteStandby()
+				r.await(successorWait+quorumWait, "the claim", func(*fsm.State) bool { return r.epoch() > epoch })
+				sw, _ := r.state().Switch("sw")
+				if l, _ := r.state().Link(sw.Link); l.Node != test.claimant {
+					t.Errorf("%s has claimed the link, want %s", l.Node, test.claimant)
+				}
+			})
+		})
+	}
+}

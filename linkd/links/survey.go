@@ -25,6 +25,9 @@ func (m *Manager) Surveyed(ctx context.Context, request []byte) ([]byte, error) 
 	}
 	node := s.For
 	s.For = ""
+	if m.detoured(node) {
+		return nil, fmt.Errorf("node %s has no direct path to %s", m.o.NodeID, node)
+	}
 	r, err := m.survey(ctx, node, s)
 	if err != nil {
 		return nil, err

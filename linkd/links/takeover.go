@@ -65,14 +65,15 @@ func (t *tenure) young() bool {
 	return t.settings.Standby == Hot && own.Standby < standbyproof.Trusted
 }
 
-// mayLose is phase.Observation.MayLose. Only a hot standby can have events that this node lacks.
+// mayLose is phase.Observation.MayLose. Only a hot standby can have events that this node lacks. The proof
+// of a mute link shows nothing about the events since it fell silent.
 func (t *tenure) mayLose(v *fsm.State) bool {
 	sw, _ := v.Switch(t.sw)
 	if t.m.placer.Load() == nil || sw.GetEpoch() == 0 || t.settings.Standby != Hot {
 		return false
 	}
 	own, _ := t.link.path(true)
-	return t.proof.MayLose(v, t.handover(v), own)
+	return t.link.isMute() || t.proof.MayLose(v, t.handover(v), own)
 }
 
 // handover describes the end of the previous link to the proof.
@@ -94,10 +95,16 @@ func (t *tenure) consult(ctx context.Context) error {
 	if p == nil || !configured { // the claim fails with the reason
 		return nil
 	}
-	if err := p.consult(ctx, sw, t.state.Handover == phase.Overlapped); err != nil {
-		return err
+	// A mute link is not claimed: the surveys close it if the switch responds on another. If the switch
+	// responds on none, no other node has events that this one lacks.
+	for end := time.Now().Add(t.settings.ConnectTimeout); ; clock.Sleep(ctx, surveyEvery) {
+		if err := p.consult(ctx, sw, t.state.Handover == phase.Overlapped); err != nil {
+			return err
+		}
+		if !t.link.isMute() || time.Now().After(end) {
+			return t.conn.Err()
+		}
 	}
-	return t.conn.Err()
 }
 
 // claim starts the connection's epoch, and commits the events that the Raft log lacks.

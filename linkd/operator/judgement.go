@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/internal/cluster/survival"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -17,7 +18,7 @@ import (
 type judgement struct{ *apipb.StatusResponse }
 
 // farBehind is more entries than a member that keeps up is ever behind.
-const farBehind = 1000
+const farBehind = survival.FarBehind
 
 // judge finds what needs a person; ok means that nothing was found. A further source of
 // findings about the cluster is one more function here; what a node knows of itself is in
@@ -205,8 +206,13 @@ func (j *judgement) members() {
 			j.say(m.Id, &apipb.Finding{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo, Edge: f.Edge})
 			doubted = doubted || f.Name == kinds[StatesDiffer].name
 		}
-		if m.Error == "" && m.Behind >= farBehind {
+		switch lag := time.Duration(m.LagMs) * time.Millisecond; {
+		case m.Error != "":
+		case m.Behind >= farBehind:
 			j.say(m.Id, NodeBehind.Finding(Degraded, m.Id, "linkctl members shows whether it is catching up", "is %d entries behind", m.Behind))
+		case lag >= survival.MaxLag && j.contact(m) == "":
+			j.say(m.Id, NodeBehind.Finding(Degraded, m.Id, "linkctl members shows whether it is catching up; if not, check its disk and the MTU of the line to it",
+				"responds, but is %s behind in storing the Raft log", lag.Truncate(time.Second)))
 		}
 	}
 	if voters, lost := j.voters(); lost*2 >= voters && voters > 0 {

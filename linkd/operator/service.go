@@ -77,6 +77,8 @@ type Options struct {
 	Remove func(ctx context.Context, id string, force bool) error
 	// Probe tries another member's Raft port.
 	Probe func(context.Context, raft.Server) error
+	// Lag returns how long a member takes to store this node's entries; 0 unless this node leads. May be nil.
+	Lag func(node string) time.Duration
 	// Ready says why the node is not ready; Findings, all that needs a person here.
 	Ready    func() []string
 	Findings func() []*apipb.Finding

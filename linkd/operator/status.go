@@ -55,6 +55,7 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 		if its, ok := said[m.Id]; ok {
 			own := member(its, m.Id)
 			own.Address, own.Voter, own.Edge = m.Address, m.Voter, own.Edge || m.Edge
+			own.LagMs = m.LagMs
 			if its.Applied.Island {
 				own.State = "island"
 				if !r.Applied.Island { // its entries are others than these
@@ -194,6 +195,9 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 		if n, ok := v.Node(m.Id); ok {
 			m.Edge = n.Edge
 			m.Site, m.ApiAddress, m.HttpAddress, m.Version, m.BootId, m.SinceMs = n.Site, n.ApiAddress, n.HttpAddress, n.Version, n.BootId, v.WallMS(n.SinceMs)
+		}
+		if s.o.Lag != nil {
+			m.LagMs = s.o.Lag(m.Id).Milliseconds()
 		}
 		if m.Id == s.o.NodeID {
 			hash, index := v.Hash()

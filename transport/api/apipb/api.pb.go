@@ -772,7 +772,8 @@ type Member struct {
 	Timing        string `protobuf:"bytes,40,opt,name=timing,proto3" json:"timing,omitempty"`
 	Placement     string `protobuf:"bytes,41,opt,name=placement,proto3" json:"placement,omitempty"`
 	PreferredSite string `protobuf:"bytes,42,opt,name=preferred_site,json=preferredSite,proto3" json:"preferred_site,omitempty"`
-	Edge          bool   `protobuf:"varint,50,opt,name=edge,proto3" json:"edge,omitempty"` // it serves clients, and never votes or holds a link
+	Edge          bool   `protobuf:"varint,50,opt,name=edge,proto3" json:"edge,omitempty"`                // it serves clients, and never votes or holds a link
+	LagMs         int64  `protobuf:"varint,51,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"` // how long it takes to store the leader's entries, as the leader measures it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -980,6 +981,13 @@ func (x *Member) GetEdge() bool {
 		return x.Edge
 	}
 	return false
+}
+
+func (x *Member) GetLagMs() int64 {
+	if x != nil {
+		return x.LagMs
+	}
+	return 0
 }
 
 // Unreached is a member whose Raft port another one tried just now, in vain.
@@ -9408,7 +9416,7 @@ const file_api_proto_rawDesc = "" +
 	"\x06remedy\x18\a \x01(\tR\x06remedy\"3\n" +
 	"\aCounter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value\"\xd1\x05\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value\"\xe8\x05\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x18\n" +
@@ -9438,7 +9446,8 @@ const file_api_proto_rawDesc = "" +
 	"\x06timing\x18( \x01(\tR\x06timing\x12\x1c\n" +
 	"\tplacement\x18) \x01(\tR\tplacement\x12%\n" +
 	"\x0epreferred_site\x18* \x01(\tR\rpreferredSite\x12\x12\n" +
-	"\x04edge\x182 \x01(\bR\x04edge\"K\n" +
+	"\x04edge\x182 \x01(\bR\x04edge\x12\x15\n" +
+	"\x06lag_ms\x183 \x01(\x03R\x05lagMs\"K\n" +
 	"\tUnreached\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +

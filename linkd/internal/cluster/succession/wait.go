@@ -64,7 +64,7 @@ func AwaitSuccessor(ctx context.Context, look Look) Result {
 // quorum, because no successor could serve then.
 func AwaitStop(ctx context.Context, look Look, node string) Result {
 	return await(ctx, look, func(l *survival.Layout) ([]string, int) {
-		if l.Leader != node || !l.After(survival.OfNode(node)).Quorum {
+		if l.Leader != node || !l.HasVoters(survival.OfNode(node)) {
 			return nil, 0
 		}
 		return l.Successors()

@@ -6,6 +6,9 @@
 //   - Spread chooses the link on which each follower stands by.
 //   - Uncovered and Successors say whether a node could take over, for a start, a stop and a switchover.
 //
+// A node counts by its work: one that responds but does not store the Raft log has no vote and covers
+// nothing. One that is only slow counts, and the sentence for status names the loss that it would delay.
+//
 // A link that names no site may be at any. The loss of a site is then judged by its worst case: it
 // takes one such link of each switch with it, but never a switch's last link.
 //

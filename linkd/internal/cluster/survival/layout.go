@@ -3,6 +3,7 @@ package survival
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -20,18 +21,38 @@ type Node struct {
 	ID, Site string
 	Voter    bool
 	Drained  bool
-	// Up is true if the node responds and can take part in a commit.
+	// Up is true if the node responds, and its disk has not stalled.
 	Up bool
 	// SlowDisk is true if events would be late under its leadership.
 	SlowDisk bool
 	// Behind counts the Raft log entries that the node has yet to apply.
 	Behind int
+	// Lag is how long the node takes to store the leader's entries.
+	Lag time.Duration
 	// Unreached lists the nodes to which this one has no direct connection.
 	Unreached []string
 }
 
 // MayLead reports whether leadership could move to the node and stay there.
 func (n Node) MayLead() bool { return n.Up && n.Voter && !n.Drained }
+
+const (
+	// FarBehind is more entries than a member that keeps up is ever behind.
+	FarBehind = 1000
+	// lateLag is the lag from which clients would notice that a commit waits for a node.
+	lateLag = time.Second
+	// MaxLag is the lag from which a node no longer counts. It is well below the time for which a claim
+	// waits for a successor.
+	MaxLag = 5 * time.Second
+)
+
+// works reports whether the node could take part in a commit.
+func (n Node) works() bool { return n.Up && n.Lag < MaxLag }
+
+// prompt reports whether a commit that needs the node would take its usual time.
+func (n Node) prompt() bool {
+	return n.works() && !n.SlowDisk && n.Lag < lateLag && n.Behind < FarBehind
+}
 
 // Recovery is how a switch's next active link gets the events that the Raft log lacks.
 type Recovery int

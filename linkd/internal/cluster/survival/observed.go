@@ -3,6 +3,7 @@ package survival
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -19,6 +20,7 @@ func Observed(v *fsm.State, r *apipb.StatusResponse) *Layout {
 		}
 		n := Node{ID: m.Id, Site: cmp.Or(m.Site, layout.Node(m.Id).Site), Voter: m.Voter, Drained: layout.Node(m.Id).Drained}
 		n.Behind = int(m.Behind)
+		n.Lag = time.Duration(m.LagMs) * time.Millisecond
 		n.Up = slices.Contains([]string{"leader", "follower", "candidate", "drained"}, m.State)
 		for _, f := range m.Findings {
 			if f.Name == "disk_slow" {

@@ -70,13 +70,34 @@ func compareGaps(a, b []Gap) int {
 
 // After returns the outcome of a loss. One node leads all switches, and placement moves leadership
 // to the node whose standbys leave the smallest gaps.
-func (l *Layout) After(loss Loss) Outcome {
+func (l *Layout) After(loss Loss) Outcome { return l.afterAmong(loss, Node.works) }
+
+// HasVoters reports whether a quorum would respond after a loss, even if some of it must first catch up.
+func (l *Layout) HasVoters(loss Loss) bool {
+	return l.afterAmong(loss, func(n Node) bool { return n.Up }).Quorum
+}
+
+// delaying returns the slow nodes without which the cluster would not survive a loss that it survives.
+func (l *Layout) delaying(loss Loss) (slow []Node) {
+	for _, n := range l.Nodes {
+		if n.Voter && n.works() && !n.prompt() && !slices.Contains(loss.Nodes, n.ID) {
+			slow = append(slow, n)
+		}
+	}
+	if len(slow) == 0 || l.afterAmong(loss, Node.prompt).Survived() {
+		return nil
+	}
+	return slow
+}
+
+// afterAmong is After, given which nodes count.
+func (l *Layout) afterAmong(loss Loss, counts func(Node) bool) Outcome {
 	o := Outcome{Loss: loss}
 	for _, sw := range l.Switches {
 		o.Gaps = append(o.Gaps, Gap{Switch: sw.Name, Devices: sw.Devices})
 	}
 	for _, n := range l.Nodes {
-		if !l.hasQuorum(n, loss) {
+		if !l.hasQuorum(n, loss, counts) {
 			continue
 		}
 		o.Quorum = true
@@ -92,8 +113,8 @@ func (l *Layout) After(loss Loss) Outcome {
 }
 
 // hasQuorum reports whether a node could be elected after a loss.
-func (l *Layout) hasQuorum(candidate Node, loss Loss) bool {
-	votes := func(n Node) bool { return n.Voter && n.Up && !slices.Contains(loss.Nodes, n.ID) }
+func (l *Layout) hasQuorum(candidate Node, loss Loss, counts func(Node) bool) bool {
+	votes := func(n Node) bool { return n.Voter && counts(n) && !slices.Contains(loss.Nodes, n.ID) }
 	surplus := 0
 	for _, n := range l.Nodes {
 		switch {

@@ -7,7 +7,7 @@ import (
 )
 
 // Sentence sums up the outcomes of Assess: the kinds of loss that the cluster survives, and the first
-// loss that it does not, with its remedy.
+// loss that it does not, with its remedy. If it survives all, it names the first that would delay events.
 func (l *Layout) Sentence(outcomes []Outcome) string {
 	failed := slices.DeleteFunc(slices.Clone(outcomes), Outcome.Survived)
 	var survived []string
@@ -24,7 +24,7 @@ func (l *Layout) Sentence(outcomes []Outcome) string {
 		promise += " (except those of a lost server)"
 	}
 	if len(failed) == 0 {
-		return promise + "."
+		return promise + l.delayWarning(outcomes) + "."
 	}
 	if now := l.After(Loss{}); !now.Quorum {
 		return "The cluster has no quorum: " + l.Remedy(now) + "."
@@ -40,6 +40,28 @@ func (l *Layout) Sentence(outcomes []Outcome) string {
 		return "The " + warning
 	}
 	return promise + ", but the " + warning
+}
+
+// delayWarning continues the promise if a loss would leave the cluster waiting for a slow node.
+func (l *Layout) delayWarning(outcomes []Outcome) string {
+	for _, o := range outcomes {
+		var causes []string
+		for _, n := range l.delaying(o.Loss) {
+			causes = append(causes, n.slowness())
+		}
+		if len(causes) > 0 {
+			return fmt.Sprintf(", but the loss of %s %s would delay them, because %s", o.Kind, o.Name, list(causes, "and"))
+		}
+	}
+	return ""
+}
+
+// slowness says why a node is not prompt.
+func (n Node) slowness() string {
+	if n.SlowDisk {
+		return n.ID + " has a slow disk"
+	}
+	return n.ID + " is behind with the Raft log"
 }
 
 // effect completes "the loss would ...".
@@ -79,7 +101,7 @@ func (l *Layout) Remedy(o Outcome) string {
 
 func (l *Layout) quorumRemedy(loss Loss) string {
 	var voters, remaining int
-	var down []string
+	var down, stuck []string
 	for _, n := range l.Nodes {
 		if !n.Voter {
 			continue
@@ -91,6 +113,8 @@ func (l *Layout) quorumRemedy(loss Loss) string {
 		remaining++
 		if !n.Up {
 			down = append(down, n.ID)
+		} else if !n.works() {
+			stuck = append(stuck, n.ID)
 		}
 	}
 	switch possible := 2*remaining > voters; {
@@ -100,6 +124,8 @@ func (l *Layout) quorumRemedy(loss Loss) string {
 		return "spread the voters over three sites, one of which may be a witness"
 	case len(down) > 0:
 		return "bring back " + list(down, "and")
+	case len(stuck) > 0:
+		return "find out why the Raft log does not advance on " + list(stuck, "and")
 	}
 	return "restore the network between the nodes"
 }
@@ -111,6 +137,7 @@ func (l *Layout) gapRemedy(sw *Switch, loss Loss) string {
 			followers = append(followers, n.ID)
 		}
 	}
+	stuck := slices.DeleteFunc(slices.Clone(followers), func(id string) bool { return l.Node(id).works() })
 	var links []string
 	for _, link := range sw.linksAfter(loss) {
 		links = append(links, link.Name)
@@ -131,6 +158,8 @@ func (l *Layout) gapRemedy(sw *Switch, loss Loss) string {
 		return `set standby = "hot", if the switch allows it`
 	case len(followers) == 0 && slices.Contains(loss.Nodes, l.Leader):
 		return "undrain another node"
+	case len(stuck) > 0:
+		return "find out why the Raft log does not advance on " + list(stuck, "and")
 	case incomplete >= 0:
 		c := sw.Standbys[incomplete]
 		return fmt.Sprintf("wait for the standby of %s on link %s, or check the switch's limit on monitors", c.Node, c.Link)

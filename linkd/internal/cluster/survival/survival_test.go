@@ -74,6 +74,33 @@ func TestAssess(t *testing.T) {
 			func(l *Layout, _ *Switch) { l.Nodes[2].Up = false },
 			"n1 n2 east west", "the loss of node n1 would leave no quorum: bring back n3.",
 		},
+		"slow follower": {
+			func(l *Layout, _ *Switch) { l.Nodes[2].SlowDisk = true },
+			"", "site without losing events, but the loss of node n1 would delay them, because n3 has a slow disk.",
+		},
+		"lagging follower": {
+			func(l *Layout, _ *Switch) { l.Nodes[1].Lag = lateLag },
+			"", "but the loss of node n1 would delay them, because n2 is behind with the Raft log.",
+		},
+		"follower far behind": {func(l *Layout, _ *Switch) { l.Nodes[1].Behind = FarBehind }, "", "because n2 is behind"},
+		"slow follower that no loss needs": {
+			func(l *Layout, _ *Switch) {
+				l.Nodes[1].SlowDisk = true
+				l.Nodes = append(l.Nodes, Node{ID: "n4", Site: "south", Voter: true, Up: true}, Node{ID: "n5", Site: "cloud", Voter: true, Up: true})
+			},
+			"", promise,
+		},
+		"follower that stores nothing": {
+			func(l *Layout, _ *Switch) { l.Nodes[1].Lag = MaxLag },
+			"n1 n3 east north", "the loss of node n1 would leave no quorum: find out why the Raft log does not advance on n2.",
+		},
+		"the only covering follower stores nothing": {
+			func(l *Layout, _ *Switch) {
+				l.Nodes[2].Lag = MaxLag
+				l.Nodes = append(l.Nodes, Node{ID: "n4", Site: "south", Voter: true, Up: true}, Node{ID: "n5", Site: "cloud", Voter: true, Up: true})
+			},
+			"east", "on switch pbx: find out why the Raft log does not advance on n3.",
+		},
 		"no quorum": {
 			func(l *Layout, _ *Switch) { l.Nodes[1].Up, l.Nodes[2].Up = false, false },
 			"n1 n2 n3 a b east north west", "The cluster has no quorum: bring back n2 and n3.",

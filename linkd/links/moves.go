@@ -1,0 +1,226 @@
+package links
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+)
+
+// This file carries out the placer's moves of leadership, and has a claim wait for them. A claim with a
+// gap cannot be undone, so it comes only after the node that has the missing events has had its chance.
+
+const (
+	// moveRetry is the pause after a transfer that failed.
+	moveRetry = time.Second
+	// quorumWait bounds a claim's wait for a majority's reports, and for a successor that makes no progress.
+	// It lets a request on a silent connection time out, and be repeated on a new one.
+	quorumWait = 2 * surveyLimit
+	// successorWait bounds the wait for a successor whose Raft log advances.
+	successorWait = 20 * time.Second
+)
+
+// verdict is what one round of placement means for a claim that would leave a gap.
+type verdict int
+
+const (
+	// undecided means that no majority has reported, or that an urgent move has failed.
+	undecided verdict = iota
+	// awaitSuccessor means that a better leader is still catching up with the Raft log.
+	awaitSuccessor
+	// mayClaim means that no other node would do better.
+	mayClaim
+)
+
+// patience is how long a claim waits while placement gives this verdict.
+func (v verdict) patience() time.Duration {
+	switch v {
+	case undecided:
+		return quorumWait
+	case awaitSuccessor:
+		return successorWait
+	}
+	return 0
+}
+
+// attempts is the placer's memory of the transfers that have failed in its term.
+type attempts struct {
+	// optionalFailed and urgentFailed are separate, because an optional move must not delay an urgent one.
+	optionalFailed, urgentFailed time.Time
+	// awaited is the node to which an urgent move has failed since awaitedSince, although its Raft log
+	// advances. It is empty if there is none.
+	awaited      string
+	awaitedSince time.Time
+	// warned has the nodes for which a failed transfer has been logged.
+	warned map[string]bool
+}
+
+// awaits reports whether a move repeats one whose target is still being waited for.
+func (a *attempts) awaits(move placement.Move) bool {
+	return a.awaited == move.Next && time.Since(a.awaitedSince) < successorWait
+}
+
+// consult returns after a new survey and its consequences, for a switch that is about to be claimed
+// with a gap. ctx has ended if leadership moved.
+func (p *placer) consult(ctx context.Context, sw *fsm.Switch, planned bool) error {
+	p.abandoned.Store(sw.Name, abandonment{sw.Epoch, planned})
+	return p.awaitDecision(ctx)
+}
+
+// consultAbout is consult for one of a switch's separate servers. It reports whether this node still leads.
+func (p *placer) consultAbout(link string) bool {
+	p.returning.Store(link, nil)
+	defer p.returning.Delete(link)
+	return p.awaitDecision(p.leading) == nil
+}
+
+// awaitDecision repeats the placement until its verdict allows a claim, or has used up its patience.
+func (p *placer) awaitDecision(ctx context.Context) error {
+	for began := time.Now(); ctx.Err() == nil; clock.Sleep(ctx, surveyEvery/5) {
+		v := p.placeNow(ctx)
+		if p.m.o.HandOver == nil || time.Since(began) >= v.patience() {
+			break
+		}
+	}
+	return ctx.Err()
+}
+
+// placeNow asks the run loop for an immediate call of place.
+func (p *placer) placeNow(ctx context.Context) verdict {
+	result := make(chan verdict, 1)
+	select {
+	case p.asks <- result:
+	case <-ctx.Done():
+		return undecided
+	}
+	select {
+	case v := <-result:
+		return v
+	case <-ctx.Done():
+		return undecided
+	}
+}
+
+// place surveys, and moves leadership if the policy says so.
+func (p *placer) place(ctx context.Context) verdict {
+	c, move, due := p.decide(ctx, nil)
+	stays := undecided
+	if c.HasQuorum() {
+		stays = mayClaim
+	}
+	if !due || move.Optional {
+		p.tried.awaited = ""
+	}
+	switch {
+	case !due:
+		return stays
+	case move.Optional:
+		p.moveIfConvenient(ctx, move, c)
+		return stays
+	case p.tried.awaits(move): // the first attempt has been charged
+		return p.moveUrgently(ctx, move)
+	case time.Since(p.tried.urgentFailed) < moveRetry:
+		return undecided
+	case !p.m.policy.Spend(time.Now(), move):
+		return stays
+	}
+	return p.moveUrgently(ctx, move)
+}
+
+// decide surveys the members, and returns the move that is due among those that have not refused one.
+func (p *placer) decide(ctx context.Context, refused []string) (c *placement.Cluster, move placement.Move, due bool) {
+	p.survey(ctx)
+	c = p.cluster()
+	p.reclaimAssociations(ctx, c)
+	for i, m := range c.Others {
+		c.Others[i].Voter = m.Voter && !slices.Contains(refused, m.ID)
+	}
+	p.retry(c)
+	move, due = p.m.policy.Decide(time.Now(), c)
+	return c, move, due && ctx.Err() == nil && p.m.o.HandOver != nil
+}
+
+// moveIfConvenient makes an optional move, unless it could do harm now.
+func (p *placer) moveIfConvenient(ctx context.Context, move placement.Move, c *placement.Cluster) {
+	forComfort := move.Reason == placement.Proximity || move.Reason == placement.Preferred
+	switch {
+	case forComfort && p.m.overloaded(): // a switchover would add to the load, which also inflates round trips
+	case time.Since(p.tried.optionalFailed) < moveRetry:
+	case !p.reachesAll(ctx, move.To, c):
+		p.tried.optionalFailed = time.Now()
+	case !p.m.policy.Spend(time.Now(), move):
+	case !p.move(ctx, move):
+		p.tried.optionalFailed = time.Now()
+	}
+}
+
+// moveUrgently makes a move that a claim may be waiting for. If its target neither takes over nor catches
+// up, the next best one is tried. Only the first attempt is charged to the budget of moves, or a node that
+// keeps failing would use it up.
+func (p *placer) moveUrgently(ctx context.Context, move placement.Move) verdict {
+	if p.tried.awaits(move) && time.Since(p.tried.urgentFailed) < moveRetry {
+		return awaitSuccessor
+	}
+	var refused []string
+	for !p.move(ctx, move) {
+		p.tried.urgentFailed = time.Now()
+		if p.keepsWaitingFor(move) {
+			return awaitSuccessor
+		}
+		refused = append(refused, move.Next)
+		var due bool
+		_, move, due = p.decide(ctx, refused)
+		if !due || move.Optional {
+			break
+		}
+	}
+	return undecided
+}
+
+// keepsWaitingFor reports whether the target of a failed move is catching up, and still has time to.
+func (p *placer) keepsWaitingFor(move placement.Move) bool {
+	if p.m.o.Advancing == nil || !p.m.o.Advancing(move.Next) {
+		p.tried.awaited = ""
+		return false
+	}
+	if p.tried.awaited != move.Next {
+		p.tried.awaited = move.Next
+		p.tried.awaitedSince = time.Now()
+	}
+	return p.tried.awaits(move)
+}
+
+// move transfers leadership, and reports whether that worked.
+func (p *placer) move(ctx context.Context, move placement.Move) bool {
+	quiet := p.tried.warned[move.Next]
+	if !quiet && (move.Reason == placement.Reach || move.Reason == placement.Cover) {
+		p.m.log.Warn("transferring leadership to a node with better links", "to", move.To, "next", move.Next, "reason", move.Reason)
+	} else if !quiet {
+		p.m.log.Info("transferring leadership", "to", move.To, "reason", move.Reason)
+	}
+	if err := p.m.o.HandOver(ctx, move.Next); err != nil && ctx.Err() == nil {
+		p.tried.warned[move.Next] = true
+		if !quiet {
+			p.m.log.Warn("leadership transfer failed", "to", move.Next, "error", err)
+		}
+		return false
+	}
+	clock.Sleep(ctx, moveRetry) // no link is claimed before the term's duties have ended
+	return true
+}
+
+// reachesAll reports whether a member directly reaches every other one that this node does.
+func (p *placer) reachesAll(ctx context.Context, node string, c *placement.Cluster) bool {
+	ctx, cancel := context.WithTimeout(ctx, surveyLimit)
+	defer cancel()
+	return !slices.ContainsFunc(c.Others, func(m placement.Member) bool {
+		if m.ID == node || m.Report == nil || len(m.Through) > 0 {
+			return false
+		}
+		_, err := p.m.survey(ctx, node, placement.Survey{For: m.ID})
+		return err != nil
+	})
+}
