@@ -64,7 +64,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -154,6 +154,9 @@ check-identity: ## every history of up to SCOPE (2,2,1) moves before, in and aft
 
 simulate-failovers: ## FAULTS (10000) single faults on each protocol, compared with a control node: hours
 	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestFailoverChangesNothing -count 1 -timeout 0 -v
+
+simulate-impairments: ## FAULTS (10000) on each protocol: a node or site is lost while a part only half works: hours
+	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestLossDuringAnImpairment -count 1 -timeout 0 -v
 
 simulate-cuts: ## every combination of cuts, 20 times, with and without witness and island
 	SIM_CUTS=1280 go test ./linkd/internal/testkit/sim -run TestEveryCut -count 1 -timeout 0 -v

@@ -27,6 +27,7 @@ jobs:
           - { name: freeswitch, target: simulate, faults: 2000, protocol: freeswitch }
           - { name: broadworks, target: simulate, faults: 2000, protocol: broadworks }
           - { name: failovers, target: simulate-failovers, faults: 300 }
+          - { name: impairments, target: simulate-impairments, faults: 200 }
     env:
       SIM_PROTOCOL: ${{ matrix.protocol }}
       FAULTS: ${{ matrix.faults }}

@@ -162,6 +162,7 @@ func (want *expectation) duplicates(twins bool) func(receipt) bool {
 	} else if !prompt {
 		slack += gap
 	}
+	slack += 2 * 3 * want.episode.slowestFollower() // see Episode.replay
 	return func(r receipt) bool {
 		if twins && r.conn.ended.Sub(r.arrived) < together+replayTime+slack {
 			return true

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -92,6 +93,13 @@ func (d *disk) at(index uint64) (entry, bool) {
 	return e, ok
 }
 
+// slowDown delays each sync until ctx ends.
+func (d *disk) slowDown(ctx context.Context, by time.Duration) {
+	d.delay.Add(int64(by))
+	defer d.delay.Add(-int64(by))
+	<-ctx.Done()
+}
+
 // tearNext has the next write end half done, after powerOff is called. Nil cancels that.
 func (d *disk) tearNext(powerOff func()) {
 	d.mu.Lock()
@@ -117,7 +125,7 @@ func (m *mounted) await() {
 	}
 }
 
-// Sync delays the store's probes.
+// Sync delays the store's probes and votes.
 func (m *mounted) Sync() error {
 	m.await()
 	return nil

@@ -291,6 +291,11 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 	}
 	allowed, worst := want.episode.allowedGap()
 	allowed += failoverTrips * 2 * w.o.Delay
+	if sync := want.episode.slowestFollower(); want.warned {
+		allowed += failoverSyncs * sync
+	} else { // status notices a slow disk only after some seconds, or from 100 ms a sync
+		allowed += min(failoverSyncs*sync, timedOut)
+	}
 	if w.o.limited() {
 		allowed += contested
 	}

@@ -38,10 +38,13 @@ func (w *world) episode(e Episode) {
 	if f := e[0]; f.Kind == Cut {
 		quorum = target(f.Node).servable(f.Variant) && !e.has(StalledDisk)
 	}
+	quorum = quorum && !w.losesForwarder(e, target)
 	promised := w.promisesToSurvive(e, target)
 	want := &expectation{episode: e, began: time.Now(), quorum: quorum, promised: promised}
 	for _, f := range e {
-		want.targets = append(want.targets, target(f.Node).ip)
+		if f.Kind != CutLine { // the nodes at its ends keep serving
+			want.targets = append(want.targets, target(f.Node).ip)
+		}
 	}
 	want.lostServers = w.lostServers(e, target)
 	w.lostLinks.Store(&want.lostServers)
@@ -52,11 +55,15 @@ func (w *world) episode(e Episode) {
 	w.settled.Store(nil)
 	w.repaired.Store(nil)
 	var faults sync.WaitGroup
-	for _, f := range e {
+	for i, f := range e {
 		if kinds[f.Kind].destroys {
 			target(f.Node).doomed.Store(true)
 		}
 		faults.Go(func() {
+			time.Sleep(time.Duration(f.At) * time.Millisecond)
+			if e.impaired() && i == 1 {
+				w.askBeforeLoss(want, target(f.Node))
+			}
 			if w.inject(f, target(f.Node)); w.leader() == target(f.Node) || w.leader() == nil {
 				want.leaderStayed.Store(true)
 			}
@@ -70,7 +77,6 @@ func (w *world) episode(e Episode) {
 }
 
 func (w *world) inject(f Fault, m *machine) {
-	time.Sleep(time.Duration(f.At) * time.Millisecond)
 	busy := len(w.connections()) > 0
 	w.count(func(r *Result) {
 		r.Injected[f.Kind]++

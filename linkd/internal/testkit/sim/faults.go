@@ -72,6 +72,7 @@ type kind struct {
 	shared   bool // it strikes all voters
 	destroys bool // the node's data may be lost
 	minority bool // it is injected only while a quorum is unharmed
+	impairs  bool // a loss during it is an impaired episode: see impairments.go
 	// apart kinds need an episode or options of their own, and are not in Kinds.
 	apart bool
 }
@@ -117,6 +118,9 @@ var kinds = map[Kind]kind{
 
 	SiteReset:  {inject: loseSite(resetting), gap: detected, apart: true},
 	SiteSilent: {inject: loseSite(silent), gap: timedOut, apart: true},
+
+	SlowFollower: {inject: slowFollower, gap: planned, harmless: true, impairs: true, apart: true},
+	CutLine:      {inject: cutLine, gap: 3 * time.Second, harmless: true, impairs: true, apart: true},
 
 	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},
 	Comeback:  {inject: comeback, gap: detected + planned, apart: true},
@@ -250,10 +254,7 @@ func diskDelay(variant int) time.Duration {
 }
 
 func slowDisk(ctx context.Context, m *machine, variant int) {
-	delay := diskDelay(variant)
-	m.disk.delay.Add(int64(delay))
-	defer m.disk.delay.Add(-int64(delay))
-	<-ctx.Done()
+	m.disk.slowDown(ctx, diskDelay(variant))
 }
 
 func stalledDisk(ctx context.Context, m *machine, _ int) {

@@ -30,6 +30,7 @@ type expectation struct {
 	began    time.Time
 	quorum   bool     // a quorum was unharmed throughout
 	promised bool     // status said beforehand that the cluster would survive the fault
+	warned   bool     // status had a warning just before the loss of an impaired episode
 	targets  []string // the IP addresses of the faults' nodes
 	// lostServers has the links of the separate servers that no node can read for a time.
 	lostServers []string
@@ -48,6 +49,9 @@ func (want *expectation) movesChannel() bool { return !want.episode.only(Nothing
 
 // spares reports whether the faults leave a node and its paths to its clients and a quorum alone.
 func (want *expectation) spares(ip string) bool {
+	if want.episode.stallsElections() {
+		return false
+	}
 	if want.episode.only(Transfer, LinkDrop, LinkMute, LinkReset, SwitchCut, Nothing) {
 		return true
 	}
@@ -68,13 +72,18 @@ func (e Episode) oneFailure() bool {
 
 // switchFails reports whether the switch restarts or loses events, or a link fails beside another fault.
 func (e Episode) switchFails() bool {
-	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && e.has(LinkDrop, LinkMute, SiteReset, SiteSilent)
+	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && !e.impaired() && e.has(LinkDrop, LinkMute, SiteReset, SiteSilent)
 }
 
 // stallsCommits reports whether a request may time out although there is a quorum: a leader whose disk
-// takes a second per write meets another fault.
+// takes a second per write meets another fault, or a slow follower does.
 func (e Episode) stallsCommits() bool {
-	return len(e) > 1 && slices.ContainsFunc(e, func(f Fault) bool { return f.Kind == SlowDisk && diskDelay(f.Variant) >= time.Second })
+	return e.stallsElections() || len(e) > 1 && slices.ContainsFunc(e, func(f Fault) bool { return f.Kind == SlowDisk && diskDelay(f.Variant) >= time.Second })
+}
+
+// stallsElections reports whether a failover may take so many slow syncs that unharmed nodes count as isolated.
+func (e Episode) stallsElections() bool {
+	return len(e) > 1 && failoverSyncs*e.slowestFollower() >= requestLife/2
 }
 
 // replay bounds the replay after a reconnect. Faults that delay commits lengthen it.
@@ -85,6 +94,8 @@ func (e Episode) replay() time.Duration {
 		case SlowDisk, SlowStorage:
 			// A position waits for the commit of the last one, and each commit for two entries in flight.
 			d += 2 * 3 * diskDelay(f.Variant)
+		case SlowFollower:
+			d += 2 * 3 * followerSync(f.Variant)
 		case Silence, OneWay, Partial, Bandwidth: // a node may still receive entries, and deliver them
 			d += time.Duration(f.For) * time.Millisecond
 		case Latency:

@@ -62,19 +62,26 @@ func (w *world) promisesToSurvive(e Episode, target func(node int) *machine) boo
 	if !e.oneFailure() || kinds[e[0].Kind].shared {
 		return false
 	}
+	promised, _ := w.promises(w.losses(e[0], target(e[0].Node), target(0)))
+	return promised
+}
+
+// promises reports whether status promises now to survive each of the losses, and whether its sentence
+// has a warning of any kind.
+func (w *world) promises(losses []loss) (promised, warned bool) {
 	s, err := w.survival()
 	if err != nil { // leadership is moving
 		w.note("STATUS is unavailable: %v", err)
-		return false
+		return false, true
 	}
 	w.note("STATUS %s", s.GetText())
-	for _, want := range w.losses(e[0], target(e[0].Node), target(0)) {
+	for _, want := range losses {
 		if !slices.ContainsFunc(s.GetLosses(), func(l *apipb.Loss) bool { return l.Survived && want == loss{l.Kind, l.Name} }) {
-			return false
+			return false, true
 		}
 	}
 	w.count(func(r *Result) { r.Promised++ })
-	return true
+	return true, strings.Contains(s.GetText(), ", but ")
 }
 
 // requirePromise fails the run unless a whole cluster with sites and hot standby comes to promise

@@ -1,0 +1,80 @@
+package sim
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// An impairment is a part that responds but only half works. An impaired episode begins with one, and
+// loses a node or site while it lasts. Status is requested just before that loss, and must keep its word.
+
+// The impairments of followers and lines.
+const (
+	SlowFollower Kind = "slow-follower" // 10 ms to 1 s a sync, on a node that does not lead
+	CutLine      Kind = "cut-line"      // between the first two nodes, which both still reach the witness
+)
+
+const (
+	// failoverSyncs bounds the syncs of a slow follower from the loss of the leader to a returning client's
+	// first event: two elections, a transfer, the claim and the client's session.
+	failoverSyncs = 30
+	// settledImpairment is how long the cluster may take to adapt to an impairment. Status must then promise
+	// to survive every loss that leaves a quorum and a working link.
+	settledImpairment = 15 * time.Second
+)
+
+func followerSync(variant int) time.Duration {
+	milliseconds := []time.Duration{10, 20, 40, 100, 300, 500, 700, 1000}
+	return milliseconds[variant%len(milliseconds)] * time.Millisecond
+}
+
+func slowFollower(ctx context.Context, m *machine, variant int) {
+	m.disk.slowDown(ctx, followerSync(variant))
+}
+
+func cutLine(ctx context.Context, m *machine, _ int) {
+	w := m.w
+	defer w.net.cut(both(w.machines[0].ip, w.machines[1].ip)...)()
+	<-ctx.Done()
+}
+
+// impaired reports whether the episode is a loss during an impairment.
+func (e Episode) impaired() bool {
+	if len(e) != 2 || !kinds[e[0].Kind].impairs {
+		return false
+	}
+	isLoss := slices.Contains([]Kind{Crash, Isolation, SiteReset, SiteSilent}, e[1].Kind)
+	return isLoss && e[0].At < e[1].At
+}
+
+// slowestFollower returns the longest sync that a SlowFollower fault causes.
+func (e Episode) slowestFollower() (sync time.Duration) {
+	for _, f := range e {
+		if f.Kind == SlowFollower {
+			sync = max(sync, followerSync(f.Variant))
+		}
+	}
+	return sync
+}
+
+// losesForwarder reports whether the episode leaves two nodes without the witness that connects them.
+func (w *world) losesForwarder(e Episode, target func(node int) *machine) bool {
+	return e.impaired() && e[0].Kind == CutLine && target(e[1].Node) == w.witness()
+}
+
+// askBeforeLoss records what status says about the loss of an impaired episode. A status that promises too
+// little would make the episode pass, so that fails too.
+func (w *world) askBeforeLoss(want *expectation, lost *machine) {
+	impairment, f := want.episode[0], want.episode[1]
+	want.promised, want.warned = w.promises(w.losses(f, lost, lost))
+	adapted := time.Duration(f.At-impairment.At)*time.Millisecond >= settledImpairment
+	if adapted && want.quorum && w.o.hot() && !want.promised && w.keepsWorkingLink(impairment, f, lost) {
+		w.fail("status does not promise to survive %s on %s, although a quorum and a link would work", f.Kind, lost.id)
+	}
+}
+
+// keepsWorkingLink reports whether a link that the impairment spares outlives the loss.
+func (w *world) keepsWorkingLink(impairment, f Fault, lost *machine) bool {
+	return true
+}

@@ -1,0 +1,112 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+var impairments = []Kind{SlowFollower, CutLine}
+
+// drawImpaired returns a run on three sites in which each episode loses a node or site during an impairment.
+func drawImpaired(t *testing.T, seed uint64, p Protocol, episodes int) Options {
+	o := drawSingleFaults(t, seed, p, 0)
+	o.Traits = slices.DeleteFunc(o.Traits, func(trait Trait) bool { return trait == Sites || trait == Edge })
+	o.Traits = append(o.Traits, Sites)
+	o.Brief, o.Witness = true, seed%2 == 0
+	from := slices.Clone(impairments)
+	if names := os.Getenv("SIM_KINDS"); names != "" {
+		from = slices.DeleteFunc(from, func(k Kind) bool { return !slices.Contains(strings.Fields(names), string(k)) })
+	}
+	if o.Witness = o.Witness || slices.Equal(from, []Kind{CutLine}); !o.Witness {
+		from = slices.DeleteFunc(from, func(k Kind) bool { return k == CutLine })
+	}
+	losses := []Kind{Crash, Isolation, SiteReset, SiteSilent, SiteSilent}
+	rnd := rand.New(rand.NewPCG(seed, 9))
+	for range episodes {
+		impairment := Fault{Kind: from[rnd.IntN(len(from))], Node: 1 + rnd.IntN(2), At: 300, Variant: rnd.IntN(100)}
+		loss := Fault{Kind: losses[rnd.IntN(len(losses))], For: 2000 + rnd.IntN(10000), Variant: rnd.IntN(100)}
+		loss.At = impairment.At + 100 + rnd.IntN(4000)
+		if rnd.IntN(4) == 0 {
+			loss.At += int(settledImpairment.Milliseconds())
+		}
+		if rnd.IntN(3) == 0 {
+			loss.Node = 1 + rnd.IntN(2)
+		}
+		impairment.For = loss.At + loss.For + rnd.IntN(2000)
+		o.Episodes = append(o.Episodes, Episode{impairment, loss})
+	}
+	return o
+}
+
+// TestLossDuringAnImpairment injects SIM_FAULTS faults on each protocol, or on SIM_PROTOCOL: an impairment
+// and a loss in each episode.
+func TestLossDuringAnImpairment(t *testing.T) {
+	if os.Getenv("SIM_FAULTS") == "" {
+		t.Skip("make simulate-impairments runs it")
+	}
+	all := Protocols()
+	if p := os.Getenv("SIM_PROTOCOL"); p != "" {
+		all = []Protocol{Protocol(p)}
+	}
+	first := uint64(setting(t, "SIM_SEED", 1))
+	wanted := setting(t, "SIM_FAULTS", 0) / 2
+	perSeed := min(wanted, setting(t, "SIM_EPISODES", 10))
+	for _, p := range all {
+		t.Run(string(p), func(t *testing.T) {
+			total := Result{Injected: map[Kind]int{}}
+			runSeeds(t, first, func(seed uint64) bool { return int(seed-first)*perSeed < wanted }, func(seed uint64) Options {
+				return drawImpaired(t, seed, p, perSeed)
+			}, func(_ Options, r Result) {
+				for kind, n := range r.Injected {
+					total.Injected[kind] += n
+				}
+				total.Promised += r.Promised
+				total.Resynced += r.Resynced
+				total.Controlled += r.Controlled
+			})
+			t.Logf("faults: %v; status promised to survive %d losses; %d episodes reported a loss; %d messages equal the control node's",
+				total.Injected, total.Promised, total.Resynced, total.Controlled)
+			if total.Promised == 0 {
+				t.Error("status promised nothing")
+			}
+		})
+	}
+}
+
+// Either follower may be the one whose standby outlives the leader's site.
+func TestLostSiteBesideASlowFollowerLosesNothing(t *testing.T) {
+	const sync700ms, sync1s = 6, 7 // see followerSync
+	for name, test := range map[string]struct {
+		witness       bool
+		node, variant int
+	}{
+		"first follower":            {node: 1, variant: sync700ms},
+		"second follower":           {node: 2, variant: sync1s},
+		"beside a witness":          {witness: true, node: 1, variant: sync1s},
+		"second, or is the witness": {witness: true, node: 2, variant: sync1s},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := mustHold(t, Options{Seed: 1, Traits: []Trait{Sites}, Witness: test.witness, Delay: 15 * time.Millisecond, Episodes: []Episode{
+				{{Nothing, 0, 0, 35000, 0}}, // leadership moves to the site of the preferred link
+				{{SlowFollower, test.node, 0, 50000, test.variant}, {SiteSilent, 0, 16000, 34000, 0}},
+			}})
+			if r.Promised != 2 || logged(r, "would delay them") != 1 {
+				t.Errorf("status made %d promises and warned of a delay %d times, want 2 and 1", r.Promised, logged(r, "would delay them"))
+			}
+		})
+	}
+}
+
+func TestCutLineBesideAWitnessIsDetoured(t *testing.T) {
+	r := mustHold(t, Options{
+		Seed: 2, Traits: []Trait{Sites}, Witness: true, Delay: 15 * time.Millisecond, Control: true, With: []ClientKind{AppClient},
+		Episodes: []Episode{{{CutLine, 0, 500, 20000, 0}}},
+	})
+	if r.Failovers > 0 || logged(r, "connecting through another node") == 0 || logged(r, "isolated") > 0 {
+		t.Errorf("%d elections, %d detours and %d isolated nodes; want only detours", r.Failovers, logged(r, "connecting through another node"), logged(r, "isolated"))
+	}
+}
