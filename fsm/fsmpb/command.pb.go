@@ -187,6 +187,7 @@ type Command struct {
 	//	*Command_SignOns
 	//	*Command_NodesReached
 	//	*Command_AgentReport
+	//	*Command_LinkedSites
 	//	*Command_BeginIsland
 	//	*Command_IslandPart
 	//	*Command_EndIsland
@@ -608,6 +609,15 @@ func (x *Command) GetAgentReport() *AgentReport {
 	return nil
 }
 
+func (x *Command) GetLinkedSites() *LinkedSites {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_LinkedSites); ok {
+			return x.LinkedSites
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetBeginIsland() *BeginIsland {
 	if x != nil {
 		if x, ok := x.Kind.(*Command_BeginIsland); ok {
@@ -873,6 +883,10 @@ type Command_AgentReport struct {
 	AgentReport *AgentReport `protobuf:"bytes,72,opt,name=agent_report,json=agentReport,proto3,oneof"`
 }
 
+type Command_LinkedSites struct {
+	LinkedSites *LinkedSites `protobuf:"bytes,73,opt,name=linked_sites,json=linkedSites,proto3,oneof"` // since feature level 15
+}
+
 type Command_BeginIsland struct {
 	// Switches that one node serves alone while it is cut off. Since feature level 7.
 	BeginIsland *BeginIsland `protobuf:"bytes,80,opt,name=begin_island,json=beginIsland,proto3,oneof"`
@@ -997,6 +1011,8 @@ func (*Command_SignOns) isCommand_Kind() {}
 func (*Command_NodesReached) isCommand_Kind() {}
 
 func (*Command_AgentReport) isCommand_Kind() {}
+
+func (*Command_LinkedSites) isCommand_Kind() {}
 
 func (*Command_BeginIsland) isCommand_Kind() {}
 
@@ -4255,6 +4271,67 @@ func (x *SignOns) GetItems() []*SignOns_Item {
 	return nil
 }
 
+// LinkedSites is the leader's report of the sites at which a switch has a working link.
+type LinkedSites struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Term          uint64                 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
+	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
+	Sites         []string               `protobuf:"bytes,3,rep,name=sites,proto3" json:"sites,omitempty"` // "" stands for a link without a site
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkedSites) Reset() {
+	*x = LinkedSites{}
+	mi := &file_command_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkedSites) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkedSites) ProtoMessage() {}
+
+func (x *LinkedSites) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkedSites.ProtoReflect.Descriptor instead.
+func (*LinkedSites) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *LinkedSites) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *LinkedSites) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *LinkedSites) GetSites() []string {
+	if x != nil {
+		return x.Sites
+	}
+	return nil
+}
+
 // NodesReached is whom the leader of a term no longer reaches, and whom it reaches again.
 type NodesReached struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4267,7 +4344,7 @@ type NodesReached struct {
 
 func (x *NodesReached) Reset() {
 	*x = NodesReached{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4279,7 +4356,7 @@ func (x *NodesReached) String() string {
 func (*NodesReached) ProtoMessage() {}
 
 func (x *NodesReached) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4292,7 +4369,7 @@ func (x *NodesReached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesReached.ProtoReflect.Descriptor instead.
 func (*NodesReached) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *NodesReached) GetTerm() uint64 {
@@ -4329,7 +4406,7 @@ type AgentReport struct {
 
 func (x *AgentReport) Reset() {
 	*x = AgentReport{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4341,7 +4418,7 @@ func (x *AgentReport) String() string {
 func (*AgentReport) ProtoMessage() {}
 
 func (x *AgentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4354,7 +4431,7 @@ func (x *AgentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentReport.ProtoReflect.Descriptor instead.
 func (*AgentReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *AgentReport) GetSwitch() string {
@@ -4396,7 +4473,7 @@ type BeginIsland struct {
 
 func (x *BeginIsland) Reset() {
 	*x = BeginIsland{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4408,7 +4485,7 @@ func (x *BeginIsland) String() string {
 func (*BeginIsland) ProtoMessage() {}
 
 func (x *BeginIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4421,7 +4498,7 @@ func (x *BeginIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginIsland.ProtoReflect.Descriptor instead.
 func (*BeginIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *BeginIsland) GetNode() string {
@@ -4450,7 +4527,7 @@ type EndIsland struct {
 
 func (x *EndIsland) Reset() {
 	*x = EndIsland{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4462,7 +4539,7 @@ func (x *EndIsland) String() string {
 func (*EndIsland) ProtoMessage() {}
 
 func (x *EndIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4475,7 +4552,7 @@ func (x *EndIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIsland.ProtoReflect.Descriptor instead.
 func (*EndIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *EndIsland) GetNode() string {
@@ -4518,7 +4595,7 @@ type DeviceSetup struct {
 
 func (x *DeviceSetup) Reset() {
 	*x = DeviceSetup{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4530,7 +4607,7 @@ func (x *DeviceSetup) String() string {
 func (*DeviceSetup) ProtoMessage() {}
 
 func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4543,7 +4620,7 @@ func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSetup.ProtoReflect.Descriptor instead.
 func (*DeviceSetup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{56}
+	return file_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DeviceSetup) GetId() string {
@@ -4631,7 +4708,7 @@ type SessionProgress_Item struct {
 
 func (x *SessionProgress_Item) Reset() {
 	*x = SessionProgress_Item{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4643,7 +4720,7 @@ func (x *SessionProgress_Item) String() string {
 func (*SessionProgress_Item) ProtoMessage() {}
 
 func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4717,13 +4794,14 @@ type SignOns_Item struct {
 	LifeMs        int64                  `protobuf:"varint,5,opt,name=life_ms,json=lifeMs,proto3" json:"life_ms,omitempty"`                // from now on; 0: it ended
 	From          ServiceFrom            `protobuf:"varint,6,opt,name=from,proto3,enum=holdline.fsm.v1.ServiceFrom" json:"from,omitempty"` // FROM_REGISTER or FROM_CLIENT: DNs that take their service from elsewhere stay as they are
 	Extends       bool                   `protobuf:"varint,7,opt,name=extends,proto3" json:"extends,omitempty"`                            // level 13: it only extends a sign-on that exists, at that one's site
+	Node          string                 `protobuf:"bytes,8,opt,name=node,proto3" json:"node,omitempty"`                                   // the proxy of a registration; ignored below level 15
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SignOns_Item) Reset() {
 	*x = SignOns_Item{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4735,7 +4813,7 @@ func (x *SignOns_Item) String() string {
 func (*SignOns_Item) ProtoMessage() {}
 
 func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4800,6 +4878,13 @@ func (x *SignOns_Item) GetExtends() bool {
 	return false
 }
 
+func (x *SignOns_Item) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
 var File_command_proto protoreflect.FileDescriptor
 
 const file_command_proto_rawDesc = "" +
@@ -4810,7 +4895,7 @@ const file_command_proto_rawDesc = "" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x124\n" +
 	"\bcommands\x18\x03 \x03(\v2\x18.holdline.fsm.v1.CommandR\bcommands\x12\x17\n" +
-	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\xd2\x19\n" +
+	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\x95\x1a\n" +
 	"\aCommand\x12+\n" +
 	"\x04fact\x18\x01 \x01(\v2\x15.holdline.fsm.v1.FactH\x00R\x04fact\x128\n" +
 	"\x06client\x18\x02 \x01(\v2\x1e.holdline.fsm.v1.ClientCommandH\x00R\x06client\x12;\n" +
@@ -4870,6 +4955,7 @@ const file_command_proto_rawDesc = "" +
 	"\bsign_ons\x18F \x01(\v2\x18.holdline.fsm.v1.SignOnsH\x00R\asignOns\x12D\n" +
 	"\rnodes_reached\x18G \x01(\v2\x1d.holdline.fsm.v1.NodesReachedH\x00R\fnodesReached\x12A\n" +
 	"\fagent_report\x18H \x01(\v2\x1c.holdline.fsm.v1.AgentReportH\x00R\vagentReport\x12A\n" +
+	"\flinked_sites\x18I \x01(\v2\x1c.holdline.fsm.v1.LinkedSitesH\x00R\vlinkedSites\x12A\n" +
 	"\fbegin_island\x18P \x01(\v2\x1c.holdline.fsm.v1.BeginIslandH\x00R\vbeginIsland\x12>\n" +
 	"\visland_part\x18Q \x01(\v2\x1b.holdline.fsm.v1.IslandPartH\x00R\n" +
 	"islandPart\x12;\n" +
@@ -5136,9 +5222,9 @@ const file_command_proto_rawDesc = "" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12,\n" +
 	"\x05raise\x18\x02 \x03(\v2\x16.holdline.fsm.v1.AlarmR\x05raise\x12\x14\n" +
 	"\x05clear\x18\x03 \x03(\x04R\x05clear\x12*\n" +
-	"\x04told\x18\x04 \x03(\v2\x16.holdline.fsm.v1.AlarmR\x04told\"\x80\x02\n" +
+	"\x04told\x18\x04 \x03(\v2\x16.holdline.fsm.v1.AlarmR\x04told\"\x94\x02\n" +
 	"\aSignOns\x123\n" +
-	"\x05items\x18\x01 \x03(\v2\x1d.holdline.fsm.v1.SignOns.ItemR\x05items\x1a\xbf\x01\n" +
+	"\x05items\x18\x01 \x03(\v2\x1d.holdline.fsm.v1.SignOns.ItemR\x05items\x1a\xd3\x01\n" +
 	"\x04Item\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x0e\n" +
@@ -5146,7 +5232,12 @@ const file_command_proto_rawDesc = "" +
 	"\x04site\x18\x04 \x01(\tR\x04site\x12\x17\n" +
 	"\alife_ms\x18\x05 \x01(\x03R\x06lifeMs\x120\n" +
 	"\x04from\x18\x06 \x01(\x0e2\x1c.holdline.fsm.v1.ServiceFromR\x04from\x12\x18\n" +
-	"\aextends\x18\a \x01(\bR\aextends\"J\n" +
+	"\aextends\x18\a \x01(\bR\aextends\x12\x12\n" +
+	"\x04node\x18\b \x01(\tR\x04node\"O\n" +
+	"\vLinkedSites\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x16\n" +
+	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x14\n" +
+	"\x05sites\x18\x03 \x03(\tR\x05sites\"J\n" +
 	"\fNodesReached\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04lost\x18\x02 \x03(\tR\x04lost\x12\x12\n" +
@@ -5190,7 +5281,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_command_proto_goTypes = []any{
 	(RouteAnswer_Kind)(0),        // 0: holdline.fsm.v1.RouteAnswer.Kind
 	(*Entry)(nil),                // 1: holdline.fsm.v1.Entry
@@ -5245,46 +5336,47 @@ var file_command_proto_goTypes = []any{
 	(*NoteAction)(nil),           // 50: holdline.fsm.v1.NoteAction
 	(*ChangeAlarms)(nil),         // 51: holdline.fsm.v1.ChangeAlarms
 	(*SignOns)(nil),              // 52: holdline.fsm.v1.SignOns
-	(*NodesReached)(nil),         // 53: holdline.fsm.v1.NodesReached
-	(*AgentReport)(nil),          // 54: holdline.fsm.v1.AgentReport
-	(*BeginIsland)(nil),          // 55: holdline.fsm.v1.BeginIsland
-	(*EndIsland)(nil),            // 56: holdline.fsm.v1.EndIsland
-	(*DeviceSetup)(nil),          // 57: holdline.fsm.v1.DeviceSetup
-	(*SessionProgress_Item)(nil), // 58: holdline.fsm.v1.SessionProgress.Item
-	(*SignOns_Item)(nil),         // 59: holdline.fsm.v1.SignOns.Item
-	(*Fact)(nil),                 // 60: holdline.fsm.v1.Fact
-	(*IslandPart)(nil),           // 61: holdline.fsm.v1.IslandPart
-	(*Subscriptions)(nil),        // 62: holdline.fsm.v1.Subscriptions
-	(*Webhook)(nil),              // 63: holdline.fsm.v1.Webhook
-	(*ArchiveProgress)(nil),      // 64: holdline.fsm.v1.ArchiveProgress
-	(*Token)(nil),                // 65: holdline.fsm.v1.Token
-	(*CallRecord)(nil),           // 66: holdline.fsm.v1.CallRecord
-	(*Outage)(nil),               // 67: holdline.fsm.v1.Outage
-	(*Record)(nil),               // 68: holdline.fsm.v1.Record
-	(*Request)(nil),              // 69: holdline.fsm.v1.Request
-	(MonitorType)(0),             // 70: holdline.fsm.v1.MonitorType
-	(*Conn)(nil),                 // 71: holdline.fsm.v1.Conn
-	(*CallData)(nil),             // 72: holdline.fsm.v1.CallData
-	(*Relay)(nil),                // 73: holdline.fsm.v1.Relay
-	(*VariableSet)(nil),          // 74: holdline.fsm.v1.VariableSet
-	(OutcomeResult)(0),           // 75: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 76: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 77: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 78: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 79: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 80: holdline.fsm.v1.Node
-	(*Client)(nil),               // 81: holdline.fsm.v1.Client
-	(*Step)(nil),                 // 82: holdline.fsm.v1.Step
-	(*Action)(nil),               // 83: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 84: holdline.fsm.v1.Alarm
-	(AgentState)(0),              // 85: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 86: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 87: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 88: holdline.fsm.v1.Position
+	(*LinkedSites)(nil),          // 53: holdline.fsm.v1.LinkedSites
+	(*NodesReached)(nil),         // 54: holdline.fsm.v1.NodesReached
+	(*AgentReport)(nil),          // 55: holdline.fsm.v1.AgentReport
+	(*BeginIsland)(nil),          // 56: holdline.fsm.v1.BeginIsland
+	(*EndIsland)(nil),            // 57: holdline.fsm.v1.EndIsland
+	(*DeviceSetup)(nil),          // 58: holdline.fsm.v1.DeviceSetup
+	(*SessionProgress_Item)(nil), // 59: holdline.fsm.v1.SessionProgress.Item
+	(*SignOns_Item)(nil),         // 60: holdline.fsm.v1.SignOns.Item
+	(*Fact)(nil),                 // 61: holdline.fsm.v1.Fact
+	(*IslandPart)(nil),           // 62: holdline.fsm.v1.IslandPart
+	(*Subscriptions)(nil),        // 63: holdline.fsm.v1.Subscriptions
+	(*Webhook)(nil),              // 64: holdline.fsm.v1.Webhook
+	(*ArchiveProgress)(nil),      // 65: holdline.fsm.v1.ArchiveProgress
+	(*Token)(nil),                // 66: holdline.fsm.v1.Token
+	(*CallRecord)(nil),           // 67: holdline.fsm.v1.CallRecord
+	(*Outage)(nil),               // 68: holdline.fsm.v1.Outage
+	(*Record)(nil),               // 69: holdline.fsm.v1.Record
+	(*Request)(nil),              // 70: holdline.fsm.v1.Request
+	(MonitorType)(0),             // 71: holdline.fsm.v1.MonitorType
+	(*Conn)(nil),                 // 72: holdline.fsm.v1.Conn
+	(*CallData)(nil),             // 73: holdline.fsm.v1.CallData
+	(*Relay)(nil),                // 74: holdline.fsm.v1.Relay
+	(*VariableSet)(nil),          // 75: holdline.fsm.v1.VariableSet
+	(OutcomeResult)(0),           // 76: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 77: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 78: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 79: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 80: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 81: holdline.fsm.v1.Node
+	(*Client)(nil),               // 82: holdline.fsm.v1.Client
+	(*Step)(nil),                 // 83: holdline.fsm.v1.Step
+	(*Action)(nil),               // 84: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 85: holdline.fsm.v1.Alarm
+	(AgentState)(0),              // 86: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 87: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 88: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 89: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
-	60, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
+	61, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
 	7,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
 	15, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
 	16, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
@@ -5323,68 +5415,69 @@ var file_command_proto_depIdxs = []int32{
 	49, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
 	46, // 38: holdline.fsm.v1.Command.renew_token:type_name -> holdline.fsm.v1.RenewToken
 	52, // 39: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
-	53, // 40: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
-	54, // 41: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
-	55, // 42: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
-	61, // 43: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
-	56, // 44: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
-	51, // 45: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
-	62, // 46: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
-	63, // 47: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
-	6,  // 48: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
-	5,  // 49: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
-	3,  // 50: holdline.fsm.v1.Command.restore:type_name -> holdline.fsm.v1.Restore
-	64, // 51: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
-	65, // 52: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
-	64, // 53: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
-	66, // 54: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
-	4,  // 55: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
-	67, // 56: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
-	68, // 57: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
-	69, // 58: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
-	11, // 59: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	8,  // 60: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
-	9,  // 61: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
-	10, // 62: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
-	69, // 63: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
-	12, // 64: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
-	13, // 65: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
-	14, // 66: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
-	11, // 67: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	70, // 68: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
-	71, // 69: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
-	72, // 70: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
-	0,  // 71: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	73, // 72: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
-	74, // 73: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
-	75, // 74: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	22, // 75: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	58, // 76: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	76, // 77: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	77, // 78: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	78, // 79: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	79, // 80: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	57, // 81: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	80, // 82: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	77, // 83: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	81, // 84: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	65, // 85: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	82, // 86: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	83, // 87: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	84, // 88: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	84, // 89: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	59, // 90: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	85, // 91: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	86, // 92: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	87, // 93: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	88, // 94: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	88, // 95: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
-	87, // 96: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	97, // [97:97] is the sub-list for method output_type
-	97, // [97:97] is the sub-list for method input_type
-	97, // [97:97] is the sub-list for extension type_name
-	97, // [97:97] is the sub-list for extension extendee
-	0,  // [0:97] is the sub-list for field type_name
+	54, // 40: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
+	55, // 41: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
+	53, // 42: holdline.fsm.v1.Command.linked_sites:type_name -> holdline.fsm.v1.LinkedSites
+	56, // 43: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
+	62, // 44: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
+	57, // 45: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
+	51, // 46: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
+	63, // 47: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
+	64, // 48: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
+	6,  // 49: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
+	5,  // 50: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
+	3,  // 51: holdline.fsm.v1.Command.restore:type_name -> holdline.fsm.v1.Restore
+	65, // 52: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
+	66, // 53: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
+	65, // 54: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
+	67, // 55: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
+	4,  // 56: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
+	68, // 57: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
+	69, // 58: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
+	70, // 59: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
+	11, // 60: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	8,  // 61: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
+	9,  // 62: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
+	10, // 63: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
+	70, // 64: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
+	12, // 65: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
+	13, // 66: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
+	14, // 67: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
+	11, // 68: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	71, // 69: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
+	72, // 70: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
+	73, // 71: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
+	0,  // 72: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
+	74, // 73: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
+	75, // 74: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
+	76, // 75: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	22, // 76: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	59, // 77: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	77, // 78: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	78, // 79: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	79, // 80: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	80, // 81: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	58, // 82: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	81, // 83: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	78, // 84: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	82, // 85: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	66, // 86: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	83, // 87: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	84, // 88: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	85, // 89: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	85, // 90: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	60, // 91: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	86, // 92: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	87, // 93: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	88, // 94: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	89, // 95: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	89, // 96: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	88, // 97: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	98, // [98:98] is the sub-list for method output_type
+	98, // [98:98] is the sub-list for method input_type
+	98, // [98:98] is the sub-list for extension type_name
+	98, // [98:98] is the sub-list for extension extendee
+	0,  // [0:98] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -5437,6 +5530,7 @@ func file_command_proto_init() {
 		(*Command_SignOns)(nil),
 		(*Command_NodesReached)(nil),
 		(*Command_AgentReport)(nil),
+		(*Command_LinkedSites)(nil),
 		(*Command_BeginIsland)(nil),
 		(*Command_IslandPart)(nil),
 		(*Command_EndIsland)(nil),
@@ -5468,7 +5562,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   59,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

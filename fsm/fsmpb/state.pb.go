@@ -571,7 +571,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63, 0}
+	return file_state_proto_rawDescGZIP(), []int{64, 0}
 }
 
 // Position is a place in the feed.
@@ -1245,6 +1245,7 @@ type Switch struct {
 	KeptIds          uint32    `protobuf:"varint,25,opt,name=kept_ids,json=keptIds,proto3" json:"kept_ids,omitempty"`                           // level 12: calls that have kept the switch's ID across a gap of this epoch, up to a few
 	RanksCalls       bool      `protobuf:"varint,26,opt,name=ranks_calls,json=ranksCalls,proto3" json:"ranks_calls,omitempty"`                  // level 13: package identity decides its calls, because the earlier rules hold no more events
 	IslandNumber     uint64    `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"`            // level 7: tells the IDs of its islands from those of others
+	LinkedSites      []string  `protobuf:"bytes,31,rep,name=linked_sites,json=linkedSites,proto3" json:"linked_sites,omitempty"`                // level 15: the sites of its working links, sorted; "" stands for a link without a site
 	HasServers       bool      `protobuf:"varint,60,opt,name=has_servers,json=hasServers,proto3" json:"has_servers,omitempty"`                  // level 14: the last claim was for separate servers
 	Servers          []*Server `protobuf:"bytes,61,rep,name=servers,proto3" json:"servers,omitempty"`                                           // level 14: sorted by link
 	ForgottenClients []byte    `protobuf:"bytes,45,opt,name=forgotten_clients,json=forgottenClients,proto3" json:"forgotten_clients,omitempty"` // level 12: a bit for each hash of an identity whose ExpiredMonitor was evicted
@@ -1441,6 +1442,13 @@ func (x *Switch) GetIslandNumber() uint64 {
 		return x.IslandNumber
 	}
 	return 0
+}
+
+func (x *Switch) GetLinkedSites() []string {
+	if x != nil {
+		return x.LinkedSites
+	}
+	return nil
 }
 
 func (x *Switch) GetHasServers() bool {
@@ -2280,6 +2288,7 @@ type Device struct {
 	WasOut          bool           `protobuf:"varint,72,opt,name=was_out,json=wasOut,proto3" json:"was_out,omitempty"`                              // level 12: it was out of service before a gap, which may hide its return
 	JournalStart    uint64         `protobuf:"varint,73,opt,name=journal_start,json=journalStart,proto3" json:"journal_start,omitempty"`            // level 12: the next number of the journal when its monitor began; only if it is not provisioned
 	Spellings       []string       `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                       // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
+	Returned        *ServiceReturn `protobuf:"bytes,74,opt,name=returned,proto3" json:"returned,omitempty"`                                         // level 15: its last return to service
 	MonitorDataAdds bool           `protobuf:"varint,81,opt,name=monitor_data_adds,json=monitorDataAdds,proto3" json:"monitor_data_adds,omitempty"` // level 12: monitor_data only adds events, so clients without private data share the monitor
 	Queues          []*Membership  `protobuf:"bytes,90,rep,name=queues,proto3" json:"queues,omitempty"`                                             // level 13: of its agent, sorted by queue
 	Members         []*QueueMember `protobuf:"bytes,82,rep,name=members,proto3" json:"members,omitempty"`                                           // level 14: of a queue, sorted by name
@@ -2671,6 +2680,13 @@ func (x *Device) GetSpellings() []string {
 	return nil
 }
 
+func (x *Device) GetReturned() *ServiceReturn {
+	if x != nil {
+		return x.Returned
+	}
+	return nil
+}
+
 func (x *Device) GetMonitorDataAdds() bool {
 	if x != nil {
 		return x.MonitorDataAdds
@@ -2773,6 +2789,67 @@ func (x *Doubt) GetSinceMs() int64 {
 	return 0
 }
 
+// ServiceReturn is a device's return to service, which a later snapshot must follow. Level 15.
+type ServiceReturn struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Ordinal       uint64                 `protobuf:"varint,2,opt,name=ordinal,proto3" json:"ordinal,omitempty"`                      // of the last fact at that time
+	CheckedMs     int64                  `protobuf:"varint,3,opt,name=checked_ms,json=checkedMs,proto3" json:"checked_ms,omitempty"` // when the last snapshot for a return was due
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServiceReturn) Reset() {
+	*x = ServiceReturn{}
+	mi := &file_state_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServiceReturn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServiceReturn) ProtoMessage() {}
+
+func (x *ServiceReturn) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServiceReturn.ProtoReflect.Descriptor instead.
+func (*ServiceReturn) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ServiceReturn) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *ServiceReturn) GetOrdinal() uint64 {
+	if x != nil {
+		return x.Ordinal
+	}
+	return 0
+}
+
+func (x *ServiceReturn) GetCheckedMs() int64 {
+	if x != nil {
+		return x.CheckedMs
+	}
+	return 0
+}
+
 // SignOn keeps a DN in service whose service doesn't come from the switch: its phone's
 // registration, an owner client's monitor, an agent's channel. Level 7.
 type SignOn struct {
@@ -2781,16 +2858,19 @@ type SignOn struct {
 	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"` // tells those of one DN apart
 	Site          string                 `protobuf:"bytes,4,opt,name=site,proto3" json:"site,omitempty"`
-	Order         uint64                 `protobuf:"varint,5,opt,name=order,proto3" json:"order,omitempty"`                 // in which they came to their sites: the newest one's site owns the DN
-	DueMs         int64                  `protobuf:"varint,6,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`    // 0: it ends with the client's monitor
-	SaidMs        int64                  `protobuf:"varint,7,opt,name=said_ms,json=saidMs,proto3" json:"said_ms,omitempty"` // when it was last said
+	Order         uint64                 `protobuf:"varint,5,opt,name=order,proto3" json:"order,omitempty"`                                   // in which they came to their sites: the newest one's site owns the DN
+	DueMs         int64                  `protobuf:"varint,6,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`                      // 0: it ends with the client's monitor
+	SaidMs        int64                  `protobuf:"varint,7,opt,name=said_ms,json=saidMs,proto3" json:"said_ms,omitempty"`                   // when it was last said
+	Node          string                 `protobuf:"bytes,8,opt,name=node,proto3" json:"node,omitempty"`                                      // level 15: the proxy of a registration; empty: none, or unknown
+	FormerSite    string                 `protobuf:"bytes,9,opt,name=former_site,json=formerSite,proto3" json:"former_site,omitempty"`        // level 15: another site that has reported this third-party registration
+	FormerDueMs   int64                  `protobuf:"varint,10,opt,name=former_due_ms,json=formerDueMs,proto3" json:"former_due_ms,omitempty"` // level 15: when that site's report expires
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SignOn) Reset() {
 	*x = SignOn{}
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2802,7 +2882,7 @@ func (x *SignOn) String() string {
 func (*SignOn) ProtoMessage() {}
 
 func (x *SignOn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2815,7 +2895,7 @@ func (x *SignOn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOn.ProtoReflect.Descriptor instead.
 func (*SignOn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{17}
+	return file_state_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SignOn) GetSwitch() string {
@@ -2867,6 +2947,27 @@ func (x *SignOn) GetSaidMs() int64 {
 	return 0
 }
 
+func (x *SignOn) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *SignOn) GetFormerSite() string {
+	if x != nil {
+		return x.FormerSite
+	}
+	return ""
+}
+
+func (x *SignOn) GetFormerDueMs() int64 {
+	if x != nil {
+		return x.FormerDueMs
+	}
+	return 0
+}
+
 // Typical is a moving average in whole milliseconds; samples stops at 255.
 type Typical struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2878,7 +2979,7 @@ type Typical struct {
 
 func (x *Typical) Reset() {
 	*x = Typical{}
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +2991,7 @@ func (x *Typical) String() string {
 func (*Typical) ProtoMessage() {}
 
 func (x *Typical) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +3004,7 @@ func (x *Typical) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typical.ProtoReflect.Descriptor instead.
 func (*Typical) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{18}
+	return file_state_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Typical) GetMs() int64 {
@@ -2958,7 +3059,7 @@ type Call struct {
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +3071,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +3084,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{19}
+	return file_state_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Call) GetId() uint64 {
@@ -3218,7 +3319,7 @@ type RelayedCall struct {
 
 func (x *RelayedCall) Reset() {
 	*x = RelayedCall{}
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3230,7 +3331,7 @@ func (x *RelayedCall) String() string {
 func (*RelayedCall) ProtoMessage() {}
 
 func (x *RelayedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3243,7 +3344,7 @@ func (x *RelayedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedCall.ProtoReflect.Descriptor instead.
 func (*RelayedCall) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{20}
+	return file_state_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RelayedCall) GetId() uint64 {
@@ -3355,7 +3456,7 @@ type RelayedPart struct {
 
 func (x *RelayedPart) Reset() {
 	*x = RelayedPart{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3367,7 +3468,7 @@ func (x *RelayedPart) String() string {
 func (*RelayedPart) ProtoMessage() {}
 
 func (x *RelayedPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3380,7 +3481,7 @@ func (x *RelayedPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPart.ProtoReflect.Descriptor instead.
 func (*RelayedPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RelayedPart) GetDevice() string {
@@ -3480,17 +3581,18 @@ type WaitingFact struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
 	Fact          *Fact                  `protobuf:"bytes,2,opt,name=fact,proto3" json:"fact,omitempty"`
-	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`             // whose monitor or snapshot it is from
-	Calls         []string               `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`               // the switch's call IDs in it
-	DueMs         int64                  `protobuf:"varint,5,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"` // it is applied or dropped then
-	Awaited       []string               `protobuf:"bytes,6,rep,name=awaited,proto3" json:"awaited,omitempty"`           // the devices whose snapshots the decision needs
+	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`                      // whose monitor or snapshot it is from
+	Calls         []string               `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`                        // the switch's call IDs in it
+	DueMs         int64                  `protobuf:"varint,5,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`          // it is applied or dropped then
+	Awaited       []string               `protobuf:"bytes,6,rep,name=awaited,proto3" json:"awaited,omitempty"`                    // the devices whose snapshots the decision needs
+	LatestMs      int64                  `protobuf:"varint,7,opt,name=latest_ms,json=latestMs,proto3" json:"latest_ms,omitempty"` // level 15: the limit to which due_ms can be postponed; 0: it cannot
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WaitingFact) Reset() {
 	*x = WaitingFact{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3502,7 +3604,7 @@ func (x *WaitingFact) String() string {
 func (*WaitingFact) ProtoMessage() {}
 
 func (x *WaitingFact) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3515,7 +3617,7 @@ func (x *WaitingFact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingFact.ProtoReflect.Descriptor instead.
 func (*WaitingFact) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WaitingFact) GetSwitch() string {
@@ -3560,6 +3662,13 @@ func (x *WaitingFact) GetAwaited() []string {
 	return nil
 }
 
+func (x *WaitingFact) GetLatestMs() int64 {
+	if x != nil {
+		return x.LatestMs
+	}
+	return 0
+}
+
 // ClientCallID is the call ID that CSTA clients have for a call, in place of its number. Level 12.
 type ClientCallID struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3575,7 +3684,7 @@ type ClientCallID struct {
 
 func (x *ClientCallID) Reset() {
 	*x = ClientCallID{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3587,7 +3696,7 @@ func (x *ClientCallID) String() string {
 func (*ClientCallID) ProtoMessage() {}
 
 func (x *ClientCallID) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3600,7 +3709,7 @@ func (x *ClientCallID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCallID.ProtoReflect.Descriptor instead.
 func (*ClientCallID) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ClientCallID) GetCall() uint64 {
@@ -3657,7 +3766,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3778,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3791,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CallName) GetLink() string {
@@ -3735,7 +3844,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3747,7 +3856,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3760,7 +3869,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Connection) GetDevice() string {
@@ -3869,7 +3978,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3881,7 +3990,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3894,7 +4003,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Transition) GetType() EventType {
@@ -3961,7 +4070,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3973,7 +4082,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3986,7 +4095,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -4120,7 +4229,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4132,7 +4241,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4145,7 +4254,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Session) GetId() uint64 {
@@ -4381,7 +4490,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4393,7 +4502,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4406,7 +4515,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -4529,7 +4638,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4541,7 +4650,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4554,7 +4663,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -4610,7 +4719,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4622,7 +4731,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4635,7 +4744,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -4680,7 +4789,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4692,7 +4801,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4705,7 +4814,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Request) GetService() Service {
@@ -4852,7 +4961,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4864,7 +4973,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4877,7 +4986,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Relay) GetName() string {
@@ -4966,7 +5075,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4978,7 +5087,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4991,7 +5100,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -5164,7 +5273,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5176,7 +5285,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5189,7 +5298,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -5280,7 +5389,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5292,7 +5401,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5305,7 +5414,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Route) GetId() uint64 {
@@ -5477,7 +5586,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5489,7 +5598,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5502,7 +5611,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -5551,7 +5660,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5563,7 +5672,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5576,7 +5685,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -5620,7 +5729,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5632,7 +5741,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5645,7 +5754,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -5771,7 +5880,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5783,7 +5892,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5796,7 +5905,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -6087,7 +6196,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6099,7 +6208,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6112,7 +6221,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -6266,7 +6375,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6278,7 +6387,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6291,7 +6400,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -6321,7 +6430,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6333,7 +6442,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6346,7 +6455,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -6382,7 +6491,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6394,7 +6503,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6407,7 +6516,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -6471,7 +6580,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6483,7 +6592,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6496,7 +6605,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -7046,7 +7155,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7058,7 +7167,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7071,7 +7180,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -7125,7 +7234,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7137,7 +7246,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7150,7 +7259,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -7499,7 +7608,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7511,7 +7620,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7524,7 +7633,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -7588,7 +7697,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7600,7 +7709,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7613,7 +7722,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -7681,13 +7790,14 @@ type CallChange struct {
 	Course          *Course                `protobuf:"bytes,66,opt,name=course,proto3" json:"course,omitempty"`                                                        // level 13: of a followed call; without parties if the change is reconstructed
 	Context         *CallContext           `protobuf:"bytes,45,opt,name=context,proto3" json:"context,omitempty"`                                                      // level 13: of the call that goes on, if a device joined or calls became one
 	QueueExit       QueueExit              `protobuf:"varint,60,opt,name=queue_exit,json=queueExit,proto3,enum=holdline.fsm.v1.QueueExit" json:"queue_exit,omitempty"` // level 13
+	Gap             bool                   `protobuf:"varint,75,opt,name=gap,proto3" json:"gap,omitempty"`                                                             // level 15: earlier events of the call may be missing
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7699,7 +7809,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7712,7 +7822,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -7995,6 +8105,13 @@ func (x *CallChange) GetQueueExit() QueueExit {
 	return QueueExit_EXIT_UNSPECIFIED
 }
 
+func (x *CallChange) GetGap() bool {
+	if x != nil {
+		return x.Gap
+	}
+	return false
+}
+
 // CallContext is what a client that meets a call in a record learns of it. The state may be ahead of that.
 type CallContext struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8008,7 +8125,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8020,7 +8137,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8033,7 +8150,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -8078,7 +8195,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8090,7 +8207,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8103,7 +8220,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -8166,7 +8283,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8178,7 +8295,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8191,7 +8308,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -8280,7 +8397,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8292,7 +8409,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8305,7 +8422,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -8379,7 +8496,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8391,7 +8508,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8404,7 +8521,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -8464,7 +8581,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8476,7 +8593,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8489,7 +8606,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -8556,7 +8673,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8568,7 +8685,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8581,7 +8698,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -8715,7 +8832,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8727,7 +8844,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8740,7 +8857,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -8824,7 +8941,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8836,7 +8953,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8849,7 +8966,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -8889,7 +9006,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8901,7 +9018,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8914,7 +9031,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -8982,7 +9099,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8994,7 +9111,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9007,7 +9124,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -9029,7 +9146,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9041,7 +9158,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9054,7 +9171,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -9099,7 +9216,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9111,7 +9228,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9124,7 +9241,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -9179,7 +9296,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9191,7 +9308,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9204,7 +9321,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -9238,7 +9355,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9250,7 +9367,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9263,7 +9380,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -9345,7 +9462,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9357,7 +9474,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9370,7 +9487,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -9435,7 +9552,7 @@ type UnseenMerger struct {
 
 func (x *UnseenMerger) Reset() {
 	*x = UnseenMerger{}
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9447,7 +9564,7 @@ func (x *UnseenMerger) String() string {
 func (*UnseenMerger) ProtoMessage() {}
 
 func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9460,7 +9577,7 @@ func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
 func (*UnseenMerger) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67}
+	return file_state_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *UnseenMerger) GetCall() uint64 {
@@ -9503,7 +9620,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9515,7 +9632,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9528,7 +9645,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{68}
+	return file_state_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9577,7 +9694,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9589,7 +9706,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9602,7 +9719,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{69}
+	return file_state_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Server) GetLink() string {
@@ -9682,7 +9799,7 @@ type ServerView struct {
 
 func (x *ServerView) Reset() {
 	*x = ServerView{}
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9694,7 +9811,7 @@ func (x *ServerView) String() string {
 func (*ServerView) ProtoMessage() {}
 
 func (x *ServerView) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9707,7 +9824,7 @@ func (x *ServerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerView.ProtoReflect.Descriptor instead.
 func (*ServerView) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{70}
+	return file_state_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ServerView) GetServer() string {
@@ -9812,7 +9929,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06action\x18\x04 \x01(\x04R\x06action\"0\n" +
 	"\x04Step\x12\f\n" +
 	"\x01n\x18\x01 \x01(\rR\x01n\x12\x1a\n" +
-	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xa4\x06\n" +
+	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xc7\x06\n" +
 	"\x06Switch\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x123\n" +
@@ -9841,7 +9958,8 @@ const file_state_proto_rawDesc = "" +
 	"\bkept_ids\x18\x19 \x01(\rR\akeptIds\x12\x1f\n" +
 	"\vranks_calls\x18\x1a \x01(\bR\n" +
 	"ranksCalls\x12#\n" +
-	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\x12\x1f\n" +
+	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\x12!\n" +
+	"\flinked_sites\x18\x1f \x03(\tR\vlinkedSites\x12\x1f\n" +
 	"\vhas_servers\x18< \x01(\bR\n" +
 	"hasServers\x121\n" +
 	"\aservers\x18= \x03(\v2\x17.holdline.fsm.v1.ServerR\aservers\x12+\n" +
@@ -9926,7 +10044,7 @@ const file_state_proto_rawDesc = "" +
 	"\fdestinations\x18\b \x03(\tR\fdestinations\x12\x16\n" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
-	" \x03(\tR\bswitches\"\x87\x11\n" +
+	" \x03(\tR\bswitches\"\xc3\x11\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -9985,7 +10103,8 @@ const file_state_proto_rawDesc = "" +
 	"\x06doubts\x18G \x03(\v2\x16.holdline.fsm.v1.DoubtR\x06doubts\x12\x17\n" +
 	"\awas_out\x18H \x01(\bR\x06wasOut\x12#\n" +
 	"\rjournal_start\x18I \x01(\x04R\fjournalStart\x12\x1c\n" +
-	"\tspellings\x18P \x03(\tR\tspellings\x12*\n" +
+	"\tspellings\x18P \x03(\tR\tspellings\x12:\n" +
+	"\breturned\x18J \x01(\v2\x1e.holdline.fsm.v1.ServiceReturnR\breturned\x12*\n" +
 	"\x11monitor_data_adds\x18Q \x01(\bR\x0fmonitorDataAdds\x123\n" +
 	"\x06queues\x18Z \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues\x126\n" +
 	"\amembers\x18R \x03(\v2\x1c.holdline.fsm.v1.QueueMemberR\amembers\x121\n" +
@@ -9995,7 +10114,12 @@ const file_state_proto_rawDesc = "" +
 	"\x0ejournal_agents\x18[ \x03(\v2\x16.holdline.fsm.v1.AgentR\rjournalAgents\":\n" +
 	"\x05Doubt\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
-	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"\xa2\x01\n" +
+	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"^\n" +
+	"\rServiceReturn\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
+	"\aordinal\x18\x02 \x01(\x04R\aordinal\x12\x1d\n" +
+	"\n" +
+	"checked_ms\x18\x03 \x01(\x03R\tcheckedMs\"\xfb\x01\n" +
 	"\x06SignOn\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x0e\n" +
@@ -10003,7 +10127,12 @@ const file_state_proto_rawDesc = "" +
 	"\x04site\x18\x04 \x01(\tR\x04site\x12\x14\n" +
 	"\x05order\x18\x05 \x01(\x04R\x05order\x12\x15\n" +
 	"\x06due_ms\x18\x06 \x01(\x03R\x05dueMs\x12\x17\n" +
-	"\asaid_ms\x18\a \x01(\x03R\x06saidMs\"3\n" +
+	"\asaid_ms\x18\a \x01(\x03R\x06saidMs\x12\x12\n" +
+	"\x04node\x18\b \x01(\tR\x04node\x12\x1f\n" +
+	"\vformer_site\x18\t \x01(\tR\n" +
+	"formerSite\x12\"\n" +
+	"\rformer_due_ms\x18\n" +
+	" \x01(\x03R\vformerDueMs\"3\n" +
 	"\aTypical\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x18\n" +
 	"\asamples\x18\x02 \x01(\rR\asamples\"\xd3\b\n" +
@@ -10072,14 +10201,15 @@ const file_state_proto_rawDesc = "" +
 	" \x01(\bR\bafterGap\x12$\n" +
 	"\rreconstructed\x18\v \x01(\bR\rreconstructed\x12\x14\n" +
 	"\x05stale\x18\f \x01(\bR\x05stale\x12\x19\n" +
-	"\bmoved_on\x18\r \x01(\bR\amovedOn\"\xaf\x01\n" +
+	"\bmoved_on\x18\r \x01(\bR\amovedOn\"\xcc\x01\n" +
 	"\vWaitingFact\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12)\n" +
 	"\x04fact\x18\x02 \x01(\v2\x15.holdline.fsm.v1.FactR\x04fact\x12\x16\n" +
 	"\x06device\x18\x03 \x01(\tR\x06device\x12\x14\n" +
 	"\x05calls\x18\x04 \x03(\tR\x05calls\x12\x15\n" +
 	"\x06due_ms\x18\x05 \x01(\x03R\x05dueMs\x12\x18\n" +
-	"\aawaited\x18\x06 \x03(\tR\aawaited\"\x94\x01\n" +
+	"\aawaited\x18\x06 \x03(\tR\aawaited\x12\x1b\n" +
+	"\tlatest_ms\x18\a \x01(\x03R\blatestMs\"\x94\x01\n" +
 	"\fClientCallID\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x0e\n" +
@@ -10482,7 +10612,7 @@ const file_state_proto_rawDesc = "" +
 	"\x0eRelayedMessage\x128\n" +
 	"\amessage\x18\x01 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageR\amessage\x125\n" +
 	"\bverbatim\x18\x02 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x14\n" +
-	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xf6\r\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\x88\x0e\n" +
 	"\n" +
 	"CallChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
@@ -10528,7 +10658,8 @@ const file_state_proto_rawDesc = "" +
 	"\x06course\x18B \x01(\v2\x17.holdline.fsm.v1.CourseR\x06course\x126\n" +
 	"\acontext\x18- \x01(\v2\x1c.holdline.fsm.v1.CallContextR\acontext\x129\n" +
 	"\n" +
-	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExitB\x10\n" +
+	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExit\x12\x10\n" +
+	"\x03gap\x18K \x01(\bR\x03gapB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
 	"\x0f_calls_in_front\"\xb0\x01\n" +
 	"\vCallContext\x120\n" +
@@ -10804,7 +10935,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -10831,286 +10962,288 @@ var file_state_proto_goTypes = []any{
 	(*Client)(nil),            // 22: holdline.fsm.v1.Client
 	(*Device)(nil),            // 23: holdline.fsm.v1.Device
 	(*Doubt)(nil),             // 24: holdline.fsm.v1.Doubt
-	(*SignOn)(nil),            // 25: holdline.fsm.v1.SignOn
-	(*Typical)(nil),           // 26: holdline.fsm.v1.Typical
-	(*Call)(nil),              // 27: holdline.fsm.v1.Call
-	(*RelayedCall)(nil),       // 28: holdline.fsm.v1.RelayedCall
-	(*RelayedPart)(nil),       // 29: holdline.fsm.v1.RelayedPart
-	(*WaitingFact)(nil),       // 30: holdline.fsm.v1.WaitingFact
-	(*ClientCallID)(nil),      // 31: holdline.fsm.v1.ClientCallID
-	(*CallName)(nil),          // 32: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 33: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 34: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 35: holdline.fsm.v1.Tombstone
-	(*Session)(nil),           // 36: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 37: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 38: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 39: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 40: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 41: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 42: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 43: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 44: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 45: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 46: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 47: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 48: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 49: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 50: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 51: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 52: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 53: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 54: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 55: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 56: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 57: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 58: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 59: holdline.fsm.v1.CallContext
-	(*NewConnection)(nil),     // 60: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 61: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 62: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 63: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 64: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 65: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 66: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 67: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 68: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 69: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 70: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 71: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 72: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 73: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 74: holdline.fsm.v1.Unsynced
-	(*UnseenMerger)(nil),      // 75: holdline.fsm.v1.UnseenMerger
-	(*CallsRenamed)(nil),      // 76: holdline.fsm.v1.CallsRenamed
-	(*Server)(nil),            // 77: holdline.fsm.v1.Server
-	(*ServerView)(nil),        // 78: holdline.fsm.v1.ServerView
-	(*KeyedOutcome)(nil),      // 79: holdline.fsm.v1.KeyedOutcome
-	(*Note)(nil),              // 80: holdline.fsm.v1.Note
-	(*CallRecord)(nil),        // 81: holdline.fsm.v1.CallRecord
-	(*Agent)(nil),             // 82: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 83: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 84: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 85: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),       // 86: holdline.fsm.v1.QueueMember
-	(*Party)(nil),             // 87: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 88: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 89: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 90: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 91: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 92: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 93: holdline.fsm.v1.Verbatim
-	(*Subscriptions)(nil),     // 94: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 95: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 96: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 97: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 98: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 99: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 100: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 101: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 102: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 103: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 104: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 105: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 106: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 107: holdline.fsm.v1.OutcomeResult
+	(*ServiceReturn)(nil),     // 25: holdline.fsm.v1.ServiceReturn
+	(*SignOn)(nil),            // 26: holdline.fsm.v1.SignOn
+	(*Typical)(nil),           // 27: holdline.fsm.v1.Typical
+	(*Call)(nil),              // 28: holdline.fsm.v1.Call
+	(*RelayedCall)(nil),       // 29: holdline.fsm.v1.RelayedCall
+	(*RelayedPart)(nil),       // 30: holdline.fsm.v1.RelayedPart
+	(*WaitingFact)(nil),       // 31: holdline.fsm.v1.WaitingFact
+	(*ClientCallID)(nil),      // 32: holdline.fsm.v1.ClientCallID
+	(*CallName)(nil),          // 33: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 34: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 35: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 36: holdline.fsm.v1.Tombstone
+	(*Session)(nil),           // 37: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 38: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 39: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 40: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 41: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 42: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 43: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 44: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 45: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 46: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 47: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 48: holdline.fsm.v1.Alarm
+	(*Counters)(nil),          // 49: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 50: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 51: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 52: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 53: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 54: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 55: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 56: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 57: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 58: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 59: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 60: holdline.fsm.v1.CallContext
+	(*NewConnection)(nil),     // 61: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 62: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 63: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 64: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 65: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 66: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 67: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 68: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 69: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 70: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 71: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 72: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 73: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 74: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 75: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 76: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 77: holdline.fsm.v1.CallsRenamed
+	(*Server)(nil),            // 78: holdline.fsm.v1.Server
+	(*ServerView)(nil),        // 79: holdline.fsm.v1.ServerView
+	(*KeyedOutcome)(nil),      // 80: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 81: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 82: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 83: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 84: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 85: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 86: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),       // 87: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 88: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 89: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 90: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 91: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 92: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 93: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 94: holdline.fsm.v1.Verbatim
+	(*Subscriptions)(nil),     // 95: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 96: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 97: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 98: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 99: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 100: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 101: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 102: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 103: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 104: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 105: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 106: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 107: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 108: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
 	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	77,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
+	78,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
 	16,  // 4: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
-	27,  // 5: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
-	25,  // 6: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
-	25,  // 7: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	38,  // 8: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	28,  // 5: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
+	26,  // 6: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
+	26,  // 7: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
+	39,  // 8: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	23,  // 9: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	79,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	31,  // 11: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	80,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	80,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	32,  // 11: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	81,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
 	21,  // 13: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
-	81,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	82,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
 	0,   // 15: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 16: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 17: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	82,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	83,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	26,  // 20: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	26,  // 21: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	26,  // 22: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	26,  // 23: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	84,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	61,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	83,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	84,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	27,  // 20: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	27,  // 21: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	27,  // 22: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	27,  // 23: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	85,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	62,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	24,  // 26: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	85,  // 27: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	86,  // 28: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
-	78,  // 29: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
-	40,  // 30: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
-	82,  // 31: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
-	32,  // 32: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	33,  // 33: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	87,  // 34: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	87,  // 35: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	87,  // 36: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	88,  // 37: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	34,  // 38: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	33,  // 39: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	58,  // 40: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	89,  // 41: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	32,  // 42: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	29,  // 43: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	58,  // 44: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	90,  // 45: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	91,  // 46: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	90,  // 47: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	92,  // 48: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	84,  // 49: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	91,  // 50: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	92,  // 51: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	32,  // 52: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	33,  // 53: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	88,  // 54: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 55: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 56: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 57: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 58: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 59: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 60: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 61: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 62: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	39,  // 63: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	39,  // 64: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	88,  // 65: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	41,  // 66: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	40,  // 67: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	87,  // 68: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	87,  // 69: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	88,  // 70: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	93,  // 71: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	40,  // 72: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 73: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 74: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	48,  // 75: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 76: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	50,  // 77: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 78: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	52,  // 79: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	51,  // 80: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 81: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 82: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 83: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	23,  // 84: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	27,  // 85: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	35,  // 86: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	36,  // 87: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	37,  // 88: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	42,  // 89: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	43,  // 90: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	44,  // 91: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	46,  // 92: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	55,  // 93: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	54,  // 94: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	45,  // 95: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 96: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 97: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 98: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 99: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	22,  // 100: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	47,  // 101: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	25,  // 102: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 103: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	28,  // 104: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	38,  // 105: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	80,  // 106: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	31,  // 107: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	30,  // 108: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	94,  // 109: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	95,  // 110: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	96,  // 111: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	81,  // 112: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	97,  // 113: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	98,  // 114: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	79,  // 115: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 116: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	58,  // 117: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	61,  // 118: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	62,  // 119: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	99,  // 120: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	63,  // 121: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	65,  // 122: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	70,  // 123: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	71,  // 124: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	72,  // 125: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	73,  // 126: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	74,  // 127: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	76,  // 128: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	64,  // 129: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	56,  // 130: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	57,  // 131: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	100, // 132: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	58,  // 133: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	75,  // 134: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	92,  // 135: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	93,  // 136: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	58,  // 137: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	61,  // 138: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	101, // 139: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	93,  // 140: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	92,  // 141: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	91,  // 142: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	90,  // 143: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	87,  // 144: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	87,  // 145: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	87,  // 146: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	87,  // 147: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	87,  // 148: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	87,  // 149: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	60,  // 150: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	88,  // 151: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	87,  // 152: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	87,  // 153: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	87,  // 154: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	102, // 155: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	32,  // 156: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	103, // 157: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	104, // 158: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	59,  // 159: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	105, // 160: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	87,  // 161: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	87,  // 162: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	87,  // 163: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	91,  // 164: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	92,  // 165: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	106, // 166: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	92,  // 167: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	83,  // 168: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	66,  // 169: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	68,  // 170: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	69,  // 171: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	67,  // 172: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 173: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	37,  // 174: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	40,  // 175: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	107, // 176: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	39,  // 177: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	60,  // 178: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	93,  // 179: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 180: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	44,  // 181: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	87,  // 182: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	93,  // 183: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	91,  // 184: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	91,  // 185: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	2,   // 186: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
-	82,  // 187: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
-	85,  // 188: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
-	86,  // 189: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
-	190, // [190:190] is the sub-list for method output_type
-	190, // [190:190] is the sub-list for method input_type
-	190, // [190:190] is the sub-list for extension type_name
-	190, // [190:190] is the sub-list for extension extendee
-	0,   // [0:190] is the sub-list for field type_name
+	25,  // 27: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
+	86,  // 28: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	87,  // 29: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	79,  // 30: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
+	41,  // 31: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
+	83,  // 32: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	33,  // 33: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	34,  // 34: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	88,  // 35: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	88,  // 36: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	88,  // 37: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	89,  // 38: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	35,  // 39: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	34,  // 40: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	59,  // 41: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	90,  // 42: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	33,  // 43: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	30,  // 44: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	59,  // 45: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	91,  // 46: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	92,  // 47: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	91,  // 48: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	93,  // 49: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	85,  // 50: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	92,  // 51: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	93,  // 52: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	33,  // 53: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	34,  // 54: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	89,  // 55: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 56: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 57: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 58: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 59: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 60: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 61: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 62: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 63: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	40,  // 64: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	40,  // 65: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	89,  // 66: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	42,  // 67: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	41,  // 68: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	88,  // 69: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	88,  // 70: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	89,  // 71: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	94,  // 72: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	41,  // 73: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 74: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 75: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	49,  // 76: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 77: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	51,  // 78: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 79: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	53,  // 80: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	52,  // 81: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 82: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 83: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 84: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	23,  // 85: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	28,  // 86: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	36,  // 87: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	37,  // 88: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	38,  // 89: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	43,  // 90: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	44,  // 91: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	45,  // 92: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	47,  // 93: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	56,  // 94: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	55,  // 95: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	46,  // 96: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 97: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 98: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 99: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 100: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	22,  // 101: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	48,  // 102: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	26,  // 103: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 104: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	29,  // 105: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	39,  // 106: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	81,  // 107: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	32,  // 108: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	31,  // 109: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	95,  // 110: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	96,  // 111: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	97,  // 112: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	82,  // 113: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	98,  // 114: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	99,  // 115: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	80,  // 116: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 117: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	59,  // 118: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	62,  // 119: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	63,  // 120: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	100, // 121: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	64,  // 122: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	66,  // 123: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	71,  // 124: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	72,  // 125: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	73,  // 126: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	74,  // 127: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	75,  // 128: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	77,  // 129: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	65,  // 130: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	57,  // 131: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	58,  // 132: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	101, // 133: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	59,  // 134: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	76,  // 135: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	93,  // 136: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	94,  // 137: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	59,  // 138: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	62,  // 139: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	102, // 140: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	94,  // 141: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	93,  // 142: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	92,  // 143: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	91,  // 144: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	88,  // 145: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	88,  // 146: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	88,  // 147: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	88,  // 148: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	88,  // 149: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	88,  // 150: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	61,  // 151: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	89,  // 152: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	88,  // 153: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	88,  // 154: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	88,  // 155: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	103, // 156: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	33,  // 157: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	104, // 158: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	105, // 159: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	60,  // 160: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	106, // 161: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	88,  // 162: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	88,  // 163: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	88,  // 164: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	92,  // 165: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	93,  // 166: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	107, // 167: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	93,  // 168: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	84,  // 169: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	67,  // 170: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	69,  // 171: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	70,  // 172: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	68,  // 173: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 174: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	38,  // 175: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	41,  // 176: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	108, // 177: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	40,  // 178: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	61,  // 179: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	94,  // 180: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 181: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	45,  // 182: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	88,  // 183: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	94,  // 184: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	92,  // 185: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	92,  // 186: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 187: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	83,  // 188: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	86,  // 189: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	87,  // 190: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	191, // [191:191] is the sub-list for method output_type
+	191, // [191:191] is the sub-list for method input_type
+	191, // [191:191] is the sub-list for extension type_name
+	191, // [191:191] is the sub-list for extension extendee
+	0,   // [0:191] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -11120,7 +11253,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[45].OneofWrappers = []any{
+	file_state_proto_msgTypes[46].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -11157,7 +11290,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[47].OneofWrappers = []any{
+	file_state_proto_msgTypes[48].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -11177,8 +11310,8 @@ func file_state_proto_init() {
 		(*Record_Unmonitored)(nil),
 		(*Record_UnseenMerger)(nil),
 	}
-	file_state_proto_msgTypes[50].OneofWrappers = []any{}
-	file_state_proto_msgTypes[57].OneofWrappers = []any{
+	file_state_proto_msgTypes[51].OneofWrappers = []any{}
+	file_state_proto_msgTypes[58].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -11190,7 +11323,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   71,
+			NumMessages:   72,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

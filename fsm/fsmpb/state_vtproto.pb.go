@@ -607,6 +607,17 @@ func (m *Switch) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xea
 	}
+	if len(m.LinkedSites) > 0 {
+		for iNdEx := len(m.LinkedSites) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.LinkedSites[iNdEx])
+			copy(dAtA[i:], m.LinkedSites[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.LinkedSites[iNdEx])))
+			i--
+			dAtA[i] = 0x1
+			i--
+			dAtA[i] = 0xfa
+		}
+	}
 	if m.IslandNumber != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.IslandNumber))
 		i--
@@ -1671,6 +1682,18 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0x82
 		}
 	}
+	if m.Returned != nil {
+		size, err := m.Returned.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xd2
+	}
 	if m.JournalStart != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.JournalStart))
 		i--
@@ -2182,6 +2205,54 @@ func (m *Doubt) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
+func (m *ServiceReturn) MarshalVT() (dAtA []byte, err error) {
+	if m == nil {
+		return nil, nil
+	}
+	size := m.SizeVT()
+	dAtA = make([]byte, size)
+	n, err := m.MarshalToSizedBufferVT(dAtA[:size])
+	if err != nil {
+		return nil, err
+	}
+	return dAtA[:n], nil
+}
+
+func (m *ServiceReturn) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *ServiceReturn) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
+	i := len(dAtA)
+	_ = i
+	var l int
+	_ = l
+	if m.unknownFields != nil {
+		i -= len(m.unknownFields)
+		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.CheckedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CheckedMs))
+		i--
+		dAtA[i] = 0x18
+	}
+	if m.Ordinal != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Ordinal))
+		i--
+		dAtA[i] = 0x10
+	}
+	if m.Epoch != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Epoch))
+		i--
+		dAtA[i] = 0x8
+	}
+	return len(dAtA) - i, nil
+}
+
 func (m *SignOn) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
@@ -2211,6 +2282,25 @@ func (m *SignOn) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.FormerDueMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.FormerDueMs))
+		i--
+		dAtA[i] = 0x50
+	}
+	if len(m.FormerSite) > 0 {
+		i -= len(m.FormerSite)
+		copy(dAtA[i:], m.FormerSite)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.FormerSite)))
+		i--
+		dAtA[i] = 0x4a
+	}
+	if len(m.Node) > 0 {
+		i -= len(m.Node)
+		copy(dAtA[i:], m.Node)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Node)))
+		i--
+		dAtA[i] = 0x42
 	}
 	if m.SaidMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SaidMs))
@@ -2929,6 +3019,11 @@ func (m *WaitingFact) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.LatestMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LatestMs))
+		i--
+		dAtA[i] = 0x38
 	}
 	if len(m.Awaited) > 0 {
 		for iNdEx := len(m.Awaited) - 1; iNdEx >= 0; iNdEx-- {
@@ -7016,6 +7111,18 @@ func (m *CallChange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Gap {
+		i--
+		if m.Gap {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xd8
+	}
 	if m.Course != nil {
 		size, err := m.Course.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -9333,6 +9440,12 @@ func (m *Switch) SizeVT() (n int) {
 	if m.IslandNumber != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.IslandNumber))
 	}
+	if len(m.LinkedSites) > 0 {
+		for _, s := range m.LinkedSites {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
 	l = len(m.ForgottenClients)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
@@ -9885,6 +9998,10 @@ func (m *Device) SizeVT() (n int) {
 	if m.JournalStart != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.JournalStart))
 	}
+	if m.Returned != nil {
+		l = m.Returned.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	if len(m.Spellings) > 0 {
 		for _, s := range m.Spellings {
 			l = len(s)
@@ -9948,6 +10065,25 @@ func (m *Doubt) SizeVT() (n int) {
 	return n
 }
 
+func (m *ServiceReturn) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	if m.Epoch != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Epoch))
+	}
+	if m.Ordinal != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Ordinal))
+	}
+	if m.CheckedMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.CheckedMs))
+	}
+	n += len(m.unknownFields)
+	return n
+}
+
 func (m *SignOn) SizeVT() (n int) {
 	if m == nil {
 		return 0
@@ -9978,6 +10114,17 @@ func (m *SignOn) SizeVT() (n int) {
 	}
 	if m.SaidMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.SaidMs))
+	}
+	l = len(m.Node)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	l = len(m.FormerSite)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.FormerDueMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.FormerDueMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -10283,6 +10430,9 @@ func (m *WaitingFact) SizeVT() (n int) {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.LatestMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.LatestMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -12305,6 +12455,9 @@ func (m *CallChange) SizeVT() (n int) {
 	if m.Course != nil {
 		l = m.Course.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Gap {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n

@@ -34,7 +34,7 @@ func CopyDevice(d *fsmpb.Device) *fsmpb.Device {
 		Gap: d.Gap, HeldEvents: d.HeldEvents, MonitorData: d.MonitorData, MonitorPrivate: d.MonitorPrivate, Owed: d.Owed,
 		EventsLost: d.EventsLost, Doubts: d.Doubts, WasOut: d.WasOut, Spellings: d.Spellings, MonitorDataAdds: d.MonitorDataAdds,
 		JournalStart: d.JournalStart, Queues: d.Queues, Members: d.Members, JournalAgents: d.JournalAgents,
-		Views: d.Views, AgentRequests: d.AgentRequests, PauseDiffersMs: d.PauseDiffersMs,
+		Views: d.Views, AgentRequests: d.AgentRequests, PauseDiffersMs: d.PauseDiffersMs, Returned: d.Returned,
 	}
 }
 

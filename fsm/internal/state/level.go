@@ -313,6 +313,19 @@ const (
 
 	// LevelArchives: a journal keeps the calls and agent changes that an archive has not stored.
 	LevelArchives = 14
+
+	// LevelReachableSignOns: the newest sign-on that counts owns a DN. A third-party registration counts
+	// while its site has a node or a link, and a proxied one while its node is reachable.
+	LevelReachableSignOns = 15
+
+	// LevelServiceReturns: a CSTA device that returns to service gets a snapshot.
+	LevelServiceReturns = 15
+
+	// LevelSlowMonitors: facts keep waiting for snapshots while the switch is still starting monitors.
+	LevelSlowMonitors = 15
+
+	// LevelUnseenStarts: a call's changes say whether its earlier events may be missing, and so does its record.
+	LevelUnseenStarts = 15
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
