@@ -19,6 +19,8 @@ type snapshots struct {
 	underWay int
 	began    time.Time // when they could first be asked for
 	yieldEnd time.Time // under overload, the earliest time for the next one that nothing awaits
+
+	sincePromotion int // snapshots that were not urgent, since promoteCalls last read the state
 }
 
 func newSnapshots(a *activeLink) snapshots {
@@ -45,12 +47,13 @@ func (s *snapshots) step(v *fsm.State) {
 	if sw, _ := v.Switch(a.sw); a.knows(v, 0) && sw.GetReady() == a.readiness.ready { // the backlog and the status go first
 		s.waiting.fill(v, v.Unverified(a.sw), func(d *fsm.Device) bool { return s.mayTake(v, d) })
 	}
+	s.promoteCalls(v)
 	first, most := s.ofRequests(v), max(1, a.settings.MaxOutstanding/2)
 	yields := len(s.waiting.devices) > 0 && a.readiness.ready && a.m.overloaded()
 	if yields {
 		first.devices = append(first.devices, s.ofMonitors(v, most-s.underWay)...)
 	}
-	for s.underWay < most {
+	for {
 		list := &first
 		if len(list.devices) == 0 {
 			list = &s.waiting
@@ -64,12 +67,41 @@ func (s *snapshots) step(v *fsm.State) {
 			list.next()
 			continue
 		}
+		urgent := list == &first || len(d.Calls) > 0
+		if s.underWay >= s.places(most, urgent) {
+			return
+		}
 		if !fsm.Awaited(v, d) && !s.reserve(yields && list == &s.waiting) {
 			return
 		}
 		list.next()
-		s.take(v, d)
+		s.take(v, d, urgent)
 	}
+}
+
+// places is how many snapshots may be under way. While monitors are starting, the others wait in the
+// driver's queue, so they leave half of the places to urgent ones.
+func (s *snapshots) places(most int, urgent bool) int {
+	if urgent || s.a.monitors.underWay == 0 {
+		return most
+	}
+	return (most + 1) / 2
+}
+
+// promoteCalls lets the devices with calls overtake a long list, as when thousands of phones have returned
+// to service. It reads all unverified devices, so it does that only after a part of the list.
+func (s *snapshots) promoteCalls(v *fsm.State) {
+	if s.sincePromotion < max(turnsAtOnce, len(s.waiting.devices)/maxRefills) {
+		return
+	}
+	s.sincePromotion = 0
+	var withCalls []string
+	for d := range v.Unverified(s.a.sw) {
+		if len(d.Calls) > 0 && s.mayTake(v, d) {
+			withCalls = append(withCalls, d.Id)
+		}
+	}
+	s.waiting.devices = append(withCalls, s.waiting.devices...)
 }
 
 // reserve reports whether the rate permits a snapshot now. If not, step runs again when it does.
@@ -128,15 +160,20 @@ func (s *snapshots) ofMonitors(v *fsm.State, n int) (ids []string) {
 	return ids
 }
 
-func (s *snapshots) take(v *fsm.State, d *fsm.Device) {
+// take requests a device's snapshot. An urgent one does not wait behind the monitors that are starting.
+func (s *snapshots) take(v *fsm.State, d *fsm.Device, urgent bool) {
 	j := s.jobs.of(d.Id)
 	j.open = true
 	s.underWay++
+	if !urgent {
+		s.sincePromotion++
+	}
 	person := d.Kind == fsmpb.DeviceKind_STATION || d.Kind == fsmpb.DeviceKind_OTHER
 	again := d.Tries > 0 || d.Resync != j.resync || d.EventsLost
 	j.resync = d.Resync
 	continuous := v.Level() >= fsm.LevelContinuity && d.Compared && !d.EventsLost
-	s.a.conn.Snapshot(d.Id, driver.Ask{Agents: person, Features: person, Again: again, Continuous: continuous}, func(ok bool) {
+	ask := driver.Ask{Agents: person, Features: person, Again: again, Continuous: continuous, Early: urgent && s.a.monitors.underWay > 0}
+	s.a.conn.Snapshot(d.Id, ask, func(ok bool) {
 		if !ok && d.EventsLost && s.a.conn.Err() == nil { // its clients must not wait for a repair that may never come
 			s.a.sink.afterClaim(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{
 				Device: d.Id, Reason: "the switch returned no snapshot of device " + d.Id, Unrepaired: true,

@@ -115,6 +115,7 @@ func (src *Source) startCall(m callMatch) Verdict {
 	d := src.newCall(m.event.Subject.Call)
 	d.c.LinkedTo = cmp.Or(m.linkedTo, d.c.LinkedTo)
 	d.c.Late = !src.Switches.At(src.Switch).GetReady() // from a standby's backlog, or redelivered
+	d.unseen = src.mayContinueUnseen(m.event, m.device)
 	if m.class == InProgress {
 		d.addCaller(m.event, m.device)
 	}

@@ -16,6 +16,7 @@ type draft struct {
 	existed   bool                // the call existed before the fact
 	idEmitted bool                // a record has carried the switch's call ID
 	stuck     bool                // a party is cleared without an event from the switch
+	unseen    bool                // earlier events of the call were not delivered
 	byClient  bool                // a client changes it without the switch, so relayed streams need the model's event
 	lingered  bool                // the call ends because the linger time expired
 	continues bool                // the call ends although unmonitored parties are still in it
@@ -65,6 +66,7 @@ func (d *draft) step(ch *callRecord, written string, to fsmpb.ConnectionState, v
 // emit emits a change of the call, whose connections were before.
 func (d *draft) emit(ch *callRecord, before []*fsmpb.Connection) {
 	ch.Call = d.c.Id
+	ch.Gap = d.lacksEvents()
 	ch.State = state.ConnOf(d.c, ch.Device).GetState()
 	ch.Heard = observers(before, d.c.Connections, ch)
 	if d.Level >= state.LevelCisco && len(ch.Heard) > len(before) { // a party joined

@@ -50,6 +50,9 @@ func (src *Source) FeatureEvent(e *fsmpb.FeatureEvent) {
 	d.WasOut = d.WasOut && d.Service == fsmpb.ServiceState_SERVICE_UNKNOWN
 	src.devices.Put(d)
 	src.calls.notify.Intents.FeaturesReported(d, report)
+	if e.Type == fsmpb.EventType_BACK_IN_SERVICE || e.Type == fsmpb.EventType_PARTIALLY_IN_SERVICE {
+		src.devices.NoteReturn(d.Switch, d.Id) // also without a change: a switch may omit OutOfService
+	}
 	if !changed {
 		src.Counters.Twins++
 		return

@@ -371,6 +371,8 @@ func (j *merger) store() (deferred bool) {
 	r := j.d.c
 	ch := j.recordOf(j.e, j.controller, true)
 	ch.Call, ch.Reconstructed = r.Id, j.reconstructed
+	j.d.unseen = j.mergesUnseenCall()
+	ch.Gap = j.d.lacksEvents()
 	if j.primary != nil {
 		ch.Call = j.primary.Id
 	} else if id := j.CallFor(j.Link.Name, j.e.Subject.Call); id != 0 && j.mayName(id) {

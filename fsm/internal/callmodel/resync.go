@@ -38,6 +38,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 		return
 	}
 	if s.CallsKnown {
+		defer r.checkLaterReturn()
 		defer r.storeDoubts()
 	}
 	r.learnFromSnapshot(s.Calls)
@@ -176,6 +177,7 @@ func (r *resync) addFound(s *snapshotCall) {
 	if d == nil {
 		d = r.newCall(s.Call)
 	}
+	d.unseen = true
 	d.c.Epoch = 0 // until all its parties are verified
 	d.c.LinkedTo = cmp.Or(s.continues, r.endedWith(s.Linkage), lingered)
 	r.Counters.FoundCalls++
@@ -309,6 +311,7 @@ func (r *resync) reconcileParty(d *draft, p partyState) {
 
 // reconstruct emits the missing events that lead a party from state held to its present state.
 func (d *draft) reconstruct(held fsmpb.ConnectionState, p partyState, caller bool) {
+	d.unseen = true
 	if d.InGap(p.device) && LeftAndReturned(held, p.state) {
 		d.clear(p.device, CauseTerminated)
 		held = fsmpb.ConnectionState_NULL

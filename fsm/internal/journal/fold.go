@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -113,6 +114,9 @@ func foldMerger(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 		if isNew || consultation && !inheritsOnce {
 			result.inherit(old.CallRecord, ch.Device)
 		}
+		if result.s.Level >= state.LevelUnseenStarts && result.Calling == ch.Device {
+			result.Gap = result.Gap || old.Gap // a held call that was found late can hide the customer
+		}
 		if isNew && result.AnsweredBy == "" && old.AnsweredBy != "" {
 			result.AnsweredBy, result.AnsweredMs, result.Agent, result.Outcome = old.AnsweredBy, result.ChangedMs, old.Agent, fsmpb.CallRecord_ANSWERED
 		}
@@ -142,7 +146,20 @@ func NewReplay(s *state.View) *Replay {
 }
 
 // Add applies the next record of the feed.
-func (p *Replay) Add(x *fsmpb.Record) { fold(state.DataOf(p.s), p, x, state.InstantOf(x)) }
+func (p *Replay) Add(x *fsmpb.Record) {
+	ch := changeOf(x)
+	unseen := ch != nil && p.lacksStart(ch)
+	fold(state.DataOf(p.s), p, x, state.InstantOf(x))
+	if c := p.calls[cmp.Or(ch.GetResultCall(), ch.GetCall())]; unseen && c != nil {
+		c.Gap = true
+	}
+}
+
+// lacksStart reports whether a change continues a call whose first record the feed has dropped.
+func (p *Replay) lacksStart(ch *fsmpb.CallChange) bool {
+	mayBeFirst := ch.Named != nil || ch.Course != nil && callmodel.CanStartCall(ch.Type)
+	return state.DataOf(p.s).Level >= state.LevelUnseenStarts && p.calls[ch.Call] == nil && !mayBeFirst
+}
 
 // Ended returns the record of a call that has ended, or nil.
 func (p *Replay) Ended(id uint64) *fsmpb.CallRecord {

@@ -24,6 +24,7 @@ var causeOutcomes = map[string]fsmpb.CallRecord_Outcome{
 // apply applies a change of the call, and returns its event. ok is false if applications get none.
 func (r record) apply(ch *fsmpb.CallChange) (event fsmpb.JournalEvent_Type, ok bool) {
 	r.prepareCourse(ch)
+	r.Gap = r.Gap || ch.Gap
 	before := r.Parties
 	event, ok = r.applyToOutcome(ch)
 	r.applyCourse(ch, before)

@@ -131,6 +131,11 @@ func (t *Tracks) store(sw string, rows []*row) {
 			t.tables.Waiting.Edit(r.WaitingFact, func(w *fsmpb.WaitingFact) { w.Awaited = awaited })
 		}
 	}
+	t.scheduleExpiry(sw)
+}
+
+// scheduleExpiry sets a switch's deadline to that of its first due fact.
+func (t *Tracks) scheduleExpiry(sw string) {
 	var due int64
 	for w := range t.Waiting(sw) {
 		due = min(cmp.Or(due, w.DueMs), w.DueMs)

@@ -15,8 +15,9 @@ import (
 // The limits of the wait for snapshots. Beyond them, the evidence so far decides.
 const (
 	waitMS         = 5 * state.Second
-	responseWaitMS = state.Second // a T-Server waits only 5 s for a response
-	maxWaiting     = 512          // facts of one switch
+	longestWaitMS  = 30 * state.Second // while the switch is starting monitors
+	responseWaitMS = state.Second      // a T-Server waits only 5 s for a response
+	maxWaiting     = 512               // facts of one switch
 )
 
 // Tables are the tables that this package changes. Of a switch it changes only RanksCalls.
@@ -58,6 +59,9 @@ func (t *Tracks) Receive(src *callmodel.Source, f *fsmpb.Fact) {
 		t.apply(src, f)
 		if device != "" && !f.GetMonitor().GetUp() { // no snapshot of it will come
 			t.run(src, nil, nil)
+		}
+		if f.GetMonitor().GetUp() {
+			t.restartWaits(src.Switch)
 		}
 	case f.GetInheritance() != nil:
 		t.apply(src, f)
@@ -181,6 +185,22 @@ func (t *Tracks) canWait(r *row) bool {
 	return r.Device != "" && (s.GetError() == "" || s.UnknownDevice)
 }
 
+// restartWaits gives the waiting facts their whole time again when a monitor has started. A switch that is
+// still starting monitors may not have reached the awaited devices, and is slow to return snapshots. The
+// extra second limits the changes of a fact to one per second.
+func (t *Tracks) restartWaits(sw string) {
+	if t.Level < state.LevelSlowMonitors || t.WaitingFacts.Len() == 0 {
+		return
+	}
+	due := t.TimeMS + waitMS
+	for _, w := range slices.Collect(t.Waiting(sw)) {
+		if w.DueMs < min(due, w.LatestMs) {
+			t.tables.Waiting.Edit(w, func(w *fsmpb.WaitingFact) { w.DueMs = min(due+state.Second, w.LatestMs) })
+		}
+	}
+	t.scheduleExpiry(sw)
+}
+
 // Expire handles the earliest deadline of a switch's waiting facts.
 func (t *Tracks) Expire(sw string) { t.runInternal(sw, nil) }
 
@@ -238,6 +258,8 @@ func describe(src *callmodel.Source, f *fsmpb.Fact) *row {
 	}
 	if o != nil {
 		w.DueMs = src.TimeMS + responseWaitMS
+	} else if src.Level >= state.LevelSlowMonitors {
+		w.LatestMs = src.TimeMS + longestWaitMS
 	}
 	add := func(ids ...string) {
 		for _, id := range ids {

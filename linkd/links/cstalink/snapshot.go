@@ -51,6 +51,7 @@ func (s *snapshots) doubt() {
 type snapshot struct {
 	*snapshots
 	fact   *fsmpb.DeviceSnapshot
+	class  driver.Class
 	began  bool
 	again  bool // what was told of calls lately doesn't count
 	open   int  // answers that are still to come
@@ -61,7 +62,10 @@ type snapshot struct {
 // Snapshot implements driver.Conn. Agents' and features' states that come late are facts of
 // their own.
 func (s *snapshots) Snapshot(device string, ask driver.Ask, done func(ok bool)) {
-	one := &snapshot{snapshots: s, fact: &fsmpb.DeviceSnapshot{Device: device}, again: ask.Again, done: done}
+	one := &snapshot{snapshots: s, fact: &fsmpb.DeviceSnapshot{Device: device}, class: driver.Background, again: ask.Again, done: done}
+	if ask.Early {
+		one.class = driver.Watching // it takes its turn among the monitors
+	}
 	target := csta.DeviceID{Value: device}
 	asks := []func(){func() { one.askCalls(&csta.SnapshotDevice{SnapshotObject: target}, one.calls) }}
 	if ask.Agents {
@@ -82,7 +86,7 @@ func (s *snapshots) Snapshot(device string, ask driver.Ask, done func(ok bool)) 
 func (s *snapshot) askCalls(q csta.Message, take func(csta.Message) (more bool)) {
 	name := q.Name()
 	s.ask(&request{
-		class: driver.Background,
+		class: s.class,
 		build: func() (csta.Message, error) { return s.build(q) },
 		answered: func(m csta.Message, err error) {
 			switch {
@@ -110,7 +114,7 @@ func (s *snapshot) askCalls(q csta.Message, take func(csta.Message) (more bool))
 func (s *snapshot) askState(q csta.Message, take func(*fsmpb.DeviceSnapshot, csta.Message)) {
 	name := q.Name()
 	s.ask(&request{
-		class: driver.Background,
+		class: s.class,
 		limit: stateWait,
 		build: func() (csta.Message, error) { return s.build(q) },
 		answered: func(m csta.Message, err error) {

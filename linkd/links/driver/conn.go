@@ -141,6 +141,8 @@ type Ask struct {
 	Again bool
 	// Continuous says that the device has been resynced before, and has had no gap since.
 	Continuous bool
+	// Early says that the snapshot must not wait until all monitors have started.
+	Early bool
 }
 
 // Info is what operators see of a link.
