@@ -50,6 +50,7 @@ const (
 	LevelVisits            = state.LevelVisits            // call records list their visits to queues
 	LevelJournalAgents     = state.LevelJournalAgents     // applications' agents have queues and a time
 	LevelRetention         = state.LevelRetention         // call records can be deleted by age, and erased
+	LevelReachableSignOns  = state.LevelReachableSignOns  // the leader reports the sites that have working links
 )
 
 // Needs is the feature level that a node must support to understand a command.
@@ -132,6 +133,8 @@ func Needs(c *fsmpb.Command) uint32 {
 			return state.LevelExtendedSignOns
 		}
 		return state.LevelSites
+	case *fsmpb.Command_LinkedSites:
+		return state.LevelReachableSignOns
 	case *fsmpb.Command_NodesReached, *fsmpb.Command_AgentReport,
 		*fsmpb.Command_BeginIsland, *fsmpb.Command_EndIsland:
 		return state.LevelSites

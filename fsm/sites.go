@@ -13,7 +13,7 @@ import (
 //go:noinline
 func (s *State) Sited() bool { return dataOf(s).Sited > 0 }
 
-// SiteOf is a device's site, or empty. A DN that needs a sign-on belongs to the site of its newest one.
+// SiteOf is a device's site, or empty. A DN that needs a sign-on belongs to the site of the one that owns it.
 func (s *State) SiteOf(d *Device) string { return dataOf(s).SiteOf(d) }
 
 // SitesOf lists a call's sites in order: those of its present and former parties, and of the queue

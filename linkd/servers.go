@@ -42,7 +42,7 @@ func (d *Daemon) ivrServers(desk *signon.Desk) listeners.Factory {
 
 // sipServers receive the phones' registrations.
 func (d *Daemon) sipServers(desk *signon.Desk) listeners.Factory {
-	deps := registrar.Deps{Desk: desk, State: served{d}.View, Live: roleServed{d}.Live, Notices: crowd.NewNotices(4096), Logger: d.log.Named("sip")}
+	deps := registrar.Deps{Node: d.c.Node.ID, Desk: desk, State: served{d}.View, Live: roleServed{d}.Live, Notices: crowd.NewNotices(4096), Logger: d.log.Named("sip")}
 	return func(l *listeners.Listener, metrics prometheus.Registerer) (_ *listeners.Server, err error) {
 		o, ok := l.Options.(registrar.Options)
 		if !ok {

@@ -84,6 +84,8 @@ func outOfService(v *fsm.State, d *fsm.Device) string {
 		return fmt.Sprintf("the switch reports that %s is out of service", d.Id)
 	case site != "" && v.CutOff(site):
 		return fmt.Sprintf("%s is at site %s, which is partitioned", d.Id, site)
+	case d.ServiceFrom == fsmpb.ServiceFrom_FROM_REGISTER && site != "":
+		return fmt.Sprintf("the node through which the phone of %s registered is not reachable", d.Id)
 	case d.ServiceFrom == fsmpb.ServiceFrom_FROM_REGISTER:
 		return fmt.Sprintf("no phone is registered for %s", d.Id)
 	}

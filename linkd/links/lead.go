@@ -58,6 +58,7 @@ func (m *Manager) updateLeaders(ctx context.Context, term uint64, wg *sync.WaitG
 			s.assumeSent(ctx, v)
 		}
 		wg.Go(func() { s.run(own) })
+		wg.Go(func() { s.reportLinkedSites(own) })
 	}
 	for name, s := range m.leaders {
 		if _, ok := v.Switch(name); !ok {
@@ -178,6 +179,8 @@ func (l *link) leaderUse() use {
 		return keepOpen
 	case slices.Contains(s.open, l.name):
 		return standBy
+	case l.vouchesForSite():
+		return keepOpen
 	}
 	return keepClosed
 }

@@ -69,6 +69,8 @@ func outBecause(v *fsm.State, d *fsm.Device) string {
 		return ""
 	case d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH:
 		return "the switch reports it out of service"
+	case d.SignedOnAt != "" && !v.CutOff(d.SignedOnAt):
+		return "the node through which its phone registered is not reachable"
 	case d.SignedOnAt != "":
 		return "no node at " + d.SignedOnAt + " is reachable"
 	case d.ServiceFrom == fsmpb.ServiceFrom_FROM_REGISTER:

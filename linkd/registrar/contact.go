@@ -15,7 +15,20 @@ import (
 type contact struct {
 	name     string // the URI in comparable form; "*": all bindings
 	life     time.Duration
-	outbound bool // it has a reg-id (RFC 5626)
+	outbound bool   // it has a reg-id (RFC 5626)
+	regID    uint32 // 0: none, or an invalid one
+}
+
+// flowMark precedes the reg-id in a binding's name.
+const flowMark = ";reg-id="
+
+// binding names a proxied registration. An outbound phone may register one URI through two nodes, and its
+// flows then differ only in their reg-id.
+func (c contact) binding() string {
+	if c.regID == 0 {
+		return c.name
+	}
+	return fmt.Sprint(c.name, flowMark, c.regID)
 }
 
 type contacts []contact
@@ -59,6 +72,9 @@ func parseContact(text string, usual time.Duration) (c contact, ok bool) {
 			c.life = seconds(value, usual)
 		case "reg-id":
 			c.outbound = true
+			if id, err := strconv.ParseUint(strings.TrimSpace(value), 10, 32); err == nil {
+				c.regID = uint32(id)
+			}
 		}
 	}
 	return c, true
@@ -137,14 +153,16 @@ func nameOf(u *sip.Uri) string {
 func (all contacts) names() string {
 	var out []string
 	for _, c := range all {
-		out = append(out, url.QueryEscape(c.name))
+		out = append(out, url.QueryEscape(c.binding()))
 	}
 	return strings.Join(out, "!")
 }
 
-func (all contacts) find(name string) time.Duration {
+// find returns the life of a binding, or 0. A registrar without SIP outbound may omit the reg-id.
+func (all contacts) find(binding string) time.Duration {
+	uri, _, _ := strings.Cut(binding, flowMark)
 	for _, c := range all {
-		if c.name == name {
+		if binding == c.binding() || binding == c.name || uri == c.binding() {
 			return c.life
 		}
 	}

@@ -27,6 +27,7 @@ type Desk interface {
 
 // Deps are what a listener works with.
 type Deps struct {
+	Node    string // this node's ID; empty: a proxied registration depends only on its site
 	Host    string // by which phones and PBXs reach this node
 	Key     []byte // for what only nodes may write; nil: one that lasts until this one ends
 	Desk    Desk

@@ -19,7 +19,8 @@ const (
 	// maxContacts is how many of one message count.
 	maxContacts = 16
 	// byPBX begins the names of registrations that a PBX tells of; those of phones that
-	// register through a node are their contacts, which begin with sip: or sips:.
+	// register through a node are their contacts, which begin with sip: or sips:. The state machine
+	// recognises third-party registrations by this prefix.
 	byPBX = "pbx "
 )
 
@@ -39,7 +40,11 @@ func (l *Listener) device(v *fsm.State, u *sip.Uri) (*fsm.Device, bool) {
 }
 
 func (l *Listener) who(d *fsm.Device, by string) signon.Who {
-	return signon.Who{Switch: d.Switch, DN: d.Id, By: by, From: fsmpb.ServiceFrom_FROM_REGISTER}
+	who := signon.Who{Switch: d.Switch, DN: d.Id, By: by, From: fsmpb.ServiceFrom_FROM_REGISTER}
+	if !strings.HasPrefix(by, byPBX) {
+		who.Node = l.d.Node
+	}
+	return who
 }
 
 // told takes in a third-party REGISTER, with which a PBX says who registered, refreshed or left

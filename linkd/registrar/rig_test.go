@@ -89,7 +89,7 @@ func (r *rig) node(site, registrar string, tls *TLS) (l *Listener, address strin
 	desk := signon.New(r, site, hclog.NewNullLogger())
 	r.run(desk.Run)
 	l, err = New(o, sockets, Deps{
-		Host: nodeHost, Desk: desk, State: r.View, Live: r.live.Load, Notices: crowd.NewNotices(10),
+		Node: map[string]string{"east": "n1", "west": "n2"}[site], Host: nodeHost, Desk: desk, State: r.View, Live: r.live.Load, Notices: crowd.NewNotices(10),
 		Metrics: prometheus.NewRegistry(), Logger: hclog.NewNullLogger(),
 	})
 	if err != nil {

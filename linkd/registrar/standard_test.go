@@ -160,3 +160,27 @@ func TestRegistrationBurst(t *testing.T) {
 		phones.response(401)
 	}
 }
+
+// RFC 5626, 4.2.1: the flows of one phone differ in their reg-id, and may share the contact's URI.
+func TestEachOutboundFlowIsARegistrationOfItsNode(t *testing.T) {
+	r := newRig(t)
+	pbx := listen(t, "udp")
+	var granted []string
+	for i, site := range []string{"east", "west"} {
+		_, node := r.node(site, pbx.address(), nil)
+		phone := dial(t, "udp", phoneHost, node)
+		contact := fmt.Sprintf("Contact: <sip:1000@10.0.0.7>;reg-id=%d", i+1)
+		granted = append(granted, contact)
+		phone.ask("REGISTER", "sip:"+node, "1000", contact)
+		pbx.reply(pbx.request("REGISTER"), 200, granted...)
+		r.wait("1000", site)
+	}
+	var nodes []string
+	d, _ := r.View().Device("pbx", "1000")
+	for o := range r.View().SignOns(d) {
+		nodes = append(nodes, o.Node)
+	}
+	if got := strings.Join(nodes, " "); got != "n1 n2" {
+		t.Errorf("the registrations are through the nodes %q, want both", got)
+	}
+}

@@ -33,6 +33,8 @@ type Who struct {
 	DN     string            // or one of its aliases
 	By     string            // tells those of one DN apart: a phone's contact, an agent's channel
 	From   fsmpb.ServiceFrom // FROM_REGISTER or FROM_CLIENT
+	// Node is the proxy through which a registered phone's calls pass; empty: there is none.
+	Node string
 	// Extends makes On extend a sign-on that exists, wherever it began, and start none.
 	Extends bool
 }
@@ -176,7 +178,7 @@ func (d *Desk) command(some []waiting) *fsmpb.Command {
 	c := new(fsmpb.SignOns)
 	for _, w := range some {
 		c.Items = append(c.Items, &fsmpb.SignOns_Item{
-			Switch: w.who.Switch, Device: w.who.DN, By: w.who.By, Site: d.site, Extends: w.who.Extends, From: w.who.From,
+			Switch: w.who.Switch, Device: w.who.DN, By: w.who.By, Site: d.site, Extends: w.who.Extends, From: w.who.From, Node: w.who.Node,
 			LifeMs: max(0, time.Until(w.until).Milliseconds()),
 		})
 	}

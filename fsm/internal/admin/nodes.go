@@ -47,7 +47,7 @@ func (t *Provisioning) PutNode(n *fsmpb.Node) state.Result {
 	if t.Level >= state.LevelMembers && was.GetBootId() != n.BootId {
 		n.SinceMs = t.TimeMS
 	}
-	before, site := t.sites.Partitioned(), t.SiteOfNode(n.Id)
+	before, site := t.sites.Reach(), t.SiteOfNode(n.Id)
 	t.tables.Nodes.Put(n)
 	t.signOns.SiteRenamed(site, t.SiteOfNode(n.Id), was != nil)
 	t.sites.Changed(before)
@@ -61,7 +61,7 @@ func (t *Provisioning) PutNode(n *fsmpb.Node) state.Result {
 }
 
 func (t *Provisioning) DeleteNode(id string) state.Result {
-	before := t.sites.Partitioned()
+	before := t.sites.Reach()
 	t.tables.Nodes.Delete(id)
 	t.islands.DropParts(id)
 	t.sites.Changed(before)

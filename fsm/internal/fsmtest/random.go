@@ -240,6 +240,8 @@ func (h *History) bend(c *fsmpb.Command) {
 		}
 	case *fsmpb.Command_NodesReached:
 		k.NodesReached.Term = DataOf(s).Term
+	case *fsmpb.Command_LinkedSites:
+		k.LinkedSites.Term, k.LinkedSites.Sites = DataOf(s).Term, sitePool[h.N(len(sitePool)):]
 	case *fsmpb.Command_PutDevices:
 		for _, d := range k.PutDevices.Devices {
 			d.ServiceFrom = fsmpb.ServiceFrom(h.N(3))

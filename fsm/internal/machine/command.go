@@ -90,6 +90,8 @@ func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 		return t.Links.Resync(k.RequestResync), nil
 	case *fsmpb.Command_NodesReached:
 		return t.Sites.NodesReached(k.NodesReached), nil
+	case *fsmpb.Command_LinkedSites:
+		return t.Sites.LinkedSites(k.LinkedSites), nil
 	case *fsmpb.Command_BeginIsland:
 		return t.beginIsland(k.BeginIsland), nil
 	case *fsmpb.Command_IslandPart:

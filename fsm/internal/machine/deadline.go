@@ -40,7 +40,7 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 	case fsmpb.DeadlineKind_MONITOR_RELEASE:
 		t.Devices.Release(c.Key)
 	case fsmpb.DeadlineKind_SIGN_ON:
-		t.SignOns.End(c.Key)
+		t.SignOns.Expire(c.Key)
 	case fsmpb.DeadlineKind_CLIENT_GONE:
 		t.SignOns.ClientExpired(c.Key)
 	case fsmpb.DeadlineKind_SITE:

@@ -181,6 +181,9 @@ func Routable(s *state.Data, d *fsmpb.Device) bool {
 	if d.ServiceFrom != fsmpb.ServiceFrom_FROM_SWITCH && s.Level >= state.LevelSites {
 		return d.Service == fsmpb.ServiceState_IN_SERVICE
 	}
+	if s.Level >= state.LevelReachableSignOns && d.ServiceFrom == fsmpb.ServiceFrom_FROM_REGISTER {
+		return d.Service != fsmpb.ServiceState_SERVICE_OUT // which already depends on its site
+	}
 	return d.Service != fsmpb.ServiceState_SERVICE_OUT && !s.SiteLost(s.SiteOf(d))
 }
 

@@ -35,22 +35,11 @@ func (t *SignOns) UpdateService(sw, id string) {
 	if !ok || t.Level < state.LevelSites || d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH {
 		return
 	}
-	var newest *fsmpb.SignOn
-	for o := range t.SignOnsOf(d) {
-		if o.Order >= newest.GetOrder() {
-			newest = o
-		}
-	}
-	service := fsmpb.ServiceState_SERVICE_OUT
-	// A client has the Grace time to move to another node, after which its sign-on ends.
-	graced := t.Level >= state.LevelNodeLoss && d.ServiceFrom == fsmpb.ServiceFrom_FROM_CLIENT && t.Island == nil
-	if newest != nil && (graced || !t.CutOff(newest.Site)) {
-		service = fsmpb.ServiceState_IN_SERVICE
-	}
-	if d.SignedOnAt == newest.GetSite() && d.Service == service {
+	site, service := t.owner(d)
+	if d.SignedOnAt == site && d.Service == service {
 		return
 	}
-	ch := &fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: id, Site: cmp.Or(newest.GetSite(), d.SignedOnAt)}
+	ch := &fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: id, Site: cmp.Or(site, d.SignedOnAt)}
 	if service == fsmpb.ServiceState_IN_SERVICE {
 		ch.Type = fsmpb.EventType_BACK_IN_SERVICE
 		if d.Service == service {
@@ -61,8 +50,11 @@ func (t *SignOns) UpdateService(sw, id string) {
 	}
 	unknown := d.Service == fsmpb.ServiceState_SERVICE_UNKNOWN && d.Monitors == 0 // no client knew an earlier state
 	same := d.Service == service && ch.Left == ""                                 // out of service before and after
-	t.devices.Edit(d, func(d *fsmpb.Device) { d.SignedOnAt, d.Service = newest.GetSite(), service })
+	t.devices.Edit(d, func(d *fsmpb.Device) { d.SignedOnAt, d.Service = site, service })
 	if !same && !unknown {
 		t.devices.EmitDeviceRecord(&fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Feature{Feature: ch}})
+	}
+	if d.Service == fsmpb.ServiceState_SERVICE_OUT && service == fsmpb.ServiceState_IN_SERVICE && len(d.Calls) > 0 {
+		t.devices.NoteReturn(sw, id)
 	}
 }

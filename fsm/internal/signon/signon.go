@@ -9,9 +9,9 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// A DN whose service state does not come from its switch is in service while it has a sign-on. The
-// site of the newest sign-on owns the DN. A refresh does not make a sign-on newer, so a DN with two
-// phones does not move back and forth.
+// A DN whose service state does not come from its switch is in service while it has a sign-on that
+// counts (owner.go). A refresh does not make a sign-on newer, so a DN with two phones does not move
+// back and forth.
 
 const (
 	// maxLife bounds the time for which a sign-on lasts without a refresh, in ms.
@@ -52,6 +52,9 @@ func (t *SignOns) Apply(c *fsmpb.SignOns) state.Result {
 		} else if i.Extends {
 			o.Site = old.Site
 		}
+		if t.Level >= state.LevelReachableSignOns && state.ValidName(i.Node) {
+			o.Node = i.Node
+		}
 		if i.LifeMs > 0 {
 			t.refresh(o)
 		} else {
@@ -70,17 +73,42 @@ func (t *SignOns) refresh(o *fsmpb.SignOn) {
 		t.Counters.SignOn++
 		o.Order = t.Counters.SignOn
 	}
+	t.keepFormerSite(old, o)
 	t.table.Put(o)
 	if o.DueMs != 0 {
-		t.SetDeadline(fsmpb.DeadlineKind_SIGN_ON, key, o.DueMs)
+		t.SetDeadline(fsmpb.DeadlineKind_SIGN_ON, key, min(o.DueMs, cmp.Or(o.FormerDueMs, o.DueMs)))
 	}
-	if old.GetOrder() != o.Order {
+	if old.GetOrder() != o.Order || old.GetNode() != o.Node {
 		all := slices.SortedFunc(t.SignOnsOf(t.Devices.At(state.DeviceKey(o.Switch, o.Device))), byOrder)
 		if len(all) > MaxSignOns {
 			t.drop(state.SignOnKey(all[0]))
 		}
 		t.UpdateService(o.Switch, o.Device)
 	}
+}
+
+// keepFormerSite notes in o the other site that has reported the same third-party registration. A phone
+// that registers with the PBXs of two sites may use one contact for both.
+func (t *SignOns) keepFormerSite(old, o *fsmpb.SignOn) {
+	switch {
+	case t.Level < state.LevelReachableSignOns || old == nil || !isThirdParty(o):
+	case old.Site == o.Site:
+		o.FormerSite, o.FormerDueMs = old.FormerSite, old.FormerDueMs
+	default:
+		o.FormerSite, o.FormerDueMs = old.Site, old.DueMs
+	}
+}
+
+// Expire handles a sign-on's deadline, which ends the sign-on or only its former site's report.
+func (t *SignOns) Expire(key string) {
+	o := t.SignOns.At(key)
+	if o.GetFormerSite() == "" || o.DueMs <= t.TimeMS {
+		t.End(key)
+		return
+	}
+	t.table.Edit(o, func(o *fsmpb.SignOn) { o.FormerSite, o.FormerDueMs = "", 0 })
+	t.SetDeadline(fsmpb.DeadlineKind_SIGN_ON, key, o.DueMs)
+	t.UpdateService(o.Switch, o.Device)
 }
 
 func byOrder(a, b *fsmpb.SignOn) int { return cmp.Compare(a.Order, b.Order) }
@@ -192,10 +220,15 @@ func (t *SignOns) SiteRenamed(from, to string, known bool) {
 		return
 	}
 	for _, o := range slices.Collect(t.SignOns.Values()) {
-		if o.Site == from {
+		switch from {
+		case o.Site:
 			t.table.Edit(o, func(o *fsmpb.SignOn) { o.Site = to })
-			t.UpdateService(o.Switch, o.Device)
+		case o.FormerSite:
+			t.table.Edit(o, func(o *fsmpb.SignOn) { o.FormerSite = to })
+		default:
+			continue
 		}
+		t.UpdateService(o.Switch, o.Device)
 	}
 }
 
@@ -209,10 +242,10 @@ func (t *SignOns) ImportFromIsland(o *fsmpb.SignOn, since uint64) {
 		return
 	}
 	if t.SignOns.At(state.SignOnKey(o)) == nil && o.Order <= since { // it expired here but continued there, and keeps its age
-		t.table.Put(&fsmpb.SignOn{Switch: o.Switch, Device: o.Device, By: o.By, Site: o.Site, DueMs: o.DueMs, Order: o.Order})
+		t.table.Put(&fsmpb.SignOn{Switch: o.Switch, Device: o.Device, By: o.By, Site: o.Site, Node: o.Node, DueMs: o.DueMs, Order: o.Order})
 		t.UpdateService(o.Switch, o.Device)
 	}
-	t.refresh(&fsmpb.SignOn{Switch: o.Switch, Device: o.Device, By: o.By, Site: o.Site, DueMs: o.DueMs})
+	t.refresh(&fsmpb.SignOn{Switch: o.Switch, Device: o.Device, By: o.By, Site: o.Site, Node: o.Node, DueMs: o.DueMs})
 	if o.DueMs == 0 { // a client's sign-on
 		t.SetDeadline(fsmpb.DeadlineKind_CLIENT_GONE, o.By, t.TimeMS+Grace)
 	}

@@ -58,7 +58,7 @@ func (t *Islands) Begin(c *fsmpb.BeginIsland) state.Result {
 	for _, id := range []*uint64{&n.Call, &n.Xref, &n.Session, &n.Attachment, &n.Epoch, &n.Intent, &n.Registration, &n.Route} {
 		*id = t.Index
 	}
-	before := t.sites.Partitioned()
+	before := t.sites.Reach()
 	for _, o := range slices.Collect(t.Nodes.Values()) {
 		t.nodeTable.Edit(o, func(o *fsmpb.Node) { o.CutOff = o.Id != c.Node })
 	}

@@ -12,15 +12,16 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A site is partitioned when the leader reaches none of its nodes. The DNs that are signed on there
-// are then out of service.
+// A site is partitioned when the leader reaches none of its nodes. Package signon decides what that
+// means for the DNs that are signed on there.
 
-// Sites tracks which nodes, and so which sites, the leader reaches.
+// Sites tracks which nodes and links, and so which sites, the leader reaches.
 type Sites struct {
 	*state.Txn
-	nodeTable state.Writer[string, *fsmpb.Node]
-	signOns   *signon.SignOns
-	sessions  *sessions.Sessions
+	nodeTable   state.Writer[string, *fsmpb.Node]
+	switchTable state.Writer[string, *fsmpb.Switch]
+	signOns     *signon.SignOns
+	sessions    *sessions.Sessions
 }
 
 // NodesReached records which nodes the leader has lost or reaches again.
@@ -28,7 +29,7 @@ func (t *Sites) NodesReached(c *fsmpb.NodesReached) state.Result {
 	if c.Term != t.Term || t.Level < state.LevelSites {
 		return state.Refuse("operation", "requestIncompatibleWithObject", "nodes reached: only the leader of the present term can tell")
 	}
-	before := t.Partitioned()
+	before := t.Reach()
 	for _, id := range c.Lost {
 		t.setReachable(id, false)
 	}
@@ -69,51 +70,78 @@ func (t *Sites) setReachable(id string, is bool) {
 	}
 }
 
-// Partitioned reports for each site with nodes whether it is partitioned.
-func (t *Sites) Partitioned() map[string]bool {
-	off := make(map[string]bool)
-	for n := range t.Nodes.Values() {
-		site := t.SiteOfNode(n.Id)
-		off[site] = t.CutOff(site)
+// LinkedSites records the sites at which a switch has a working link.
+func (t *Sites) LinkedSites(c *fsmpb.LinkedSites) state.Result {
+	s, ok := t.Switches.Get(c.Switch)
+	switch {
+	case c.Term != t.Term || t.Level < state.LevelReachableSignOns:
+		return state.Refuse("operation", "requestIncompatibleWithObject", "report linked sites: it needs the present term and feature level %d", state.LevelReachableSignOns)
+	case !ok:
+		return state.Refuse("operation", "objectNotKnown", "report the linked sites of switch %.40q: there is no such switch", c.Switch)
 	}
-	return off
+	sites := slices.Compact(slices.Sorted(slices.Values(c.Sites)))
+	if !slices.Equal(sites, s.LinkedSites) {
+		t.switchTable.Edit(s, func(s *fsmpb.Switch) { s.LinkedSites = sites })
+		t.scheduleSweep()
+	}
+	return state.Result{}
 }
 
-// Changed schedules UpdateService for each site whose reachability differs from before.
-func (t *Sites) Changed(before map[string]bool) {
-	if t.Level < state.LevelSites {
+// Reach is the reachability of the nodes and sites at one time.
+type Reach struct {
+	nodes       map[string]string // the site of each reachable node
+	partitioned map[string]bool   // by site, below LevelReachableSignOns
+}
+
+// Reach returns the present reachability, for Changed.
+func (t *Sites) Reach() Reach {
+	if t.Level < state.LevelReachableSignOns {
+		return Reach{partitioned: t.partitioned()}
+	}
+	nodes := make(map[string]string)
+	for n := range t.Nodes.Values() {
+		if !n.CutOff {
+			nodes[n.Id] = t.SiteOfNode(n.Id)
+		}
+	}
+	return Reach{nodes: nodes}
+}
+
+// Changed schedules UpdateService if the reachability differs from before.
+func (t *Sites) Changed(before Reach) {
+	if t.Level < state.LevelReachableSignOns {
+		t.scheduleChangedSites(before.partitioned)
+	} else if !maps.Equal(before.nodes, t.Reach().nodes) {
+		t.scheduleSweep()
+	}
+}
+
+// sweepPrefix begins the deadline's key of a sweep over all sign-ons. The key of the next sign-on follows.
+const sweepPrefix = state.Sep
+
+// scheduleSweep has all DNs with sign-ons updated, because any of a DN's sign-ons may now own it.
+func (t *Sites) scheduleSweep() {
+	if t.SignOns.Len() > 0 {
+		t.SetDeadline(fsmpb.DeadlineKind_SITE, sweepPrefix, t.TimeMS)
+	}
+}
+
+// UpdateService updates the service state of a batch of DNs, from the one that a deadline's key names.
+func (t *Sites) UpdateService(key string) {
+	from, isSweep := strings.CutPrefix(key, sweepPrefix)
+	if !isSweep {
+		t.updateSite(key)
 		return
 	}
-	now := t.Partitioned()
-	for site := range before {
-		if _, ok := now[site]; !ok {
-			now[site] = true // its last node left the cluster
-		}
-	}
-	for _, site := range slices.Sorted(maps.Keys(now)) {
-		if was, there := before[site]; now[site] != (was || !there) {
-			t.SetDeadline(fsmpb.DeadlineKind_SITE, site+state.Sep, t.TimeMS)
-		}
-	}
-}
-
-// UpdateService updates the service state of a batch of a site's DNs, from the one that the key
-// names.
-func (t *Sites) UpdateService(key string) {
-	site, after, _ := strings.Cut(key, state.Sep)
-	var some []string
-	for k := range t.DevicesBySite.From(site + state.Sep + after) {
-		if !strings.HasPrefix(k, site+state.Sep) {
+	var batch []*fsmpb.SignOn
+	for k, o := range t.SignOns.From(from) {
+		if len(batch) == state.BatchLimit {
+			t.SetDeadline(fsmpb.DeadlineKind_SITE, sweepPrefix+k, t.TimeMS)
 			break
 		}
-		if len(some) == state.BatchLimit {
-			t.SetDeadline(fsmpb.DeadlineKind_SITE, k, t.TimeMS)
-			break
-		}
-		some = append(some, k[len(site+state.Sep):])
+		batch = append(batch, o)
 	}
-	for _, k := range some {
-		sw, id, _ := strings.Cut(k, state.Sep)
-		t.signOns.UpdateService(sw, id)
+	for _, o := range batch {
+		t.signOns.UpdateService(o.Switch, o.Device)
 	}
 }

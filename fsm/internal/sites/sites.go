@@ -35,7 +35,7 @@ type Deps struct {
 
 // New returns the package's two parts.
 func New(txn *state.Txn, w Tables, d Deps) (*Sites, *Islands) {
-	s := &Sites{Txn: txn, nodeTable: w.Nodes, signOns: d.SignOns, sessions: d.Sessions}
+	s := &Sites{Txn: txn, nodeTable: w.Nodes, switchTable: w.Switches, signOns: d.SignOns, sessions: d.Sessions}
 	return s, &Islands{
 		Txn: txn, partTable: w.IslandParts, nodeTable: w.Nodes, switchTable: w.Switches, linkTable: w.Links, clientTables: w.OfClients,
 		calls: d.Calls, devices: d.Devices, relay: d.Relay, signOns: d.SignOns, intents: d.Intents, sessions: d.Sessions, links: d.Links,

@@ -32,6 +32,7 @@ func (t *Txn) AdvanceClock(c *fsmpb.AdvanceClock) Result {
 	postpone(&t.Routes, by, func(r *fsmpb.Route) *int64 { return &r.DueMs })
 	postpone(&t.Routes, by, func(r *fsmpb.Route) *int64 { return &r.ReplyDueMs })
 	postpone(&t.SignOns, by, func(o *fsmpb.SignOn) *int64 { return &o.DueMs })
+	postpone(&t.SignOns, by, func(o *fsmpb.SignOn) *int64 { return &o.FormerDueMs })
 	postpone(&t.Devices, by, func(d *fsmpb.Device) *int64 { return &d.ReleaseMs })
 	// The times that decide whether an event is another monitor's copy, or shows a request's effect.
 	for _, c := range slices.Collect(t.Calls.Values()) {

@@ -23,7 +23,7 @@ func (s *Data) SignOnsOf(d *fsmpb.Device) iter.Seq[*fsmpb.SignOn] {
 	return Values(RowsUnder(&s.SignOns, DeviceKey(d.GetSwitch(), d.GetId())+Sep))
 }
 
-// SiteOf is a device's site, or "". A DN that needs a sign-on belongs to the site of its newest one.
+// SiteOf is a device's site, or "". A DN that needs a sign-on belongs to the site of the one that owns it.
 func (s *Data) SiteOf(d *fsmpb.Device) string {
 	if d.GetServiceFrom() != fsmpb.ServiceFrom_FROM_SWITCH {
 		return d.SignedOnAt
@@ -109,10 +109,20 @@ func (s *Data) CutOff(site string) bool {
 	return !Any(s.Nodes.Values(), func(n *fsmpb.Node) bool { return s.SiteOfNode(n.Id) == site && !n.CutOff })
 }
 
+// AnySite stands in Switch.LinkedSites for a link without a site.
+const AnySite = ""
+
+// LinkedAt reports whether a switch has a working link at a site. A report from before a partition counts
+// neither in an island, nor for the switch that an island serves.
+func (s *Data) LinkedAt(sw *fsmpb.Switch, site string) bool {
+	return s.Island == nil && !s.Nodes.At(sw.GetIsland()).GetCutOff() && slices.Contains(sw.GetLinkedSites(), site)
+}
+
 // SiteLost reports whether a site has nodes, and neither they nor a switch there can be reached. A
 // site may have switches but no nodes.
 func (s *Data) SiteLost(site string) bool {
-	if s.Level >= LevelNodeLoss && Any(s.Switches.Values(), func(sw *fsmpb.Switch) bool { return sw.Site == site && sw.LinkUp }) {
+	reachedThere := func(sw *fsmpb.Switch) bool { return sw.LinkUp && (sw.Site == site || s.LinkedAt(sw, site)) }
+	if s.Level >= LevelNodeLoss && Any(s.Switches.Values(), reachedThere) {
 		return false
 	}
 	return s.CutOff(site) && Any(s.Nodes.Values(), func(n *fsmpb.Node) bool { return s.SiteOfNode(n.Id) == site })
