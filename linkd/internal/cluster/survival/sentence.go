@@ -17,7 +17,7 @@ func (l *Layout) Sentence(outcomes []Outcome) string {
 		}
 	}
 	promise := fmt.Sprintf("Survives the loss of any %s without losing events", list(survived, "or"))
-	if slices.ContainsFunc(l.Switches, func(sw Switch) bool { return sw.Recovery == FromSwitch }) {
+	if l.needsRedelivery() {
 		promise += " (except that a lost path to BroadWorks can cause a gap)"
 	}
 	if slices.ContainsFunc(l.Switches, func(sw Switch) bool { return sw.SeparateServers }) {
@@ -49,11 +49,21 @@ func (l *Layout) delayWarning(outcomes []Outcome) string {
 		for _, n := range l.delaying(o.Loss) {
 			causes = append(causes, n.slowness())
 		}
-		if len(causes) > 0 {
-			return fmt.Sprintf(", but the loss of %s %s would delay them, because %s", o.Kind, o.Name, list(causes, "and"))
+		if len(causes) == 0 {
+			continue
 		}
+		effect := "delay them"
+		if l.needsRedelivery() {
+			effect += ", perhaps beyond BroadWorks' redelivery time"
+		}
+		return fmt.Sprintf(", but the loss of %s %s would %s, because %s", o.Kind, o.Name, effect, list(causes, "and"))
 	}
 	return ""
+}
+
+// needsRedelivery reports whether a switch keeps the missing events itself, and so only for a time.
+func (l *Layout) needsRedelivery() bool {
+	return slices.ContainsFunc(l.Switches, func(sw Switch) bool { return sw.Recovery == FromSwitch })
 }
 
 // slowness says why a node is not prompt.

@@ -78,6 +78,10 @@ func TestAssess(t *testing.T) {
 			func(l *Layout, _ *Switch) { l.Nodes[2].SlowDisk = true },
 			"", "site without losing events, but the loss of node n1 would delay them, because n3 has a slow disk.",
 		},
+		"slow follower beside BroadWorks": {
+			func(l *Layout, sw *Switch) { l.Nodes[2].SlowDisk, sw.Recovery = true, FromSwitch },
+			"", "would delay them, perhaps beyond BroadWorks' redelivery time, because n3 has a slow disk.",
+		},
 		"lagging follower": {
 			func(l *Layout, _ *Switch) { l.Nodes[1].Lag = lateLag },
 			"", "but the loss of node n1 would delay them, because n2 is behind with the Raft log.",

@@ -183,7 +183,7 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 // reordersForSeconds reports whether BroadWorks may have delivered several steps of a call with its users
 // in another order. That changes which events the call has: a hold can precede the answer.
 func (c *control) reordersForSeconds(want *expectation) bool {
-	return c.w.lostPathToBroadWorks(want) || c.w.o.Protocol == BroadWorks && !want.quorum
+	return c.w.lostPathToBroadWorks(want) || c.w.o.Protocol == BroadWorks && (!want.quorum || want.episode.stallsElections())
 }
 
 // delaysReceipt reports whether events may have reached the cluster late: in a gap, over a slow path,
