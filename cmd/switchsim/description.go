@@ -51,6 +51,7 @@ HTTP
       deny         {"link": 0, "services": ["MakeCall"], "device": "", "count": 1, "error": "operation/generic"}
       status       {"status": "overloadReached"}
       rename       {"rename": "distinct"}
+      detach       {"link": 1, "seconds": 5}
       deafen       {"link": 1, "association": 0}
       stopmonitor  {"link": 1, "association": 0, "device": "1000"}
       stoprouter   {"link": 1, "association": 0, "device": "6000"}

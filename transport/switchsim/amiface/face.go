@@ -32,6 +32,7 @@ func (o *Options) SetDefaults() error {
 
 // Face is the switch as an Asterisk. The switch's lock guards all of it.
 type Face struct {
+	detached map[int]time.Time // by link: until when its server lacks the switch
 	s        *host.Switch
 	opt      Options
 	rng      *rand.Rand
@@ -46,7 +47,7 @@ type port struct{ *host.Port }
 
 // New makes the AMI face of a switch. The options have their defaults.
 func New(s *host.Switch, opt Options) *Face {
-	f := &Face{s: s, opt: opt, rng: s.Rand(0x414d49)}
+	f := &Face{detached: make(map[int]time.Time), s: s, opt: opt, rng: s.Rand(0x414d49)}
 	f.book = book{f: f, m: s.Model, calls: make(map[model.CallID]*call), tracking: make(map[string]string), versions: make(map[string]uint64)}
 	s.Model.Forgotten = func(id model.CallID) { delete(f.book.calls, id) }
 	if s.Model.RouteWait() > 0 {
@@ -102,7 +103,17 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 	switch x.Kind {
 	case "drop", "crash":
 		f.drop(x.Link)
-	case "refuse", "clear":
+	case "detach":
+		for _, p := range f.ports {
+			if x.About(p.Number) {
+				f.detached[p.Number] = f.s.Model.Now.Add(x.Duration())
+			}
+		}
+		f.s.Model.After(x.Duration(), func() { f.drop(x.Link) }) // a session does not continue after lost events
+		return true, nil
+	case "clear":
+		clear(f.detached)
+	case "refuse":
 	default:
 		return false, nil
 	}
@@ -126,7 +137,7 @@ func (f *Face) tell(name string, headers ...any) {
 	f.last = now
 	text := fmt.Sprintf("Event: %s\r\nPrivilege: call,all\r\nTimestamp: %d.%06d\r\n", name, now.Unix(), now.Nanosecond()/1000) + lines(headers) + "\r\n"
 	for _, s := range slices.Clone(f.sessions) {
-		if s.booted {
+		if s.booted && !s.isDetached() {
 			s.write(text)
 		}
 	}

@@ -124,6 +124,8 @@ func (s *session) take(q map[string]string) {
 		s.write(fmt.Sprintf("Event: FullyBooted\r\nPrivilege: system,all\r\nTimestamp: %d.000000\r\nStatus: Fully Booted\r\nUptime: 1\r\n\r\n", s.f.s.Model.Now.Unix()))
 	case !s.booted:
 		answer("", fault("Permission denied"))
+	case s.isDetached():
+		answer("", fault("Asterisk is shutting down"))
 	case q["Action"] == "Ping":
 		answer("Pong", nil)
 	case q["Action"] == "Getvar":
@@ -161,3 +163,6 @@ func (s *session) take(q map[string]string) {
 type fault string
 
 func (f fault) Error() string { return string(f) }
+
+// isDetached reports whether the session's server lacks its switch, as a proxy can.
+func (s *session) isDetached() bool { return s.f.s.Model.Now.Before(s.f.detached[s.link]) }

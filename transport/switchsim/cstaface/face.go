@@ -34,6 +34,7 @@ type link struct {
 	associations []*association
 	held         int          // ended associations that still count
 	hung         *model.Timer // while it is silent
+	detached     *host.Rule   // refuses work while its server lacks the switch; may be nil or expired
 	losing       host.Loss    // event copies
 }
 

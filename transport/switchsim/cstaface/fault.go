@@ -1,7 +1,9 @@
 package cstaface
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -45,6 +47,8 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 			l.hung.Stop()
 			l.hung = f.s.Model.After(x.Duration(), func() { l.hung = nil })
 		})
+	case "detach":
+		f.on(x, func(l *link) { f.detach(l, x) })
 	case "lose":
 		loss, err := x.Loss()
 		if err != nil {
@@ -70,6 +74,35 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		return false, nil
 	}
 	return true, nil
+}
+
+// detach separates a link's server from the switch.
+func (f *Face) detach(l *link, x host.Fault) {
+	x.Error = cmp.Or(x.Error, "systemResourceAvailibility/resourceOutOfService")
+	l.detached = host.NewRule(host.Fault{Error: x.Error, Seconds: x.Seconds}, f.s.Model.Now)
+	l.each(0, func(a *association) {
+		faults["stopmonitor"](a, host.Fault{})
+		f.routers.abort(a, "")
+	})
+}
+
+// refusedByDetachedServer reports whether a request needed the switch that its server has lost.
+func (q *request) refusedByDetachedServer() bool {
+	f, name := q.a.f, q.n.Name
+	l := f.links[q.log.Link-1]
+	if l.detached == nil || strings.Contains(name, "System") || strings.Contains(name, "ApplicationSession") {
+		return false
+	}
+	rule := host.Pick([]*host.Rule{l.detached}, q.log, q.m.Now, f.rng)
+	switch {
+	case rule == nil:
+		return false
+	case rule.Error == "none" || oneWay[name]:
+		q.log.Result = "ignored"
+	default:
+		q.refuse(denial(rule.Fault))
+	}
+	return true
 }
 
 // restart restarts the switch behind a CTI server that keeps the associations.
@@ -112,7 +145,7 @@ func (f *Face) clear() {
 	f.slow, f.mute, f.deny, f.opt.Rename = nil, nil, nil, host.RenameOff
 	for _, l := range f.links {
 		l.hung.Stop()
-		l.hung, l.losing = nil, host.Loss{}
+		l.hung, l.losing, l.detached = nil, host.Loss{}, nil
 		l.Allow()
 	}
 	if f.status != "normal" {

@@ -166,6 +166,9 @@ func (q *request) carryOut() {
 		}
 		return
 	}
+	if q.refusedByDetachedServer() {
+		return
+	}
 	pick := func(rules []*host.Rule) *host.Rule { return host.Pick(rules, q.log, q.m.Now, f.rng) }
 	if rule := pick(f.deny); rule != nil && !oneWay[q.n.Name] {
 		q.refuse(denial(rule.Fault))

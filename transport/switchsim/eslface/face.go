@@ -50,6 +50,7 @@ func (o *Options) SetDefaults() error {
 
 // Face is the switch as a FreeSWITCH. The switch's lock guards all of it.
 type Face struct {
+	detached map[int]time.Time // by link: until when its server lacks the switch
 	s        *host.Switch
 	opt      Options
 	rng      *rand.Rand
@@ -73,7 +74,7 @@ type event struct {
 
 // New makes the event socket of a switch. The options have their defaults.
 func New(s *host.Switch, opt Options) *Face {
-	f := &Face{s: s, opt: opt, rng: s.Rand(0x45534c)}
+	f := &Face{detached: make(map[int]time.Time), s: s, opt: opt, rng: s.Rand(0x45534c)}
 	f.core, f.tenants = f.uuid(), []*tenant{newTenant(f, opt.Domain)}
 	if opt.TwoTenants {
 		f.tenants = append(f.tenants, newTenant(f, Neighbour))
@@ -136,7 +137,17 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 	switch x.Kind {
 	case "drop", "crash", "recover":
 		f.drop(x)
-	case "refuse", "clear":
+	case "detach":
+		for _, p := range f.ports {
+			if x.About(p.Number) {
+				f.detached[p.Number] = f.s.Model.Now.Add(x.Duration())
+			}
+		}
+		f.s.Model.After(x.Duration(), func() { f.drop(x) }) // a session does not continue after lost events
+		return true, nil
+	case "clear":
+		clear(f.detached)
+	case "refuse":
 	default:
 		return false, nil
 	}

@@ -94,6 +94,7 @@ func (s *session) read(commands chan<- command) {
 func (s *session) queue(events []event) {
 	for _, ev := range events {
 		switch {
+		case s.isDetached():
 		case !s.kinds[ev.kind] && !s.kinds["ALL"]:
 		case len(s.filters) > 0 && !slices.ContainsFunc(s.filters, func(line string) bool { return strings.Contains(ev.text, line) }):
 		case len(s.events) >= s.f.s.QueueFrames:
@@ -166,6 +167,8 @@ func (s *session) execute(c command) (response string, last bool) {
 	switch {
 	case c.verb == "exit":
 		return reply("+OK bye") + farewell, true
+	case s.loggedIn && s.isDetached():
+		return reply("-ERR permission denied"), false
 	case s.loggedIn:
 	case c.verb != "auth":
 		return reply("-ERR command not found"), false
@@ -201,3 +204,6 @@ func (s *session) execute(c command) (response string, last bool) {
 	}
 	return reply("-ERR command not found"), false
 }
+
+// isDetached reports whether the session's server lacks its switch, as a proxy can.
+func (s *session) isDetached() bool { return s.f.s.Model.Now.Before(s.f.detached[s.link]) }

@@ -18,6 +18,8 @@ import (
 //	drop         drop the associations of {"link": 1} or one {"association": 7}; {"orderly": true} writes what is queued
 //	refuse       refuse new connections on {"link": 1} for {"seconds": 5}
 //	hang         accept and read, but answer and send nothing for {"seconds": 5}; what was due in that time is lost
+//	detach       let the server of {"link": 1} lose its switch for {"seconds": 5}: it stays connected and accepts logins, but ends
+//	             its monitors, sends no events and refuses all work. CSTA's {"error": "operation/generic"} can be "none": no response
 //	late         let the path of {"link": 1} lose packets for {"seconds": 5}: what is sent then arrives later, also from a
 //	             client that died meanwhile, unless its connection ended with a reset
 //	blackhole    neither read nor write on the associations of {"link": 1} any more, but keep them open
@@ -139,7 +141,7 @@ func (s *Switch) cause(f Fault) error {
 	if f.Link < 0 || f.Link > s.links {
 		return fmt.Errorf("inject fault %q: link %d does not exist, want 1 to %d, or 0 for all", f.Kind, f.Link, s.links)
 	}
-	if f.Seconds <= 0 && slices.Contains([]string{"hang", "refuse", "late"}, f.Kind) {
+	if f.Seconds <= 0 && slices.Contains([]string{"hang", "refuse", "late", "detach"}, f.Kind) {
 		return fmt.Errorf("inject fault %q: seconds is %g, want more than 0", f.Kind, f.Seconds)
 	}
 	if f.Kind == "forget" {

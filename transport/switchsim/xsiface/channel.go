@@ -140,15 +140,20 @@ func (x *channels) close(c *channel) {
 	close(c.out)
 	delete(x.open, c.id)
 	c.set.channels = model.Without(c.set.channels, c)
+	x.redeliver(c)
+	if len(c.set.channels) == 0 && len(x.open) == 0 {
+		x.f.controllers.lose()
+	}
+}
+
+// redeliver sends the unanswered events of a channel that has left its set again.
+func (x *channels) redeliver(c *channel) {
 	waiting := c.waiting
 	c.waiting = nil
 	for _, m := range waiting {
 		m.timer.Stop()
 		m.channel = nil
 		x.f.messages.send(m)
-	}
-	if len(c.set.channels) == 0 && len(x.open) == 0 {
-		x.f.controllers.lose()
 	}
 }
 

@@ -53,11 +53,14 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		f.on(x, func(p *xsp) { p.Refuse(x.Duration()) })
 	case "hang":
 		f.on(x, func(p *xsp) { p.freeze(x.Duration()) })
+	case "detach":
+		f.detach(x)
 	case "blackhole":
 		f.on(x, func(p *xsp) { p.freeze(0) })
 	case "clear":
 		f.losses, f.ruled = newLosses(), nil
 		f.on(host.Fault{}, func(p *xsp) {
+			p.detached = time.Time{}
 			p.unfreeze()
 			p.Allow()
 		})
@@ -114,6 +117,25 @@ func (f *Face) on(x host.Fault, do func(p *xsp)) {
 			do(p)
 		}
 	}
+}
+
+// detach separates XSPs from the application servers, which stop using their channels. An XSP still
+// accepts heartbeats, and refuses all else.
+func (f *Face) detach(x host.Fault) {
+	f.on(x, func(p *xsp) { p.detached = f.s.Model.Now.Add(x.Duration()) })
+	lost := f.channels.of(x)
+	for _, c := range lost {
+		c.set.channels = model.Without(c.set.channels, c)
+		c.mute = true
+	}
+	for _, c := range lost {
+		f.channels.redeliver(c)
+	}
+	f.s.Model.After(x.Duration(), func() {
+		for _, c := range lost {
+			f.channels.close(c)
+		}
+	})
 }
 
 // answerWith answers requests with a status instead of what they ask for.

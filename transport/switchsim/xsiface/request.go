@@ -94,6 +94,10 @@ func (x *xsp) answer(r *http.Request, body []byte) reply {
 		}
 		return ruled(rule, r)
 	}
+	if q.m.Now.Before(x.detached) && q.service != "heartbeat" {
+		f.counts.Injected++
+		return reply{status: http.StatusServiceUnavailable}
+	}
 	if !f.lets(r) {
 		return reply{status: http.StatusUnauthorized, header: map[string]string{"WWW-Authenticate": `Basic realm="BroadWorks"`}}
 	}

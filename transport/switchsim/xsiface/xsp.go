@@ -19,6 +19,7 @@ const maxRequestBody = 1 << 20
 // An xsp is one HTTP server that clients connect to. A channel lives in the XSP that opened it; everything else is the same
 // in all of them.
 type xsp struct {
+	detached time.Time // until when it lacks the application servers
 	*host.Port
 	f      *Face
 	server *http.Server
