@@ -29,6 +29,7 @@ type activeLink struct {
 	link     *link
 	conn     driver.Conn
 	proof    standbyproof.Continuity // of conn
+	exam     *examiner               // of conn
 	sink     *factSink
 	settings Settings // as of the selection; see current
 	log      hclog.Logger
@@ -87,6 +88,8 @@ func (a *activeLink) run(ctx context.Context) error {
 			return errSuperseded
 		case !a.conn.Usable():
 			return cmp.Or(a.conn.Err(), fmt.Errorf("%w: %s", errOutOfService, a.conn.Status()))
+		case a.exam.failure() != nil:
+			return a.exam.failure()
 		case a.monitorsLost(v):
 			return errMonitorsLost
 		}

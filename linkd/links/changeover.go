@@ -33,13 +33,22 @@ func (s *switchLeader) watchSpares(ctx context.Context, active *link) error {
 	for ctx.Err() == nil {
 		changed := s.m.change()
 		a := s.describeActive(active, claimed)
-		a.LeaveAt = r.LeaveAt
-		r = a.Review(s.describeSpares(active), time.Now())
+		barren := active.examiner().barren()
+		a.LeaveAt, a.Barren = r.LeaveAt, len(barren) > 0
+		r = a.Review(s.describeSpares(active, barren), time.Now())
 		s.keepOpen(r.Open)
+		for _, name := range r.Try {
+			if l := s.m.link(name); l != nil {
+				l.examiner().request(barren)
+			}
+		}
 		switch {
 		case r.To != "":
 			s.m.log.Info("changing the active link", "switch", s.sw, "from", active.name, "to", r.To, "reason", r.Reason)
 			s.target.Store(s.m.link(r.To))
+			if a.Barren {
+				active.distrust()
+			}
 			return errChangeover
 		case !r.LeaveAt.IsZero() && !time.Now().Before(r.LeaveAt):
 			return a.Unwanted
@@ -74,7 +83,8 @@ func (s *switchLeader) describeActive(l *link, claimed time.Time) selection.Acti
 }
 
 // describeSpares returns none for a switch that allows only one association, or whose links have changed their meaning.
-func (s *switchLeader) describeSpares(active *link) (spares []selection.Spare) {
+// barren has the devices that the active link cannot monitor, if it has no monitor at all.
+func (s *switchLeader) describeSpares(active *link, barren []string) (spares []selection.Spare) {
 	if active.cold() || errors.Is(active.unwanted(), errServersChanged) {
 		return nil
 	}
@@ -84,6 +94,9 @@ func (s *switchLeader) describeSpares(active *link) (spares []selection.Spare) {
 		}
 		spare := selection.Spare{Link: l.describe(), OtherServer: strings.HasPrefix(l.status().LastError, driver.DifferentServers)}
 		spare.Ready = spare.Availability == selection.Operational && l.unwanted() == nil && l.aligned()
+		if spare.Ready {
+			spare.Proof = l.examiner().proofFor(barren)
+		}
 		spares = append(spares, spare)
 	}
 	return spares

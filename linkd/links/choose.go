@@ -136,6 +136,8 @@ func (l *link) describe() selection.Link {
 	defer l.mu.Unlock()
 	d := selection.Link{Name: l.name, Priority: c.Priority, Since: l.normal}
 	switch {
+	case l.conn != nil && l.refusals.failed:
+		d.Availability = selection.Unavailable
 	case l.conn != nil && l.normal.IsZero():
 		d.Availability = selection.Pending
 	case l.selectable():

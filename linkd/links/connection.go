@@ -52,15 +52,27 @@ func (l *link) hold(ctx context.Context, conn driver.Conn, opened *config) error
 // connected starts a connection in phase.Standby.
 func (l *link) connected(conn driver.Conn, opened *config) {
 	proof := l.newProof(conn, opened)
+	exam := newExaminer(l, conn, proof.Traits().OwnMonitors)
 	l.set(StandingBy, 0) // before the leader can select it
 	l.mu.Lock()
+	l.exam = exam
+	if l.mustProveItself(l.config.Load()) {
+		exam.presume()
+	}
 	l.conn, l.opened, l.phase = conn, opened, phase.Standby
 	l.vitals = &vitals{proof: proof, answered: time.Now()}
 	l.dial.connected()
-	isCarrier := l.composite() != nil
+	isCarrier, retried := l.composite() != nil, l.refusals.failed
 	l.mu.Unlock()
+	if exam.enabled {
+		l.m.wg.Go(exam.run)
+	}
+	log := l.m.log.Info
+	if retried {
+		log = l.m.log.Debug
+	}
 	if !isCarrier {
-		l.m.log.Info("link associated", "link", l.name, "status", conn.Status())
+		log("link associated", "link", l.name, "status", conn.Status())
 	}
 }
 
@@ -127,7 +139,7 @@ func (l *link) close(conn driver.Conn, fault error) {
 
 // noteStatus updates normal.
 func (l *link) noteStatus(conn driver.Conn) {
-	works := operational(conn)
+	works := operational(conn) && l.examiner().condition().Usable()
 	if works == l.works() {
 		return
 	}
@@ -157,7 +169,16 @@ func (l *link) selected() bool { return l.tenure != nil || l.isServer && l.info.
 func (l *link) dispensable() bool { return l.phase == phase.Standby || l.phase == phase.Draining }
 
 // selectable reports whether a tenure could start. The caller holds the lock.
-func (l *link) selectable() bool { return l.dispensable() && operational(l.conn) }
+func (l *link) selectable() bool {
+	return l.dispensable() && operational(l.conn) && l.exam.condition().Usable()
+}
+
+// examiner returns that of the latest connection; nil: there has been none.
+func (l *link) examiner() *examiner {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.exam
+}
 
 // startTenure moves the connection to phase.Selected. It returns nil if that is not possible.
 func (l *link) startTenure(s *switchLeader) *tenure {
@@ -174,6 +195,7 @@ func (l *link) startTenure(s *switchLeader) *tenure {
 		previous:   previousLink{m: l.m, term: s.term, claimed: lastActive(l.m.o.Replica.View(), s.sw), vital: crash.Alive},
 		reselected: make(chan struct{}),
 	}
+	t.exam = l.exam
 	if l.phase == phase.Draining {
 		t.earlier = l.tenure.sink
 		close(l.tenure.reselected)
@@ -183,6 +205,7 @@ func (l *link) startTenure(s *switchLeader) *tenure {
 		t.standby, t.sink, t.attached = h, h.sink, true
 	} else {
 		t.sink = newFactSink(l.m, l.name, t.proof, settings)
+		t.sink.exam = l.exam
 	}
 	l.phase, l.tenure, l.standby = phase.Selected, t, nil
 	l.vitals.sink = t.sink

@@ -14,6 +14,9 @@ import (
 // minutes, and there are three nodes.
 const deniedWait = 4 * time.Minute
 
+// refusalPause is the pause between two attempts on a link that refuses work, while the switch has no other.
+const refusalPause = 2 * time.Second
+
 var errAborted = errors.New("the connection attempt was cancelled by a link restart")
 
 // failure is the kind of a link's last failure.
@@ -78,6 +81,9 @@ func (l *link) run(ctx context.Context) {
 			l.dial = dialling{}
 		}
 		wanted, due := l.use, l.dial.due(login)
+		if l.refusals.failed && l.cold() && due.Before(l.info.Failed.Add(refusalPause)) { // cold links take turns without a backoff
+			due = l.info.Failed.Add(refusalPause)
+		}
 		l.mu.Unlock()
 		var timer <-chan time.Time
 		switch {
@@ -147,6 +153,8 @@ func (l *link) failed(ctx context.Context, err error, s Settings) {
 		pause = max(time.Until(l.loginDue()), loginRetries[0])
 	case errors.Is(err, driver.ErrDenied):
 		pause = deniedWait + rand.N(deniedWait/4)
+	case refusesWork(err) && !l.config.Load().sw.LinkUp:
+		pause = min(pause, refusalPause)
 	case errors.Is(err, errYielded):
 		pause = s.ReconnectMax
 	case l.isServer && (errors.Is(err, errNotReached) || f.Lasted < serverRetry): // a proxy accepts, and closes at once

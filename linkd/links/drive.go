@@ -61,6 +61,10 @@ func (t *tenure) release() {
 	if errors.Is(t.err, errOutOfService) || errors.Is(t.err, errMonitorsLost) || errors.Is(t.err, errCutOff) {
 		fault = t.err
 	}
+	if refusesWork(t.err) {
+		fault = t.err
+		t.m.doubtLinks(t.sw, t.epoch)
+	}
 	t.leader.lastEnd = t.endEpoch(fault)
 }
 

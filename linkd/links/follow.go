@@ -122,6 +122,8 @@ func (l *link) promising() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
+	case l.refusals.failed:
+		return false
 	case l.conn == nil:
 		return l.dial.failure == noFailure
 	case l.selected() || time.Since(l.info.Since) < standbyproof.Trusted:

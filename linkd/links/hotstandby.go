@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/fitness"
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
@@ -51,8 +52,12 @@ func (l *link) startHotStandby(ctx context.Context) {
 	if l.use != standBy || l.selected() || l.standby != nil || !proof.Traits().OwnMonitors {
 		return
 	}
+	if l.exam.condition() == fitness.Presumed { // the trial needs a few requests, and a standby one for each device
+		return
+	}
 	h := &hotStandby{mailbox: newMailbox(), l: l, conn: l.conn, sink: newFactSink(l.m, l.name, proof, s)}
 	h.monitors = standbyMonitors{results: h.mailbox, conn: l.conn, released: &l.m.released, jobs: make(jobs)}
+	h.sink.exam = l.exam
 	proof.Start(h.sink.ctx, true)
 	l.conn.Lead(h.sink)
 	h.start(ctx)

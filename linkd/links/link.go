@@ -66,6 +66,9 @@ type link struct {
 	trace *trace.Source // of the latest attempt
 	// vitals is that of the latest connection, also after its end. It is nil before the first.
 	vitals *vitals
+	// exam is that of the latest connection, like vitals.
+	exam     *examiner
+	refusals refusals
 
 	// The remaining fields describe the open connection. All are zero while there is none.
 

@@ -256,6 +256,11 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 			m.wg.Go(func() { l.run(ctx) })
 		}
 	}
+	for sw := range v.Switches() {
+		if endedInRefusal(sw) {
+			m.doubtLinks(sw.Name, sw.Epoch)
+		}
+	}
 	for _, l := range m.all() {
 		if !seen[l.name] {
 			m.mu.Lock()

@@ -172,7 +172,7 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 		p.RTT = slices.Min(v.rtts)
 	}
 	if !v.standing.IsZero() {
-		p.Standby = time.Since(v.standing)
+		p.Standby = l.exam.unbroken(v.standing)
 	}
 	p.Starting = l.standby != nil && l.standby.complete.IsZero()
 	p.Limited, ok = l.standby != nil && v.limited, !v.mute()

@@ -7,7 +7,11 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/fitness"
 )
+
+// scoutRetry bounds the pause of a few devices while the switch refuses every monitor.
+const scoutRetry = 4 * time.Second
 
 // monitors are those of the driven link at the switch.
 type monitors struct {
@@ -17,6 +21,8 @@ type monitors struct {
 	refused  time.Time // when those that the switch refused are looked at again
 	underWay int       // being started or stopped
 	answered time.Time // when the switch last answered for one
+
+	working bool // a monitor ran at the last step
 
 	release placement.Release // to be sent to the standbys
 	warned  bool              // about a limit
@@ -31,6 +37,12 @@ type monitors struct {
 func (m *monitors) step(ctx context.Context, v *fsm.State) {
 	a := m.a
 	m.requestRelease(ctx)
+	if working := a.exam.condition() == fitness.Working; working != m.working {
+		m.working = working
+		if working { // the first success retries all
+			m.retryFailed()
+		}
+	}
 	if !a.knows(v, 0) {
 		return
 	}
@@ -93,6 +105,15 @@ func (m *monitors) retryNow() {
 	}
 }
 
+// retryFailed ends the pauses that have grown while no monitor ran.
+func (m *monitors) retryFailed() {
+	for _, j := range m.jobs {
+		if j.fails > 1 {
+			j.fails, j.again = 0, time.Time{}
+		}
+	}
+}
+
 func (m *monitors) start(device string) {
 	j := m.jobs.of(device)
 	j.open = true
@@ -109,6 +130,8 @@ func (m *monitors) start(device string) {
 				j.again = m.answered.Add(jobRetry)
 			} else if r := m.a.sink.limitRefusal(device); answered && r.count > 0 {
 				m.refusedForLimit(device, j, r)
+			} else if m.a.exam.isScout(device) && time.Until(j.again) > scoutRetry {
+				j.again = time.Now().Add(scoutRetry)
 			}
 		})
 	})

@@ -122,7 +122,7 @@ func (m *Manager) logProbe(r *placement.Round) {
 			continue
 		}
 		l.askStatus(conn, func(responded bool) {
-			if responded {
+			if responded && !sink.withheld.holds() { // the Raft log would lack events from before the probe
 				sink.afterClaim(&fsmpb.Fact{Body: &fsmpb.Fact_Probe{Probe: &fsmpb.Probe{Round: r.Number}}})
 			}
 		})

@@ -25,6 +25,9 @@ type factSink struct {
 	proof  standbyproof.Continuity // of the connection, which can have several sinks in turn
 	ctx    context.Context         // ends when the facts are of no use any more
 	cancel context.CancelFunc
+	// exam is the connection's examiner, and may be nil. withheld waits for its verdict.
+	exam     *examiner
+	withheld withheld
 
 	mu       sync.Mutex
 	kept     []*fsmpb.Fact // before the claim, unless the proof keeps them
@@ -44,6 +47,7 @@ type factSink struct {
 
 func newFactSink(m *Manager, link string, proof standbyproof.Continuity, s Settings) *factSink {
 	f := &factSink{m: m, link: link, limit: s.HandoverEvents, proof: proof, opened: make(chan struct{}), overflow: make(chan struct{}), began: time.Now()}
+	f.withheld.sink = f
 	f.refusals = make(map[string]limitRefusal)
 	f.ctx, f.cancel = context.WithCancel(m.run)
 	return f
@@ -52,6 +56,7 @@ func newFactSink(m *Manager, link string, proof standbyproof.Continuity, s Setti
 // Fact implements driver.Sink.
 func (s *factSink) Fact(f *fsmpb.Fact) {
 	driver.Received(time.Now(), f)
+	s.exam.observe(f)
 	if s.keep(f) {
 		return
 	}
@@ -63,7 +68,9 @@ func (s *factSink) Fact(f *fsmpb.Fact) {
 		s.unsent()
 		return
 	}
-	s.sendUnlessCopy(f)
+	if !s.withheld.takes(s.exam, f) {
+		s.sendUnlessCopy(f)
+	}
 }
 
 func (s *factSink) sendUnlessCopy(f *fsmpb.Fact) {

@@ -108,7 +108,13 @@ func (l *link) status() LinkInfo {
 	n := l.info
 	n.Name, n.Switch, n.Address, n.Priority = l.name, c.Switch, c.Address, c.Priority
 	n.Site = c.settings.Site
-	if l.conn != nil {
+	switch {
+	case l.conn == nil:
+	case n.State == StandingBy && l.refusals.failed: // until it has passed its trial
+		n.State = Down
+	case n.State == StandingBy && !l.exam.condition().Usable():
+		n.State, n.LastError = Connecting, ""
+	default:
 		n.Outdated = l.selected() && !c.sameConnection(l.opened)
 		c := l.conn.Info()
 		n.LastError = c.Lacks // what was before is over

@@ -169,6 +169,16 @@ func aged(r placement.Report, by time.Duration) placement.Report {
 	return out
 }
 
+// reportedPath returns what a member has last reported directly about a switch, and when it was asked.
+func (p *placer) reportedPath(node, sw string) (placement.Path, time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s := p.sources[route{to: node}]; s.fresh() {
+		return s.report[sw], s.at
+	}
+	return placement.Path{}, time.Time{}
+}
+
 // drivenSwitches returns how long ago each active link of a term received anything.
 func (m *Manager) drivenSwitches(term uint64) map[string]time.Duration {
 	heard, v := make(map[string]time.Duration), m.o.Replica.View()

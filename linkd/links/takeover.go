@@ -34,6 +34,7 @@ func (t *tenure) attach() {
 
 // flushEpoch buffers new facts, and waits until the older ones are committed in their own epoch.
 func (t *tenure) flushEpoch(ctx context.Context) error {
+	t.earlier.withheld.retire(t.conn)
 	t.attach()
 	t.conn.Resume()
 	defer t.earlier.close()

@@ -78,17 +78,36 @@ func (c *Conn) heartbeat(passed func(error)) error {
 			c.Clock.Probed(a.Response.Time(), sent)
 		}
 		if errors.Is(err, ami.ErrRefused) {
-			err = nil // any response shows that Asterisk is alive
+			c.checkRefusal(passed)
+			return
 		}
 		passed(err)
+	})
+}
+
+// checkRefusal follows a rejected Ping. Asterisk rejects every action while it shuts down, and so does a proxy
+// that has lost it. The link still works as long as events arrive, and a fence shows whether they would.
+func (c *Conn) checkRefusal(passed func(error)) {
+	if c.fencedDespitePing || time.Since(c.Heard) < beat {
+		passed(nil)
+		return
+	}
+	c.Go(func() {
+		err := c.fence(func(err error) {
+			c.fencedDespitePing = err == nil
+			passed(err)
+		})
+		if err != nil {
+			passed(err)
+		}
 	})
 }
 
 // beat closes the connection, for all of its links, when a heartbeat fails.
 func (c *Conn) beat() {
 	for range c.Every(beat) {
-		passed := make(chan struct{}, 1)
-		err := c.heartbeat(func(error) { signal(passed) })
+		passed := make(chan error, 1)
+		err := c.heartbeat(func(err error) { passed <- err })
 		if err == nil {
 			err = c.awaitHeartbeat(passed)
 		}
@@ -102,12 +121,15 @@ func (c *Conn) beat() {
 	}
 }
 
-func (c *Conn) awaitHeartbeat(passed <-chan struct{}) error {
+func (c *Conn) awaitHeartbeat(passed <-chan error) error {
 	began := time.Now()
 	for limit := silent; ; limit = beat {
 		select {
-		case <-passed:
+		case err := <-passed:
 			c.Took(time.Since(began))
+			if errors.Is(err, ami.ErrRefused) {
+				return fmt.Errorf("%w: %w", driver.ErrRefusesWork, err)
+			}
 			return nil
 		case <-c.Done():
 			return ami.ErrClosed

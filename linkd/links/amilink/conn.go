@@ -38,6 +38,9 @@ type Conn struct {
 	names    callgraph.Directory
 	denied   atomic.Pointer[string] // the permissions that the user lacks
 
+	// fencedDespitePing is true if the server rejects only Ping, as a filtering proxy may.
+	fencedDespitePing bool
+
 	enforced chan struct{} // closed when the last actions of enforce are written
 
 	guarded map[string]*guardedTap // by Uniqueid

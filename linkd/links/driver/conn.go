@@ -194,6 +194,10 @@ var (
 	ErrNotNow      = errors.New("the link no longer accepts requests")
 )
 
+// ErrRefusesWork begins the error of a connection whose server responds, but does not do its work. Nodes
+// compare its text: it never changes.
+var ErrRefusesWork = errors.New("the server responds but refuses work")
+
 // Written tells from the error that Execute gave whether the request may have
 // reached the switch.
 func Written(err error) bool { return err == nil || errors.Is(err, ErrTimeout) }

@@ -29,6 +29,7 @@ type Conn struct {
 	inbox    *inbox
 	channels *channels
 	readied  atomic.Bool // the application controller was set to ready
+	leads    atomic.Bool // Lead has given it a sink
 	closed   driver.Once
 }
 
@@ -48,7 +49,16 @@ func Open(ctx context.Context, o Options) (*Conn, error) {
 		c.client.Close()
 		return nil, fmt.Errorf("open a channel on link %s: %w%s", o.Link, err, schemeHint(o.Servers[o.Self], err))
 	}
+	if err := c.checkService(ctx); err != nil {
+		first.Close()
+		c.End(err)
+		c.Wait()
+		c.client.Close()
+		return nil, err
+	}
 	c.Go(c.Serve)
+	c.Go(c.watchService)
+	c.Go(c.watchActive)
 	c.Go(c.channels.check)
 	c.channels.keep(standbyPriority, first)
 	return c, nil
@@ -74,6 +84,7 @@ func newConn(o Options) *Conn {
 	}
 	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}}
 	c.desks = desks{guests: make(map[string]guest), hosts: make(map[string]string), changing: make(map[string]bool)}
+	c.service.doubts = make(chan struct{}, 1)
 	c.subs = newSubscriptions(c.link)
 	c.views = newViews(c.link, c.subs)
 	c.inbox = newInbox(c.link, c.subs, c.views)
@@ -85,6 +96,7 @@ func newConn(o Options) *Conn {
 
 // Lead implements driver.Conn.
 func (c *Conn) Lead(sink driver.Sink) {
+	c.leads.Store(sink != nil)
 	begins := false
 	c.InTurn(func() {
 		c.Sink = sink

@@ -50,13 +50,18 @@ type inbox struct {
 	orders map[string]*ordering // by device, or by extra.key
 	signs  signs
 
+	strayed chan struct{} // has one slot, which an event fills while this node doesn't lead
+
 	blocked []blocked // see causes.go
 
 	written map[string]*deviceNotes // by device
 }
 
 func newInbox(l *link, s *subscriptions, v *views) *inbox {
-	return &inbox{link: l, subs: s, views: v, acks: &acks{link: l}, orders: make(map[string]*ordering), written: make(map[string]*deviceNotes)}
+	return &inbox{
+		link: l, subs: s, views: v, acks: &acks{link: l}, orders: make(map[string]*ordering), written: make(map[string]*deviceNotes),
+		strayed: make(chan struct{}, 1),
+	}
 }
 
 // deliver takes what came on a channel.
@@ -66,6 +71,7 @@ func (i *inbox) deliver(channel *xsi.EventChannel, d xsi.Delivery) {
 		if d.Info.Leniencies != 0 {
 			i.odd("lenient")
 		}
+		i.service.served()
 		claim, _ := i.o.State.Led()
 		i.take(arrival{channel: channel, event: doc, at: time.Now(), claim: claim})
 	case *xsi.ErrorEvent:
@@ -92,6 +98,7 @@ func (i *inbox) take(a arrival) {
 			i.sendOn(a)
 		default:
 			i.held = append(i.held, a)
+			signal(i.strayed)
 			if len(i.held) == 1 {
 				i.Go(i.watchHeld)
 			}

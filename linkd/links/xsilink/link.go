@@ -29,6 +29,7 @@ type link struct {
 	client  *xsi.Client
 	users   sync.Map // by device: the user ID under which it is subscribed
 	desks   desks
+	service service
 	unknown atomic.Uint64 // what was forgiven or skipped
 }
 
@@ -68,6 +69,7 @@ func (l *link) took(began time.Time, err error) error {
 	if errors.Is(err, xsi.ErrChannelSetGone) {
 		l.End(err)
 	}
+	l.service.noteResponse(err)
 	if !xsi.Withheld(err) {
 		l.Count()
 		l.Took(time.Since(began))

@@ -65,6 +65,8 @@ type Options struct {
 	// MayOverhear and Overheard are those of driver.Link. Nil: rights are not checked again.
 	MayOverhear func(client string, listens bool, devices []string) bool
 	Overheard   func() []*driver.Order
+	// Siblings is that of driver.Link. May be nil.
+	Siblings func() []driver.Conn
 	// TLSConfig is for https servers; nil: Go's defaults.
 	TLSConfig *tls.Config
 	// Password of User. It is never logged.

@@ -264,6 +264,7 @@ func (s *subscriptions) learn() bool {
 			}
 			return true
 		}
+		s.service.noteResponse(err)
 		wait, again := xsi.RetryAfter(err)
 		if !again {
 			s.End(err)

@@ -6,11 +6,25 @@ import (
 	"time"
 )
 
+// Proof is what a spare has shown of its work.
+type Proof int
+
+const (
+	// Proved means that the switch has started a monitor on it, or that it needs none.
+	Proved Proof = iota
+	// Untried means that it has no monitor, and has had no recent trial.
+	Untried
+	// Inconclusive means that its trial has started no monitor, although the link has not failed.
+	Inconclusive
+)
+
 // Spare is a link beside the active one.
 type Spare struct {
 	Link
 	// Ready is true if it is operational, and has had its monitors long enough for a changeover without loss.
 	Ready bool
+	// Proof is set if it is ready. If the active link is barren, it is about that link's devices.
+	Proof Proof
 	// OtherServer is true if it leads to another server than the active link, with other calls.
 	OtherServer bool
 }
@@ -26,6 +40,8 @@ type Active struct {
 	LeaveAt time.Time
 	// PartiallyDisabled is true while the switch reports that status on it.
 	PartiallyDisabled bool
+	// Barren is true while none of its monitors lasts, although it has not failed.
+	Barren bool
 	// Requested names the link that an operator has asked for, which may be this one.
 	Requested string
 
@@ -38,6 +54,8 @@ type Active struct {
 type Review struct {
 	// Open names the links to keep open, including the active one.
 	Open []string
+	// Try names the spares that would become active if a trial proved them.
+	Try []string
 	// To names the link that is to replace the active one; empty: it stays.
 	To, Reason string
 	// LeaveAt is when an unwanted link is left although no other works; zero: not at all.
@@ -53,10 +71,16 @@ func (a Active) Review(others []Spare, now time.Time) Review {
 		}
 		return ""
 	}
-	requested := first(func(s Spare) bool { return s.Ready && s.Name == a.Requested })
+	for _, s := range others {
+		if s.Ready && s.Proof == Untried && (s.Name == a.Requested || a.failsBackTo(s, now) || a.yieldsTo(s)) {
+			r.Try = append(r.Try, s.Name)
+		}
+	}
+	requested := first(func(s Spare) bool { return s.Ready && s.Name == a.Requested && s.Proof != Untried })
 	ready := first(func(s Spare) bool { return s.Ready })
 	working := first(func(s Spare) bool { return s.Availability == Operational })
-	better := first(func(s Spare) bool { return a.failsBackTo(s, now) })
+	able := first(func(s Spare) bool { return a.yieldsTo(s) && s.Proof == Proved })
+	better := first(func(s Spare) bool { return a.failsBackTo(s, now) && s.Proof == Proved })
 	switch {
 	case requested != "":
 		r.To, r.Reason = requested, "requested by an operator"
@@ -64,6 +88,8 @@ func (a Active) Review(others []Spare, now time.Time) Review {
 		r.To, r.Reason = ready, a.Unwanted.Error()
 	case working != "" && a.PartiallyDisabled:
 		r.To, r.Reason = working, "the switch reports partiallyDisabled"
+	case able != "":
+		r.To, r.Reason = able, "the switch refuses every monitor on the active link, but not on this one"
 	case better != "":
 		r.To, r.Reason = better, fmt.Sprintf("failback: the higher-priority link has been up for %v", a.FailbackAfter)
 	case working == "" && a.Unwanted != nil:
@@ -88,6 +114,9 @@ func (a Active) failsBackTo(s Spare, now time.Time) bool {
 	}
 	return s.Ready && s.Priority > a.Priority && now.Sub(s.Since) >= a.FailbackAfter
 }
+
+// yieldsTo reports whether a spare that proves itself replaces a barren link.
+func (a Active) yieldsTo(s Spare) bool { return a.Barren && s.Ready && a.Requested != a.Name }
 
 // keepOpen lists the active link, the requested one, all better ones, and the best spares.
 func (a Active) keepOpen(others []Spare, now time.Time) []string {

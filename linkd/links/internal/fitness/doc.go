@@ -1,0 +1,8 @@
+// Package fitness decides whether a link works, from the switch's responses to its monitors.
+//
+// A link has failed if none of its monitors runs, and the switch refuses or ignores devices that it
+// accepted before, for any reason but a limit or rights. A [Record] follows one connection and says when
+// that is in question. A [Trial] of a few devices then gives the verdict.
+//
+// The package sends nothing, reads no clock and is not safe for concurrent use.
+package fitness

@@ -1,0 +1,82 @@
+package fitness
+
+import "slices"
+
+// Outcome is the verdict of a trial.
+type Outcome int
+
+// The outcomes.
+const (
+	// Undecided means that responses are still due.
+	Undecided Outcome = iota
+	// Passed means that the switch has started a monitor.
+	Passed
+	// Contended means that another link's monitor is in the way. The switch knows that, so the link reaches it.
+	Contended
+	// Inconclusive means that no monitor has started, but that the devices, limits or rights explain it.
+	Inconclusive
+	// Unfit means that the link has failed.
+	Unfit
+)
+
+// Device is one device of a trial.
+type Device struct {
+	ID string
+	// Accepted is true if the switch has accepted a monitor on it before, on any link.
+	Accepted bool
+	Response Response
+}
+
+// Trial is the attempt to start a monitor on any of a few devices.
+type Trial struct {
+	Devices []Device
+	// Presumed is true if the link is presumed to have failed. Any device can then confirm that.
+	Presumed bool
+}
+
+// badDevices is how many errors that name their device it takes to blame the link. One phone can be unplugged.
+const badDevices = 2
+
+// Note records a response, if it is about a device of the trial.
+func (t *Trial) Note(device string, r Response) {
+	i := slices.IndexFunc(t.Devices, func(d Device) bool { return d.ID == device })
+	if i >= 0 && r != Stopped {
+		t.Devices[i].Response = r
+	}
+}
+
+// Outcome judges the responses so far. Once the trial has expired, a missing response counts as a refusal.
+func (t *Trial) Outcome(expired bool) Outcome {
+	has := func(r Response) bool {
+		return slices.ContainsFunc(t.Devices, func(d Device) bool { return d.Response == r })
+	}
+	switch {
+	case len(t.Devices) == 0, has(Started):
+		return Passed
+	case has(Occupied):
+		return Contended
+	case !expired && (has(NoResponse) || has(Ignored)):
+		return Undecided
+	}
+	blame := 0
+	for _, d := range t.Devices {
+		blame += t.blame(d)
+	}
+	if blame >= badDevices {
+		return Unfit
+	}
+	return Inconclusive
+}
+
+// blame is how much one device's response speaks against the link.
+func (t *Trial) blame(d Device) int {
+	switch {
+	case d.Response == BadDevice && d.Accepted:
+		return 1
+	case d.Response != Refused && d.Response != Ignored:
+		return 0
+	case d.Accepted || t.Presumed:
+		return badDevices
+	}
+	return 0
+}
