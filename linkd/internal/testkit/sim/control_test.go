@@ -29,7 +29,7 @@ func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Optio
 	}
 	from := slices.Clone(singleFaults)
 	if o.links() > 1 {
-		from = append(from, LinkDrop, LinkMute)
+		from = append(from, LinkDrop, LinkMute, LinkRefuses)
 	}
 	if o.has(Sites) {
 		from = append(from, slices.Repeat([]Kind{SiteReset, SiteSilent}, 4)...)

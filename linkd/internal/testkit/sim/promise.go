@@ -52,7 +52,7 @@ func (want *expectation) spares(ip string) bool {
 	if want.episode.stallsElections() {
 		return false
 	}
-	if want.episode.only(Transfer, LinkDrop, LinkMute, LinkReset, SwitchCut, Nothing) {
+	if want.episode.only(Transfer, LinkDrop, LinkMute, LinkRefuses, LinkReset, SwitchCut, Nothing) {
 		return true
 	}
 	return !slices.Contains(want.targets, ip) && !want.episode.has(Reconnect, Partial, Cut, Firewall, Outage, SlowStorage, StalledStorage)
@@ -72,7 +72,7 @@ func (e Episode) oneFailure() bool {
 
 // switchFails reports whether the switch restarts or loses events, or a link fails beside another fault.
 func (e Episode) switchFails() bool {
-	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && !e.impaired() && e.has(LinkDrop, LinkMute, SiteReset, SiteSilent)
+	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && !e.impaired() && e.has(LinkDrop, LinkMute, LinkRefuses, SiteReset, SiteSilent)
 }
 
 // stallsCommits reports whether a request may time out although there is a quorum: a leader whose disk

@@ -139,7 +139,7 @@ func (d *domain) mustSucceed(o outcome, want *expectation) bool {
 	if !d.promise(want).NoNotice || o.sent.Before(want.began) || o.node == edgeIP || !want.spares(o.node) || o.at.Sub(o.sent) >= requestLife {
 		return false
 	}
-	if d.lostPathToBroadWorks(want) {
+	if d.lostPathToBroadWorks(want) || want.mayMeetRefusal(o.sent) {
 		return false
 	}
 	strikesAtOnce := want.episode.only(Crash, Wipe, Isolation, Partition, LinkDrop, LinkReset)

@@ -46,7 +46,7 @@ func (w *world) losses(f Fault, m, leader *machine) []loss {
 	switch f.Kind {
 	case SiteReset, SiteSilent:
 		return []loss{{"site", m.site()}}
-	case LinkDrop:
+	case LinkDrop, LinkRefuses:
 		return []loss{{"link", w.linkName(f.Variant % 2)}}
 	case LinkMute:
 		return []loss{{"link", w.linkName(0)}}

@@ -95,7 +95,7 @@ func (o *Options) hot() bool { return !o.Gaps && !o.has(Warm, Cold) && !o.limite
 func (o *Options) switchKinds() (all []Kind) {
 	all = append(all, LinkReset)
 	if o.links() > 1 {
-		all = append(all, LinkDrop, LinkMute)
+		all = append(all, LinkDrop, LinkMute, LinkRefuses)
 	}
 	if o.has(Sites) {
 		all = append(all, SiteReset, SiteSilent)
