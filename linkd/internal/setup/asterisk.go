@@ -68,15 +68,24 @@ func (d *draft) recognise(tenant inventory.Lists) {
 	}
 }
 
-func (d *draft) readLists(ctx context.Context, address string) (lists inventory.Lists, err error) {
-	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
-	defer cancel()
-	o := ami.Options{User: d.User, Secret: d.password}
+// managerOptions returns the login and the TLS settings for one address.
+func (d *draft) managerOptions(address string) (o ami.Options, err error) {
+	o = ami.Options{User: d.User, Secret: d.password}
 	if d.TLS {
 		if o.TLS, err = tlsfiles.Client(d.CAFile, "", ""); err != nil {
-			return nil, err
+			return o, err
 		}
 		o.TLS.ServerName, _ = splitAddress(address)
+	}
+	return o, nil
+}
+
+func (d *draft) readLists(ctx context.Context, address string) (inventory.Lists, error) {
+	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
+	defer cancel()
+	o, err := d.managerOptions(address)
+	if err != nil {
+		return nil, err
 	}
 	conn, err := d.sys.dial(ctx, address)
 	if err != nil {

@@ -51,6 +51,7 @@ type draft struct {
 	protocol  string
 	links     []string        // addresses, the best first
 	linkSites []string        // the site of each link, or empty
+	topology  topology        // of links
 	settings  []probe.Setting // that the probe recommends
 	dialplan  probe.Dialplan  // of an Asterisk
 
@@ -99,9 +100,11 @@ func (d *draft) askSwitch(ctx context.Context) error {
 	if err := d.ask(ctx, q); err != nil {
 		return err
 	}
-	d.printServers()
 	return d.askTLS(ctx)
 }
+
+// mustProbe reports whether --probe is given.
+func (d *draft) mustProbe() bool { return d.Probe != nil && *d.Probe }
 
 // checkFlagsApply rejects flags that the protocol would ignore, and values that it does not know.
 func (d *draft) checkFlagsApply() error {
@@ -119,7 +122,7 @@ func (d *draft) checkFlagsApply() error {
 	if d.SameServer && !d.listsDNs() {
 		return invalid("--same-server applies only with --asterisk or --freeswitch")
 	}
-	if d.protocol == broadworks && d.Probe != nil && *d.Probe {
+	if d.protocol == broadworks && d.mustProbe() {
 		return invalid("--probe applies only with --asterisk, --freeswitch or --csta")
 	}
 	if d.Standby != "" && !slices.Contains([]string{"hot", "warm", "cold"}, d.Standby) {
@@ -159,7 +162,7 @@ func (d *draft) setLinks(text string) error {
 		if err := d.layout.checkReachable(address); err != nil {
 			return invalid("%v: use an address that every node can reach", err)
 		}
-		if d.listsDNs() && !d.SameServer && slices.Contains(d.links, address) {
+		if d.listsDNs() && !d.SameServer && !d.mustProbe() && slices.Contains(d.links, address) {
 			return invalid("%s is listed twice: name each server once, or use --same-server", address)
 		}
 		d.links = append(d.links, address)

@@ -87,12 +87,16 @@ func (e *editor) draftSwitch(ctx context.Context, name string, existing *config.
 			return nil, invalid("the cluster already has a switch %s with other addresses: choose another name, or use linkctl links move", name)
 		}
 		d.Profile = cmp.Or(d.Profile, profileOf(existing))
+		d.SameServer = d.listsDNs() && !existing.SeparateServers // another host has decided that
 		steps = steps[:1]
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
+	}
+	if existing == nil {
+		d.printServers()
 	}
 	_, c, err := d.check()
 	return c, err

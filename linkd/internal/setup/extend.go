@@ -70,6 +70,7 @@ func (r *run) extend(ctx context.Context) (err error) {
 	if err := r.write(ctx, l, base, nil); err != nil {
 		return err
 	}
+	e.printAssumedSites()
 	e.printNext(ctx)
 	e.printClients(ctx, listenersOf(c))
 	return nil

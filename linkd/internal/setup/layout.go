@@ -46,6 +46,8 @@ type node struct {
 
 	// missingCertificates are named by its configuration, but left to the operator to supply.
 	missingCertificates []servercert.Certificate
+	// siteAssumed is true for an edge whose site is the existing node's, because no flag names one.
+	siteAssumed bool
 }
 
 func (n *node) address() string { return joinAddress(n.host, n.port) }

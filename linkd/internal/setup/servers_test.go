@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -50,36 +51,76 @@ func TestDiscoveryCombinesTheServersThatRespond(t *testing.T) {
 	t.Setenv(config.PasswordVariable(switchName), "secret")
 	h := newHost(t)
 	synctest.Test(t, func(t *testing.T) {
-		ports := make(map[string]*instant.Pipes)
-		for address, phones := range map[string]int{"192.0.2.50:5038": 2, "192.0.2.52:5038": 4} {
-			ports[address] = instant.NewPipes()
-			var o switchsim.Options
-			o.Agents, o.Manual, o.Queues = phones-1, 1, 1
-			o.AMI.Ports, o.AMI.User = []net.Listener{ports[address]}, "holdline"
-			sim, err := switchsim.New(o)
-			if err != nil {
-				t.Fatal(err)
-			}
-			go func() { _ = sim.Run(t.Context()) }()
-		}
-		h.dial = func(_ context.Context, address string) (net.Conn, error) {
-			if ports[address] == nil {
-				return nil, errors.New("connection refused")
-			}
-			return ports[address].Dial("192.0.2.100"), nil
-		}
+		h.dial = dialPorts(map[string]*instant.Pipes{"192.0.2.50:5038": simulateAsteriskPort(t, 2), "192.0.2.52:5038": simulateAsteriskPort(t, 4)})
 		h.must(Options{Seed: Seed{Asterisk: twoServers + ",192.0.2.52", Probe: new(true)}})
 	})
 	contains(t, h.out.String(), "192.0.2.51:5038 was not listed: connection refused", "4 phones and 1 queue.")
 }
 
-func TestTwoAddressesOfOneFreeSWITCHAreReported(t *testing.T) {
+func TestTwoAddressesOfOneFreeSWITCHAreLinksToOneServer(t *testing.T) {
 	h := newHost(t)
 	h.simulateFreeSWITCH(eslface.Options{}, func(ctx context.Context) {
 		h.must(Options{Seed: Seed{FreeSWITCH: twoServers, Probe: new(true)}})
-		contains(t, h.out.String(), "the same FreeSWITCH as 192.0.2.50:8021")
-		o := probe.Options{Switch: &h.load("holdline/linkd.hcl").Switches[0], Dial: h.dial}
-		report, _ := probe.FreeSWITCH(ctx, o, "secret")
+		contains(t, h.out.String(), "the same FreeSWITCH as 192.0.2.50:8021", "lead to one server")
+		sw := &h.load("holdline/linkd.hcl").Switches[0]
+		if sw.SeparateServers || len(sw.Links) != 2 {
+			t.Errorf("separate_servers is %t with %d links, want false with 2", sw.SeparateServers, len(sw.Links))
+		}
+		sw.SeparateServers = true
+		report, _ := probe.FreeSWITCH(ctx, probe.Options{Switch: sw, Dial: h.dial}, "secret")
 		contains(t, report, "the same FreeSWITCH as link pbx-1")
 	})
+}
+
+func TestLoginDecidesWhetherAddressesAreOneAsterisk(t *testing.T) {
+	t.Setenv(config.PasswordVariable(switchName), "secret")
+	const one, alias, other, down = "192.0.2.50:5038", "192.0.2.51:5038", "192.0.2.52:5038", "192.0.2.53:5038"
+	for _, c := range []struct {
+		seed     Seed
+		separate bool
+		text     string
+	}{
+		{Seed{Asterisk: one + "," + alias}, false, "lead to one server"},
+		{Seed{Asterisk: one + "," + alias, DNs: "1000"}, false, "lead to one server"},
+		{Seed{Asterisk: one + "," + one}, false, "lead to one server"},
+		{Seed{Asterisk: one + "," + other}, true, "lead to separate servers"},
+		{Seed{Asterisk: other + "," + one + "," + alias}, true, alias + " is the same Asterisk as " + one},
+		{Seed{Asterisk: one + "," + alias + "," + down}, true, "Assuming that the 3 addresses are separate"},
+		{Seed{Asterisk: one + "," + alias, Probe: new(false)}, true, "Assuming that the 2 addresses are separate"},
+	} {
+		h := newHost(t)
+		synctest.Test(t, func(t *testing.T) {
+			first := simulateAsteriskPort(t, 2)
+			h.dial = dialPorts(map[string]*instant.Pipes{one: first, alias: first, other: simulateAsteriskPort(t, 2)})
+			c.seed.Probe = cmp.Or(c.seed.Probe, new(true))
+			h.must(Options{Seed: c.seed})
+		})
+		contains(t, h.out.String(), c.text)
+		if got := h.load("holdline/linkd.hcl").Switches[0].SeparateServers; got != c.separate {
+			t.Errorf("%s: separate_servers is %t, want %t", c.seed.Asterisk, got, c.separate)
+		}
+	}
+}
+
+// simulateAsteriskPort runs an Asterisk with one queue, and returns its AMI port.
+func simulateAsteriskPort(t *testing.T, phones int) *instant.Pipes {
+	port := instant.NewPipes()
+	var o switchsim.Options
+	o.Agents, o.Manual, o.Queues = phones-1, 1, 1
+	o.AMI.Ports, o.AMI.User = []net.Listener{port}, "holdline"
+	sim, err := switchsim.New(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = sim.Run(t.Context()) }()
+	return port
+}
+
+func dialPorts(ports map[string]*instant.Pipes) func(context.Context, string) (net.Conn, error) {
+	return func(_ context.Context, address string) (net.Conn, error) {
+		if ports[address] == nil {
+			return nil, errors.New("connection refused")
+		}
+		return ports[address].Dial("192.0.2.100"), nil
+	}
 }

@@ -99,6 +99,7 @@ func (r *run) create(ctx context.Context) error {
 			return err
 		}
 	}
+	d.printServers()
 	path, _, err := d.check()
 	if err != nil {
 		return err

@@ -38,8 +38,8 @@ func parseLocation(text string) (at location, err error) {
 	return at, err
 }
 
-// assignSites completes the sites of the nodes that get files. A node on another host never inherits
-// a site, because the cluster would then misjudge which nodes fail together.
+// assignSites completes the sites of the nodes that get files. A voter on another host never inherits
+// a site, because the cluster would then misjudge which nodes fail together. An edge has no part in that.
 func (l *layout) assignSites(o Options, from *config.Config) error {
 	inherited := ""
 	if from != nil && from.Node.Site != defaultSite {
@@ -58,6 +58,8 @@ func (l *layout) assignSites(o Options, from *config.Config) error {
 			n.site = cmp.Or(n.site, witnessSite)
 		case l.inPlace && n != l.replaced:
 			n.site = cmp.Or(n.site, o.Site, inherited)
+		case n.role == edge && n.site+o.Site == "":
+			n.site, n.siteAssumed = inherited, inherited != ""
 		default:
 			n.site = cmp.Or(n.site, o.Site)
 		}
@@ -94,6 +96,15 @@ func (l *layout) siteWarnings() []string {
 		}
 	}
 	return nil
+}
+
+// printAssumedSites names the edges that have taken the site of the existing node.
+func (e *extension) printAssumedSites() {
+	for _, n := range e.layout.written() {
+		if n.siteAssumed {
+			e.printf("Assuming that %s is at site %s, like %s. Otherwise change site in %s.\n", n.id, n.site, e.from.Node.ID, n.file)
+		}
+	}
 }
 
 // printUnknownLinkSites points out possible misspellings. A switch may well be at a site of its own.

@@ -56,6 +56,17 @@ func TestLaterNodesInheritNeitherSiteNorRole(t *testing.T) {
 	h.wantNodes("west voter, south witness, branch edge", "a/n2", "b/n3", "c/edge-127.0.0.1")
 }
 
+func TestEdgeWithoutASiteTakesThatOfTheExistingNode(t *testing.T) {
+	h := newHost(t)
+	h.must(Options{Hosts: "east=127.0.0.1,west=127.0.0.1,north=127.0.0.1", Seed: Seed{Asterisk: "127.0.0.1"}})
+	h.must(Options{From: "holdline/n1/linkd.hcl", Edges: "127.0.0.7,west=127.0.0.8", Dir: "a"})
+	h.wantNodes("east edge, west edge", "a/edge-127.0.0.7", "a/edge-127.0.0.8")
+	contains(t, h.out.String(), "Assuming that edge-127.0.0.7 is at site east, like n1")
+	h.lacks("Assuming that edge-127.0.0.8")
+	h.must(Options{From: "holdline/n1/linkd.hcl", Edges: "127.0.0.9", Site: "north", Dir: "b"})
+	h.wantNodes("north edge", "b/edge-127.0.0.9")
+}
+
 func TestInterviewOffersAWitnessForTwoSites(t *testing.T) {
 	h := newHost(t)
 	h.answer("Nodes", twoSites, "Witness", "north=192.0.2.3", "Edges", "")
