@@ -1,11 +1,14 @@
 package diagnose
 
 import (
+	"net"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/servercert"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/tlsfiles"
@@ -83,11 +86,37 @@ func (d *Checks) certificates() (out []*apipb.Finding) {
 		if mismatch == "" {
 			continue
 		}
-		health := operator.OK
-		if cert.ForApplications && len(d.Config.Cluster.Peers) > 1 { // a failover to this node would fail
-			health = operator.Degraded
+		health, remedy := operator.OK, cert.Remedy()
+		if cert.ForApplications {
+			if other := d.otherNodeNamedBy(cert); other != "" { // a failover to this node would fail
+				health, mismatch = operator.Degraded, mismatch+", and belongs to node "+other
+			} else {
+				remedy += ", unless all applications connect through a load balancer"
+			}
 		}
-		out = append(out, operator.CertificateMismatch.Finding(health, d.Config.Node.ID+" "+cert.Block, cert.Remedy(), "has %s", mismatch))
+		out = append(out, operator.CertificateMismatch.Finding(health, d.Config.Node.ID+" "+cert.Block, remedy, "has %s", mismatch))
 	}
 	return out
+}
+
+// otherNodeNamedBy returns the ID of another node for which a certificate was issued, or "". A certificate
+// that names no node is normally a load balancer's.
+func (d *Checks) otherNodeNamedBy(cert servercert.Certificate) string {
+	nodes := slices.Clone(d.running().Cluster.Peers)
+	if d.Served != nil { // edges and spares are no peers
+		for n := range d.Served().Nodes() {
+			nodes = append(nodes, config.Peer{ID: n.Id, Address: n.RaftAddress})
+		}
+	}
+	ownHost, _, _ := net.SplitHostPort(d.Config.Node.RaftAdvertise)
+	for _, n := range nodes {
+		host, _, _ := net.SplitHostPort(n.Address)
+		if host == ownHost {
+			host = "" // a shared host identifies neither node
+		}
+		if n.ID != d.Config.Node.ID && cert.NamesNode(n.ID, host) {
+			return n.ID
+		}
+	}
+	return ""
 }

@@ -59,3 +59,43 @@ func TestCheckAndStatusReportAnotherHostsCertificate(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnotherNodesCertificateDegrades(t *testing.T) {
+	for names, want := range map[string]string{
+		"cti.example.com":           operator.OK,
+		"*.example.com":             operator.OK,
+		"n1.example.com":            operator.OK,
+		"n20.example.com":           operator.OK,
+		"cti.example.com 192.0.2.2": operator.Degraded,
+		"n2":                        operator.Degraded,
+		"N3.example.com":            operator.Degraded,
+		"north.example.net":         operator.Degraded,
+	} {
+		cert, key := fixture.Certificate(t, strings.Fields(names)...)
+		c, err := config.Parse("linkd.hcl", fmt.Appendf(nil, `
+			node {
+				id = "n1"
+				data_dir = "/var/lib/holdline"
+				insecure = true
+			}
+			cluster {
+				peer "n1" { address = "192.0.2.1:7400" }
+				peer "n2" { address = "192.0.2.2:7400" }
+				peer "n3" { address = "north.example.net:7400" }
+			}
+			app_listener "l" {
+				address = ":8480"
+				switch = "pbx"
+				tls {
+					cert = %q
+					key = %q
+				}
+			}`, cert, key))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found := (&Checks{Config: c}).certificates(); len(found) != 1 || found[0].Health != want {
+			t.Errorf("%s: the findings are %v, want one that is %s", names, found, want)
+		}
+	}
+}

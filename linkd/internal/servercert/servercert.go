@@ -46,6 +46,17 @@ func (c Certificate) Mismatch() string {
 		c.Block, c.Host, cmp.Or(strings.Join(names, ", "), "no host"))
 }
 
+// NamesNode reports whether the certificate was issued for a node: it is valid for the node's host, or has
+// its ID as a name or as the first label of one. It is false for unusable files.
+func (c Certificate) NamesNode(id, host string) bool {
+	pair, err := tlsfiles.Pair(c.Cert, c.Key)
+	if err != nil {
+		return false
+	}
+	hasID := func(name string) bool { return strings.HasPrefix(strings.ToLower(name)+".", strings.ToLower(id)+".") }
+	return pair.Leaf.VerifyHostname(host) == nil || slices.ContainsFunc(pair.Leaf.DNSNames, hasID)
+}
+
 // Remedy is the advice for a mismatch.
 func (c Certificate) Remedy() string {
 	replace := fmt.Sprintf("replace %s with a certificate that has %s in its subjectAltName", c.Cert, c.Host)
