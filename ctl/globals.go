@@ -14,7 +14,10 @@ import (
 	"github.com/holdline/holdline/transport/textfile"
 )
 
-const globalCategory = "Global options:"
+const (
+	globalCategory = "Global options:"
+	defaultTimeout = 10 * time.Second
+)
 
 // globalFlags are taken before the command and after it. Only those before it
 // read the environment, so that a flag anywhere wins over a variable.
@@ -30,7 +33,7 @@ func globalFlags(root bool) []cli.Flag {
 			Usage: "nodes to try in order, `a,b,c`: host:port (default port " + api.DefaultPort + ") or the path of a local socket"},
 		&cli.PathFlag{Name: "token-file", Category: category, EnvVars: env("TOKEN_FILE"), Usage: "read the API token from `file` instead of LINKCTL_TOKEN"},
 		&cli.BoolFlag{DisableDefaultText: true, Name: "json", Category: category, EnvVars: env("JSON"), Usage: "print JSON (docs/reference/cli-json.md)"},
-		&cli.DurationFlag{Name: "timeout", Category: category, EnvVars: env("TIMEOUT"), Value: 10 * time.Second,
+		&cli.DurationFlag{Name: "timeout", Category: category, EnvVars: env("TIMEOUT"), Value: defaultTimeout,
 			Usage: "time limit for one request, across all endpoints"},
 		&cli.PathFlag{Name: "cacert", Category: category, EnvVars: env("CACERT"), Usage: "use TLS and verify the nodes against the CA in this PEM `file`"},
 		&cli.PathFlag{Name: "cert", Category: category, EnvVars: env("CERT"), Usage: "client certificate, a PEM `file`"},

@@ -25,9 +25,12 @@ func leaderCommand() *cli.Command {
 				Usage: "transfer leadership (planned switchover)",
 				Description: "The old leader reads its links until the new leader has taken them over, so no event is lost. A\n" +
 					"follower that is unfit to lead is refused (exit status 6). Naming the current leader succeeds.\n\n" +
+					"While the new leader's standby is starting its monitors, the command waits and prints the progress.\n" +
+					"It exits with 6 after 5 minutes, or after --timeout if that is given.\n\n" +
 					examples("linkctl leader transfer", "linkctl leader transfer --to n2"),
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "to", Usage: "`ID` of the new leader (default: the best follower)"},
+					&cli.BoolFlag{Name: "force", DisableDefaultText: true, Usage: "do not wait for a starting standby; the devices that it lacks can lose events"},
 				},
 				Action: do(leaderTransfer),
 			},
@@ -58,7 +61,11 @@ func leaderShow(ctx context.Context, c *cmd) error {
 }
 
 func leaderTransfer(ctx context.Context, c *cmd) error {
-	r, err := c.api.TransferLeader(ctx, &apipb.TransferLeaderRequest{To: c.String("to")})
+	var r *apipb.TransferLeaderResponse
+	err := c.awaitStandby(func(progressMS uint32) (err error) {
+		r, err = c.api.TransferLeader(ctx, &apipb.TransferLeaderRequest{To: c.String("to"), Force: c.Bool("force"), ProgressMs: progressMS})
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,9 @@ func membersCommand() *cli.Command {
 			Usage:     "drain a node for maintenance",
 			ArgsUsage: "ID",
 			Description: "A drained node keeps voting and replicating, but does not lead or serve clients. It stays drained\n" +
-				"across restarts, until linkctl members undrain. Draining the last live voter that is not drained is\nrefused (exit status 6).\n\n" + examples("linkctl members drain n2"),
+				"across restarts, until linkctl members undrain. Draining the last live voter that is not drained is\n" +
+				"refused (exit status 6). Draining the leader waits for a standby, as linkctl leader transfer does.\n\n" +
+				examples("linkctl members drain n2"),
 			Action: do(func(ctx context.Context, c *cmd) error { return memberDrain(ctx, c, false) }),
 		}, {
 			Name:        "undrain",
@@ -46,7 +48,11 @@ func membersCommand() *cli.Command {
 }
 
 func memberDrain(ctx context.Context, c *cmd, back bool) error {
-	r, err := c.api.DrainMember(ctx, &apipb.DrainMemberRequest{Id: c.Args().First(), Back: back})
+	var r *apipb.DrainMemberResponse
+	err := c.awaitStandby(func(progressMS uint32) (err error) {
+		r, err = c.api.DrainMember(ctx, &apipb.DrainMemberRequest{Id: c.Args().First(), Back: back, ProgressMs: progressMS})
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (s *Service) DrainMember(ctx context.Context, req *connect.Request[apipb.Dr
 			return nil, err
 		}
 		if r.Id == s.o.NodeID {
-			if _, err := s.awaitCover(ctx, ""); err != nil {
+			if _, err := s.awaitCover(ctx, "", req.Msg.ProgressMs); err != nil {
 				return nil, err
 			}
 		}

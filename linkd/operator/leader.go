@@ -33,7 +33,7 @@ func (s *Service) TransferLeader(ctx context.Context, req *connect.Request[apipb
 			return nil, err
 		}
 	}
-	successors, err := s.awaitCover(ctx, to)
+	successors, err := s.successors(ctx, req.Msg)
 	if err != nil {
 		return nil, err
 	}
@@ -54,6 +54,18 @@ func (s *Service) TransferLeader(ctx context.Context, req *connect.Request[apipb
 		return nil, err
 	}
 	return connect.NewResponse(&apipb.TransferLeaderResponse{From: s.o.NodeID, To: id}), nil
+}
+
+// successors returns the best successors for a transfer. Unless it is forced, it waits for their standbys.
+func (s *Service) successors(ctx context.Context, q *apipb.TransferLeaderRequest) ([]string, error) {
+	switch {
+	case !q.Force:
+		return s.awaitCover(ctx, q.To, q.ProgressMs)
+	case q.To != "":
+		return []string{q.To}, nil
+	}
+	best, _ := s.layout(ctx).Successors()
+	return best, nil
 }
 
 // transfer passes leadership to a voter, or to any if id is empty.

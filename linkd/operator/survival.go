@@ -41,21 +41,17 @@ func (s *Service) layout(ctx context.Context) *survival.Layout {
 }
 
 // awaitCover delays a planned switchover to a node, or to any if to is empty, while its standby's
-// coverage grows. It returns the best successors, or refuses if the request's time runs out first.
-func (s *Service) awaitCover(ctx context.Context, to string) ([]string, error) {
+// coverage grows. It returns the best successors, or refuses if the request's time runs out first, or
+// progressMS if that is not 0. linkctl recognises that refusal by its text, and repeats the request.
+func (s *Service) awaitCover(ctx context.Context, to string, progressMS uint32) ([]string, error) {
 	if deadline, ok := ctx.Deadline(); ok { // the switchover needs the rest
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)*4/5)
 		defer cancel()
 	}
-	var r succession.Result
-	if to == "" {
-		r = succession.AwaitSuccessor(ctx, s.layout)
-	} else {
-		r = succession.AwaitNode(ctx, s.layout, to)
-	}
+	r := succession.AwaitSwitchover(ctx, s.layout, to, time.Duration(progressMS)*time.Millisecond)
 	if r.Ending == succession.Growing {
-		return nil, api.Refused("the standby of %s is still starting, and %d devices could lose events: try again, or wait for it with a longer --timeout",
+		return nil, api.Refused("the standby of %s is still starting, and %d devices could lose events: try again, wait for it with a longer --timeout, or use linkctl leader transfer --force",
 			r.Successors[0], r.Uncovered)
 	}
 	return r.Successors, nil

@@ -1604,7 +1604,9 @@ func (x *AlarmInfo) GetClearedMs() int64 {
 
 type TransferLeaderRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
+	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`                                    // empty: the best follower
+	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`                             // do not wait for a standby that is starting
+	ProgressMs    uint32                 `protobuf:"varint,3,opt,name=progress_ms,json=progressMs,proto3" json:"progress_ms,omitempty"` // refuse after this time if a standby is starting; 0: shortly before the deadline
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1644,6 +1646,20 @@ func (x *TransferLeaderRequest) GetTo() string {
 		return x.To
 	}
 	return ""
+}
+
+func (x *TransferLeaderRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *TransferLeaderRequest) GetProgressMs() uint32 {
+	if x != nil {
+		return x.ProgressMs
+	}
+	return 0
 }
 
 type TransferLeaderResponse struct {
@@ -1832,6 +1848,7 @@ type DrainMemberRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Back          bool                   `protobuf:"varint,2,opt,name=back,proto3" json:"back,omitempty"`
+	ProgressMs    uint32                 `protobuf:"varint,3,opt,name=progress_ms,json=progressMs,proto3" json:"progress_ms,omitempty"` // as in TransferLeaderRequest
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1878,6 +1895,13 @@ func (x *DrainMemberRequest) GetBack() bool {
 		return x.Back
 	}
 	return false
+}
+
+func (x *DrainMemberRequest) GetProgressMs() uint32 {
+	if x != nil {
+		return x.ProgressMs
+	}
+	return 0
 }
 
 type DrainMemberResponse struct {
@@ -9502,9 +9526,12 @@ const file_api_proto_rawDesc = "" +
 	"\x04todo\x18\x06 \x01(\tR\x04todo\x12\x1b\n" +
 	"\traised_ms\x18\a \x01(\x03R\braisedMs\x12\x1d\n" +
 	"\n" +
-	"cleared_ms\x18\b \x01(\x03R\tclearedMs\"'\n" +
+	"cleared_ms\x18\b \x01(\x03R\tclearedMs\"^\n" +
 	"\x15TransferLeaderRequest\x12\x0e\n" +
-	"\x02to\x18\x01 \x01(\tR\x02to\"V\n" +
+	"\x02to\x18\x01 \x01(\tR\x02to\x12\x14\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\x12\x1f\n" +
+	"\vprogress_ms\x18\x03 \x01(\rR\n" +
+	"progressMs\"V\n" +
 	"\x16TransferLeaderResponse\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -9516,10 +9543,12 @@ const file_api_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06voters\x18\x02 \x01(\rR\x06voters\x12\x18\n" +
 	"\aalready\x18\x03 \x01(\bR\aalready\x12\x18\n" +
-	"\amembers\x18\x04 \x03(\tR\amembers\"8\n" +
+	"\amembers\x18\x04 \x03(\tR\amembers\"Y\n" +
 	"\x12DrainMemberRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
-	"\x04back\x18\x02 \x01(\bR\x04back\"W\n" +
+	"\x04back\x18\x02 \x01(\bR\x04back\x12\x1f\n" +
+	"\vprogress_ms\x18\x03 \x01(\rR\n" +
+	"progressMs\"W\n" +
 	"\x13DrainMemberResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x18\n" +

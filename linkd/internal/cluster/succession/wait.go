@@ -32,7 +32,7 @@ const (
 	Done Ending = iota
 	// Stalled means that coverage has not grown for Patience, or not at all before the context ended.
 	Stalled
-	// Growing means that the context has ended while coverage was growing.
+	// Growing means that the context has ended, or a report is due, while coverage was growing.
 	Growing
 )
 
@@ -47,17 +47,28 @@ type Result struct {
 
 // AwaitNode waits until a given node could take over from the leader, if it may lead.
 func AwaitNode(ctx context.Context, look Look, node string) Result {
-	return await(ctx, look, func(l *survival.Layout) ([]string, int) {
+	return await(ctx, look, ofNode(node), 0)
+}
+
+// AwaitSwitchover waits until a node, or any follower if to is empty, could take over from a leader that
+// stays a voter. If report is positive, the first growth of coverage after that time ends the wait.
+func AwaitSwitchover(ctx context.Context, look Look, to string, report time.Duration) Result {
+	if to == "" {
+		return await(ctx, look, (*survival.Layout).Successors, report)
+	}
+	return await(ctx, look, ofNode(to), report)
+}
+
+// A measure returns the best successors, and the number of devices that they do not cover.
+type measure func(*survival.Layout) (successors []string, uncovered int)
+
+func ofNode(node string) measure {
+	return func(l *survival.Layout) ([]string, int) {
 		if !l.Node(node).MayLead() {
 			return nil, 0
 		}
 		return []string{node}, l.Uncovered(node)
-	})
-}
-
-// AwaitSuccessor waits until any follower could take over from a leader that stays a voter.
-func AwaitSuccessor(ctx context.Context, look Look) Result {
-	return await(ctx, look, (*survival.Layout).Successors)
+	}
 }
 
 // AwaitStop waits until a node can stop. A follower can at once. So can a leader whose stop ends the
@@ -68,11 +79,12 @@ func AwaitStop(ctx context.Context, look Look, node string) Result {
 			return nil, 0
 		}
 		return l.Successors()
-	})
+	}, 0)
 }
 
-func await(ctx context.Context, look Look, measure func(*survival.Layout) (successors []string, uncovered int)) (r Result) {
-	least, grown := math.MaxInt, time.Now() // the least work that was left, and when
+func await(ctx context.Context, look Look, measure measure, report time.Duration) (r Result) {
+	began := time.Now()
+	least, grown := math.MaxInt, began // the least work that was left, and when
 	for {
 		layout := look(ctx)
 		if ctx.Err() != nil { // the members had no time to respond
@@ -89,6 +101,9 @@ func await(ctx context.Context, look Look, measure func(*survival.Layout) (succe
 			least, r.Ending = work, Stalled
 		case work < least:
 			least, grown, r.Ending = work, time.Now(), Growing
+			if report > 0 && time.Since(began) >= report {
+				return r
+			}
 		case time.Since(grown) >= Patience:
 			r.Ending = Stalled
 			return r

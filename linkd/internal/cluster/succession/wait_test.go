@@ -64,6 +64,30 @@ func TestAwaitStop(t *testing.T) {
 	}
 }
 
+func TestSwitchoverReportsOnlyGrowth(t *testing.T) {
+	for name, test := range map[string]struct {
+		secondsPerDevice int
+		ending           Ending
+		waits            time.Duration
+	}{
+		"fast":    {1, Growing, 2 * time.Second},
+		"slow":    {5, Growing, 5 * time.Second},
+		"stalled": {60, Stalled, Patience},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			r := AwaitSwitchover(t.Context(), func(context.Context) *survival.Layout {
+				l := restarted()
+				l.Switches[0].Standbys[0].Uncovered -= int(time.Since(began).Seconds()) / test.secondsPerDevice
+				return l
+			}, "", 2*time.Second)
+			if waited := time.Since(began); r.Ending != test.ending || waited != test.waits {
+				t.Errorf("%s: ending %d after %s, want %d after %s", name, r.Ending, waited, test.ending, test.waits)
+			}
+		})
+	}
+}
+
 func TestWitnessAwaitsNoStandby(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := restarted()
