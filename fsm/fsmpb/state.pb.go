@@ -571,7 +571,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64, 0}
+	return file_state_proto_rawDescGZIP(), []int{65, 0}
 }
 
 // Position is a place in the feed.
@@ -3053,6 +3053,8 @@ type Call struct {
 	Recordings      []*Recording           `protobuf:"bytes,60,rep,name=recordings,proto3" json:"recordings,omitempty"`                                  // level 12: on a switch whose snapshots report them
 	Followed        bool                   `protobuf:"varint,66,opt,name=followed,proto3" json:"followed,omitempty"`                                     // level 13: its driver ends it. Without connections, present or gone, only applications know it
 	Merged          bool                   `protobuf:"varint,31,opt,name=merged,proto3" json:"merged,omitempty"`                                         // level 4: it came out of a transfer or conference, so that switches name one caller or another
+	SentTo          string                 `protobuf:"bytes,80,opt,name=sent_to,json=sentTo,proto3" json:"sent_to,omitempty"`                            // level 15: the destination for which it has left its last watched party
+	Returned        bool                   `protobuf:"varint,81,opt,name=returned,proto3" json:"returned,omitempty"`                                     // level 15: it is the return of linked_to from an unmonitored device
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3293,6 +3295,20 @@ func (x *Call) GetFollowed() bool {
 func (x *Call) GetMerged() bool {
 	if x != nil {
 		return x.Merged
+	}
+	return false
+}
+
+func (x *Call) GetSentTo() string {
+	if x != nil {
+		return x.SentTo
+	}
+	return ""
+}
+
+func (x *Call) GetReturned() bool {
+	if x != nil {
+		return x.Returned
 	}
 	return false
 }
@@ -4064,6 +4080,7 @@ type Tombstone struct {
 	Merged          bool                   `protobuf:"varint,13,opt,name=merged,proto3" json:"merged,omitempty"`                                            // level 12: calling may be the caller of a call that merged into it
 	Attached        *CallData              `protobuf:"bytes,20,opt,name=attached,proto3" json:"attached,omitempty"`                                         // level 12: the data of a call that continues without a monitored party
 	AttachedUntilMs int64                  `protobuf:"varint,21,opt,name=attached_until_ms,json=attachedUntilMs,proto3" json:"attached_until_ms,omitempty"` // level 12: the tombstone is kept until then, if that is after due_ms
+	Departure       *Departure             `protobuf:"bytes,30,opt,name=departure,proto3" json:"departure,omitempty"`                                       // level 15: the call was sent to an unmonitored device, and may return
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -4189,6 +4206,115 @@ func (x *Tombstone) GetAttachedUntilMs() int64 {
 	return 0
 }
 
+func (x *Tombstone) GetDeparture() *Departure {
+	if x != nil {
+		return x.Departure
+	}
+	return nil
+}
+
+// Departure holds what identifies an ended call if it returns from an unmonitored device, and what it
+// then inherits. Level 15.
+type Departure struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Destination       string                 `protobuf:"bytes,1,opt,name=destination,proto3" json:"destination,omitempty"`
+	Names             []*CallName            `protobuf:"bytes,2,rep,name=names,proto3" json:"names,omitempty"`       // empty if the switch had given its ID to another call
+	Linkages          []string               `protobuf:"bytes,3,rep,name=linkages,proto3" json:"linkages,omitempty"` // sorted
+	Callers           []string               `protobuf:"bytes,4,rep,name=callers,proto3" json:"callers,omitempty"`   // the calling party and the parties that were left, sorted
+	Called            string                 `protobuf:"bytes,5,opt,name=called,proto3" json:"called,omitempty"`
+	Data              *CallData              `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`
+	WithheldParties   []string               `protobuf:"bytes,7,rep,name=withheld_parties,json=withheldParties,proto3" json:"withheld_parties,omitempty"`
+	OutlastsTombstone bool                   `protobuf:"varint,8,opt,name=outlasts_tombstone,json=outlastsTombstone,proto3" json:"outlasts_tombstone,omitempty"` // the tombstone time is over, and the tombstone holds nothing else
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *Departure) Reset() {
+	*x = Departure{}
+	mi := &file_state_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Departure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Departure) ProtoMessage() {}
+
+func (x *Departure) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Departure.ProtoReflect.Descriptor instead.
+func (*Departure) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Departure) GetDestination() string {
+	if x != nil {
+		return x.Destination
+	}
+	return ""
+}
+
+func (x *Departure) GetNames() []*CallName {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *Departure) GetLinkages() []string {
+	if x != nil {
+		return x.Linkages
+	}
+	return nil
+}
+
+func (x *Departure) GetCallers() []string {
+	if x != nil {
+		return x.Callers
+	}
+	return nil
+}
+
+func (x *Departure) GetCalled() string {
+	if x != nil {
+		return x.Called
+	}
+	return ""
+}
+
+func (x *Departure) GetData() *CallData {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *Departure) GetWithheldParties() []string {
+	if x != nil {
+		return x.WithheldParties
+	}
+	return nil
+}
+
+func (x *Departure) GetOutlastsTombstone() bool {
+	if x != nil {
+		return x.OutlastsTombstone
+	}
+	return false
+}
+
 type Session struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Id             uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -4229,7 +4355,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4241,7 +4367,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4254,7 +4380,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Session) GetId() uint64 {
@@ -4490,7 +4616,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4502,7 +4628,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4515,7 +4641,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -4638,7 +4764,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4650,7 +4776,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4663,7 +4789,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -4719,7 +4845,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4731,7 +4857,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4744,7 +4870,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -4789,7 +4915,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4801,7 +4927,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4814,7 +4940,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Request) GetService() Service {
@@ -4961,7 +5087,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4973,7 +5099,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4986,7 +5112,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Relay) GetName() string {
@@ -5075,7 +5201,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5087,7 +5213,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5100,7 +5226,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -5273,7 +5399,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5285,7 +5411,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5298,7 +5424,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -5389,7 +5515,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5401,7 +5527,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5414,7 +5540,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Route) GetId() uint64 {
@@ -5586,7 +5712,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5598,7 +5724,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5611,7 +5737,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -5660,7 +5786,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5672,7 +5798,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5685,7 +5811,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -5729,7 +5855,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5741,7 +5867,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5754,7 +5880,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -5880,7 +6006,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5892,7 +6018,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5905,7 +6031,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -6196,7 +6322,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6208,7 +6334,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6221,7 +6347,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -6375,7 +6501,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6387,7 +6513,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6400,7 +6526,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -6430,7 +6556,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6442,7 +6568,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6455,7 +6581,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -6491,7 +6617,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6503,7 +6629,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6516,7 +6642,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -6580,7 +6706,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6592,7 +6718,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6605,7 +6731,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -7155,7 +7281,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7167,7 +7293,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7180,7 +7306,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -7234,7 +7360,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7246,7 +7372,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7259,7 +7385,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -7608,7 +7734,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7620,7 +7746,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7633,7 +7759,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -7697,7 +7823,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7709,7 +7835,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7722,7 +7848,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -7797,7 +7923,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7809,7 +7935,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7822,7 +7948,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -8125,7 +8251,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8137,7 +8263,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8150,7 +8276,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -8195,7 +8321,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8207,7 +8333,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8220,7 +8346,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -8283,7 +8409,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8295,7 +8421,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8308,7 +8434,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -8397,7 +8523,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8409,7 +8535,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8422,7 +8548,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -8496,7 +8622,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8508,7 +8634,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8521,7 +8647,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -8581,7 +8707,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8593,7 +8719,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8606,7 +8732,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -8673,7 +8799,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8685,7 +8811,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8698,7 +8824,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -8832,7 +8958,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8844,7 +8970,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8857,7 +8983,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -8941,7 +9067,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8953,7 +9079,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8966,7 +9092,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -9006,7 +9132,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9018,7 +9144,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9031,7 +9157,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -9099,7 +9225,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9111,7 +9237,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9124,7 +9250,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -9146,7 +9272,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9158,7 +9284,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9171,7 +9297,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -9216,7 +9342,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9228,7 +9354,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9241,7 +9367,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -9296,7 +9422,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9308,7 +9434,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9321,7 +9447,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -9355,7 +9481,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9367,7 +9493,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9380,7 +9506,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -9462,7 +9588,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9474,7 +9600,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9487,7 +9613,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67}
+	return file_state_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -9552,7 +9678,7 @@ type UnseenMerger struct {
 
 func (x *UnseenMerger) Reset() {
 	*x = UnseenMerger{}
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9564,7 +9690,7 @@ func (x *UnseenMerger) String() string {
 func (*UnseenMerger) ProtoMessage() {}
 
 func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9577,7 +9703,7 @@ func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
 func (*UnseenMerger) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{68}
+	return file_state_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *UnseenMerger) GetCall() uint64 {
@@ -9620,7 +9746,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9632,7 +9758,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9645,7 +9771,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{69}
+	return file_state_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9694,7 +9820,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9706,7 +9832,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9719,7 +9845,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{70}
+	return file_state_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Server) GetLink() string {
@@ -9799,7 +9925,7 @@ type ServerView struct {
 
 func (x *ServerView) Reset() {
 	*x = ServerView{}
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9811,7 +9937,7 @@ func (x *ServerView) String() string {
 func (*ServerView) ProtoMessage() {}
 
 func (x *ServerView) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9824,7 +9950,7 @@ func (x *ServerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerView.ProtoReflect.Descriptor instead.
 func (*ServerView) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{71}
+	return file_state_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ServerView) GetServer() string {
@@ -10135,7 +10261,7 @@ const file_state_proto_rawDesc = "" +
 	" \x01(\x03R\vformerDueMs\"3\n" +
 	"\aTypical\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x18\n" +
-	"\asamples\x18\x02 \x01(\rR\asamples\"\xd3\b\n" +
+	"\asamples\x18\x02 \x01(\rR\asamples\"\x88\t\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -10171,7 +10297,9 @@ const file_state_proto_rawDesc = "" +
 	"recordings\x18< \x03(\v2\x1a.holdline.fsm.v1.RecordingR\n" +
 	"recordings\x12\x1a\n" +
 	"\bfollowed\x18B \x01(\bR\bfollowed\x12\x16\n" +
-	"\x06merged\x18\x1f \x01(\bR\x06merged\"\x9a\x03\n" +
+	"\x06merged\x18\x1f \x01(\bR\x06merged\x12\x17\n" +
+	"\asent_to\x18P \x01(\tR\x06sentTo\x12\x1a\n" +
+	"\breturned\x18Q \x01(\bR\breturned\"\x9a\x03\n" +
 	"\vRelayedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12-\n" +
@@ -10246,7 +10374,7 @@ const file_state_proto_rawDesc = "" +
 	"\x04seen\x18\x03 \x03(\tR\x04seen\x12\x17\n" +
 	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\arelayed\x18\x06 \x01(\bR\arelayed\"\xa5\x03\n" +
+	"\arelayed\x18\x06 \x01(\bR\arelayed\"\xdf\x03\n" +
 	"\tTombstone\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -10261,7 +10389,17 @@ const file_state_proto_rawDesc = "" +
 	"\acalling\x18\f \x01(\tR\acalling\x12\x16\n" +
 	"\x06merged\x18\r \x01(\bR\x06merged\x125\n" +
 	"\battached\x18\x14 \x01(\v2\x19.holdline.fsm.v1.CallDataR\battached\x12*\n" +
-	"\x11attached_until_ms\x18\x15 \x01(\x03R\x0fattachedUntilMs\"\xbb\a\n" +
+	"\x11attached_until_ms\x18\x15 \x01(\x03R\x0fattachedUntilMs\x128\n" +
+	"\tdeparture\x18\x1e \x01(\v2\x1a.holdline.fsm.v1.DepartureR\tdeparture\"\xb5\x02\n" +
+	"\tDeparture\x12 \n" +
+	"\vdestination\x18\x01 \x01(\tR\vdestination\x12/\n" +
+	"\x05names\x18\x02 \x03(\v2\x19.holdline.fsm.v1.CallNameR\x05names\x12\x1a\n" +
+	"\blinkages\x18\x03 \x03(\tR\blinkages\x12\x18\n" +
+	"\acallers\x18\x04 \x03(\tR\acallers\x12\x16\n" +
+	"\x06called\x18\x05 \x01(\tR\x06called\x12-\n" +
+	"\x04data\x18\x06 \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12)\n" +
+	"\x10withheld_parties\x18\a \x03(\tR\x0fwithheldParties\x12-\n" +
+	"\x12outlasts_tombstone\x18\b \x01(\bR\x11outlastsTombstone\"\xbb\a\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
@@ -10935,7 +11073,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -10974,276 +11112,280 @@ var file_state_proto_goTypes = []any{
 	(*Connection)(nil),        // 34: holdline.fsm.v1.Connection
 	(*Transition)(nil),        // 35: holdline.fsm.v1.Transition
 	(*Tombstone)(nil),         // 36: holdline.fsm.v1.Tombstone
-	(*Session)(nil),           // 37: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 38: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 39: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 40: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 41: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 42: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 43: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 44: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 45: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 46: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 47: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 48: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 49: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 50: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 51: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 52: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 53: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 54: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 55: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 56: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 57: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 58: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 59: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 60: holdline.fsm.v1.CallContext
-	(*NewConnection)(nil),     // 61: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 62: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 63: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 64: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 65: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 66: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 67: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 68: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 69: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 70: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 71: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 72: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 73: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 74: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 75: holdline.fsm.v1.Unsynced
-	(*UnseenMerger)(nil),      // 76: holdline.fsm.v1.UnseenMerger
-	(*CallsRenamed)(nil),      // 77: holdline.fsm.v1.CallsRenamed
-	(*Server)(nil),            // 78: holdline.fsm.v1.Server
-	(*ServerView)(nil),        // 79: holdline.fsm.v1.ServerView
-	(*KeyedOutcome)(nil),      // 80: holdline.fsm.v1.KeyedOutcome
-	(*Note)(nil),              // 81: holdline.fsm.v1.Note
-	(*CallRecord)(nil),        // 82: holdline.fsm.v1.CallRecord
-	(*Agent)(nil),             // 83: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 84: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 85: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 86: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),       // 87: holdline.fsm.v1.QueueMember
-	(*Party)(nil),             // 88: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 89: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 90: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 91: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 92: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 93: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 94: holdline.fsm.v1.Verbatim
-	(*Subscriptions)(nil),     // 95: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 96: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 97: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 98: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 99: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 100: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 101: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 102: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 103: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 104: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 105: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 106: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 107: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 108: holdline.fsm.v1.OutcomeResult
+	(*Departure)(nil),         // 37: holdline.fsm.v1.Departure
+	(*Session)(nil),           // 38: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 39: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 40: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 41: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 42: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 43: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 44: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 45: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 46: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 47: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 48: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 49: holdline.fsm.v1.Alarm
+	(*Counters)(nil),          // 50: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 51: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 52: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 53: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 54: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 55: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 56: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 57: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 58: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 59: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 60: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 61: holdline.fsm.v1.CallContext
+	(*NewConnection)(nil),     // 62: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 63: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 64: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 65: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 66: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 67: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 68: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 69: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 70: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 71: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 72: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 73: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 74: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 75: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 76: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 77: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 78: holdline.fsm.v1.CallsRenamed
+	(*Server)(nil),            // 79: holdline.fsm.v1.Server
+	(*ServerView)(nil),        // 80: holdline.fsm.v1.ServerView
+	(*KeyedOutcome)(nil),      // 81: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 82: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 83: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 84: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 85: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 86: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 87: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),       // 88: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 89: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 90: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 91: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 92: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 93: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 94: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 95: holdline.fsm.v1.Verbatim
+	(*Subscriptions)(nil),     // 96: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 97: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 98: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 99: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 100: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 101: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 102: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 103: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 104: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 105: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 106: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 107: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 108: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 109: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
 	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	78,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
+	79,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
 	16,  // 4: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
 	28,  // 5: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
 	26,  // 6: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
 	26,  // 7: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	39,  // 8: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	40,  // 8: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	23,  // 9: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	80,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	81,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
 	32,  // 11: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	81,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	82,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
 	21,  // 13: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
-	82,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	83,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
 	0,   // 15: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 16: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 17: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	83,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	84,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	84,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	85,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	27,  // 20: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	27,  // 21: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	27,  // 22: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	27,  // 23: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	85,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	62,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	86,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	63,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	24,  // 26: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
 	25,  // 27: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
-	86,  // 28: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	87,  // 29: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
-	79,  // 30: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
-	41,  // 31: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
-	83,  // 32: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	87,  // 28: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	88,  // 29: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	80,  // 30: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
+	42,  // 31: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
+	84,  // 32: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
 	33,  // 33: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
 	34,  // 34: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	88,  // 35: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	88,  // 36: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	88,  // 37: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	89,  // 38: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	89,  // 35: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	89,  // 36: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	89,  // 37: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	90,  // 38: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
 	35,  // 39: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
 	34,  // 40: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	59,  // 41: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	90,  // 42: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	60,  // 41: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	91,  // 42: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
 	33,  // 43: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
 	30,  // 44: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	59,  // 45: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	91,  // 46: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	92,  // 47: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	91,  // 48: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	93,  // 49: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	85,  // 50: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	92,  // 51: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	93,  // 52: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	60,  // 45: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	92,  // 46: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	93,  // 47: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	92,  // 48: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	94,  // 49: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	86,  // 50: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	93,  // 51: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	94,  // 52: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
 	33,  // 53: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
 	34,  // 54: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	89,  // 55: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 56: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 57: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 58: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 59: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 60: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 61: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 62: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 63: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	40,  // 64: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	40,  // 65: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	89,  // 66: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	42,  // 67: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	41,  // 68: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	88,  // 69: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	88,  // 70: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	89,  // 71: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	94,  // 72: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	41,  // 73: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 74: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 75: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	49,  // 76: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 77: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	51,  // 78: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 79: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	53,  // 80: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	52,  // 81: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 82: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 83: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 84: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	23,  // 85: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	28,  // 86: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	36,  // 87: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	37,  // 88: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	38,  // 89: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	43,  // 90: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	44,  // 91: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	45,  // 92: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	47,  // 93: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	56,  // 94: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	55,  // 95: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	46,  // 96: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 97: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 98: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 99: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 100: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	22,  // 101: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	48,  // 102: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	26,  // 103: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 104: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	29,  // 105: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	39,  // 106: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	81,  // 107: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	32,  // 108: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	31,  // 109: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	95,  // 110: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	96,  // 111: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	97,  // 112: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	82,  // 113: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	98,  // 114: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	99,  // 115: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	80,  // 116: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 117: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	59,  // 118: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	62,  // 119: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	63,  // 120: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	100, // 121: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	64,  // 122: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	66,  // 123: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	71,  // 124: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	72,  // 125: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	73,  // 126: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	74,  // 127: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	75,  // 128: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	77,  // 129: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	65,  // 130: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	57,  // 131: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	58,  // 132: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	101, // 133: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	59,  // 134: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	76,  // 135: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	93,  // 136: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	94,  // 137: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	59,  // 138: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	62,  // 139: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	102, // 140: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	94,  // 141: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	93,  // 142: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	92,  // 143: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	91,  // 144: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	88,  // 145: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	88,  // 146: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	88,  // 147: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	88,  // 148: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	88,  // 149: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	88,  // 150: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	61,  // 151: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	89,  // 152: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	88,  // 153: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	88,  // 154: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	88,  // 155: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	103, // 156: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	33,  // 157: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	104, // 158: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	105, // 159: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	60,  // 160: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	106, // 161: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	88,  // 162: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	88,  // 163: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	88,  // 164: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	92,  // 165: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	93,  // 166: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	107, // 167: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	93,  // 168: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	84,  // 169: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	67,  // 170: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	69,  // 171: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	70,  // 172: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	68,  // 173: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 174: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	38,  // 175: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	41,  // 176: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	108, // 177: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	40,  // 178: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	61,  // 179: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	94,  // 180: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 181: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	45,  // 182: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	88,  // 183: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	94,  // 184: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	92,  // 185: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	92,  // 186: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	2,   // 187: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
-	83,  // 188: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
-	86,  // 189: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
-	87,  // 190: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
-	191, // [191:191] is the sub-list for method output_type
-	191, // [191:191] is the sub-list for method input_type
-	191, // [191:191] is the sub-list for extension type_name
-	191, // [191:191] is the sub-list for extension extendee
-	0,   // [0:191] is the sub-list for field type_name
+	90,  // 55: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	37,  // 56: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
+	33,  // 57: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
+	90,  // 58: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
+	8,   // 59: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 60: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 61: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 62: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 63: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 64: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 65: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 66: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	41,  // 67: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	41,  // 68: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	90,  // 69: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	43,  // 70: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	42,  // 71: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	89,  // 72: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	89,  // 73: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	90,  // 74: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	95,  // 75: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	42,  // 76: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 77: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 78: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	50,  // 79: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 80: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	52,  // 81: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 82: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	54,  // 83: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	53,  // 84: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 85: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 86: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 87: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	23,  // 88: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	28,  // 89: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	36,  // 90: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	38,  // 91: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	39,  // 92: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	44,  // 93: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	45,  // 94: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	46,  // 95: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	48,  // 96: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	57,  // 97: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	56,  // 98: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	47,  // 99: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 100: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 101: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 102: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 103: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	22,  // 104: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	49,  // 105: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	26,  // 106: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 107: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	29,  // 108: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	40,  // 109: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	82,  // 110: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	32,  // 111: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	31,  // 112: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	96,  // 113: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	97,  // 114: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	98,  // 115: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	83,  // 116: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	99,  // 117: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	100, // 118: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	81,  // 119: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 120: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	60,  // 121: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	63,  // 122: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	64,  // 123: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	101, // 124: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	65,  // 125: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	67,  // 126: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	72,  // 127: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	73,  // 128: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	74,  // 129: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	75,  // 130: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	76,  // 131: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	78,  // 132: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	66,  // 133: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	58,  // 134: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	59,  // 135: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	102, // 136: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	60,  // 137: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	77,  // 138: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	94,  // 139: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	95,  // 140: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	60,  // 141: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	63,  // 142: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	103, // 143: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	95,  // 144: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	94,  // 145: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	93,  // 146: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	92,  // 147: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	89,  // 148: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	89,  // 149: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	89,  // 150: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	89,  // 151: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	89,  // 152: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	89,  // 153: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	62,  // 154: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	90,  // 155: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	89,  // 156: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	89,  // 157: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	89,  // 158: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	104, // 159: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	33,  // 160: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	105, // 161: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	106, // 162: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	61,  // 163: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	107, // 164: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	89,  // 165: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	89,  // 166: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	89,  // 167: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	93,  // 168: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	94,  // 169: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	108, // 170: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	94,  // 171: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	85,  // 172: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	68,  // 173: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	70,  // 174: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	71,  // 175: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	69,  // 176: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 177: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	39,  // 178: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	42,  // 179: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	109, // 180: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	41,  // 181: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	62,  // 182: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	95,  // 183: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 184: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	46,  // 185: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	89,  // 186: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	95,  // 187: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	93,  // 188: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	93,  // 189: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 190: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	84,  // 191: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	87,  // 192: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	88,  // 193: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	194, // [194:194] is the sub-list for method output_type
+	194, // [194:194] is the sub-list for method input_type
+	194, // [194:194] is the sub-list for extension type_name
+	194, // [194:194] is the sub-list for extension extendee
+	0,   // [0:194] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -11253,7 +11395,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[46].OneofWrappers = []any{
+	file_state_proto_msgTypes[47].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -11290,7 +11432,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[48].OneofWrappers = []any{
+	file_state_proto_msgTypes[49].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -11310,8 +11452,8 @@ func file_state_proto_init() {
 		(*Record_Unmonitored)(nil),
 		(*Record_UnseenMerger)(nil),
 	}
-	file_state_proto_msgTypes[51].OneofWrappers = []any{}
-	file_state_proto_msgTypes[58].OneofWrappers = []any{
+	file_state_proto_msgTypes[52].OneofWrappers = []any{}
+	file_state_proto_msgTypes[59].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -11323,7 +11465,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   72,
+			NumMessages:   73,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

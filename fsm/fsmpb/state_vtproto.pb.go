@@ -2421,6 +2421,27 @@ func (m *Call) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Returned {
+		i--
+		if m.Returned {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0x88
+	}
+	if len(m.SentTo) > 0 {
+		i -= len(m.SentTo)
+		copy(dAtA[i:], m.SentTo)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.SentTo)))
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0x82
+	}
 	if m.BeganOffsetMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.BeganOffsetMs)<<1)^uint64((m.BeganOffsetMs>>63))))
 		i--
@@ -3430,6 +3451,18 @@ func (m *Tombstone) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Departure != nil {
+		size, err := m.Departure.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xf2
+	}
 	if m.AttachedUntilMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AttachedUntilMs))
 		i--
@@ -3533,6 +3566,112 @@ func (m *Tombstone) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Call))
 		i--
 		dAtA[i] = 0x8
+	}
+	return len(dAtA) - i, nil
+}
+
+func (m *Departure) MarshalVT() (dAtA []byte, err error) {
+	if m == nil {
+		return nil, nil
+	}
+	size := m.SizeVT()
+	dAtA = make([]byte, size)
+	n, err := m.MarshalToSizedBufferVT(dAtA[:size])
+	if err != nil {
+		return nil, err
+	}
+	return dAtA[:n], nil
+}
+
+func (m *Departure) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *Departure) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
+	i := len(dAtA)
+	_ = i
+	var l int
+	_ = l
+	if m.unknownFields != nil {
+		i -= len(m.unknownFields)
+		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.OutlastsTombstone {
+		i--
+		if m.OutlastsTombstone {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
+	}
+	if len(m.WithheldParties) > 0 {
+		for iNdEx := len(m.WithheldParties) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.WithheldParties[iNdEx])
+			copy(dAtA[i:], m.WithheldParties[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.WithheldParties[iNdEx])))
+			i--
+			dAtA[i] = 0x3a
+		}
+	}
+	if m.Data != nil {
+		size, err := m.Data.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x32
+	}
+	if len(m.Called) > 0 {
+		i -= len(m.Called)
+		copy(dAtA[i:], m.Called)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Called)))
+		i--
+		dAtA[i] = 0x2a
+	}
+	if len(m.Callers) > 0 {
+		for iNdEx := len(m.Callers) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.Callers[iNdEx])
+			copy(dAtA[i:], m.Callers[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Callers[iNdEx])))
+			i--
+			dAtA[i] = 0x22
+		}
+	}
+	if len(m.Linkages) > 0 {
+		for iNdEx := len(m.Linkages) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.Linkages[iNdEx])
+			copy(dAtA[i:], m.Linkages[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Linkages[iNdEx])))
+			i--
+			dAtA[i] = 0x1a
+		}
+	}
+	if len(m.Names) > 0 {
+		for iNdEx := len(m.Names) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Names[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x12
+		}
+	}
+	if len(m.Destination) > 0 {
+		i -= len(m.Destination)
+		copy(dAtA[i:], m.Destination)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Destination)))
+		i--
+		dAtA[i] = 0xa
 	}
 	return len(dAtA) - i, nil
 }
@@ -10279,6 +10418,13 @@ func (m *Call) SizeVT() (n int) {
 	if m.BeganOffsetMs != 0 {
 		n += 2 + protohelpers.SizeOfZigzag(uint64(m.BeganOffsetMs))
 	}
+	l = len(m.SentTo)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Returned {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -10629,6 +10775,59 @@ func (m *Tombstone) SizeVT() (n int) {
 	}
 	if m.AttachedUntilMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.AttachedUntilMs))
+	}
+	if m.Departure != nil {
+		l = m.Departure.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	n += len(m.unknownFields)
+	return n
+}
+
+func (m *Departure) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	l = len(m.Destination)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.Names) > 0 {
+		for _, e := range m.Names {
+			l = e.SizeVT()
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.Linkages) > 0 {
+		for _, s := range m.Linkages {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.Callers) > 0 {
+		for _, s := range m.Callers {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	l = len(m.Called)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Data != nil {
+		l = m.Data.SizeVT()
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.WithheldParties) > 0 {
+		for _, s := range m.WithheldParties {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if m.OutlastsTombstone {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n

@@ -7,16 +7,13 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// A CSTA switch sends no event of a call that waits at an unmonitored queue, not even its end. Such a call
-// stays live without a watched party, so that it keeps its ID, data and record when it reaches an agent.
+// A CSTA switch sends no event of a call that waits at an unmonitored queue, not even its end. If the queue
+// is known as one, the call stays live without a watched party, so that it keeps its ID, data and record when
+// it reaches an agent. departure.go handles other destinations.
 
-const (
-	// queueTombstones is the longest wait at an unmonitored queue, in tombstone times. It is also the delay
-	// with which the record of a call ends that never returns.
-	queueTombstones = 15
-	// maxExtension is the length of the longest unknown number that is taken for one of the switch's own.
-	maxExtension = 7
-)
+// queueTombstones is the longest wait at an unmonitored queue, in tombstone times. It is also the delay
+// with which the record of a call ends that never returns.
+const queueTombstones = 15
 
 // entersQueue reports whether an event that has been applied leaves its call at an unmonitored queue.
 func (d *draft) entersQueue(e *fsmpb.CallEvent) bool {
@@ -28,7 +25,7 @@ func (d *draft) entersQueue(e *fsmpb.CallEvent) bool {
 	}
 	switch e.Type {
 	case fsmpb.EventType_DIVERTED:
-		return d.isQueue(e.NewDestination) || d.isExtension(e.NewDestination) && e.Cause != "distributed"
+		return d.isQueue(e.NewDestination) || d.Level < state.LevelDepartures && d.legacyMayBeQueue(e)
 	case fsmpb.EventType_TRANSFERRED:
 		isQueued := func(x *fsmpb.Connection) bool { return x.State == fsmpb.ConnectionState_QUEUED_STATE }
 		return d.isQueue(e.Other) || slices.ContainsFunc(d.c.Connections, isQueued)
@@ -50,17 +47,11 @@ func (d *draft) isQueue(p *fsmpb.Party) bool {
 	return wasCalled || state.IsParty(d.c.LastRedirection, p.Id)
 }
 
-// isExtension reports whether a party has a short number, and is neither provisioned nor monitored.
-func (d *draft) isExtension(p *fsmpb.Party) bool {
-	dev, _ := d.DeviceByID(d.Switch, p.GetId())
-	isShort := state.IsDevice(p) && len(p.Id) <= maxExtension && !isE164(p.Id)
-	return isShort && !dev.GetProvisioned() && !d.IsMonitored(p.Id)
-}
+// queueWaitMS is the longest wait at an unmonitored queue.
+func (t *Calls) queueWaitMS() int64 { return min(queueTombstones*t.Settings.TombstoneMs, returnMS) }
 
 // awaitReturn sets the deadline of a call at an unmonitored queue.
-func (t *Calls) awaitReturn(id uint64) {
-	t.ExpireIn(id, min(queueTombstones*t.Settings.TombstoneMs, returnMS))
-}
+func (t *Calls) awaitReturn(id uint64) { t.ExpireIn(id, t.queueWaitMS()) }
 
 // cancelReturn ends that wait within the tombstone time, because another call has taken the switch's ID.
 func (t *Calls) cancelReturn(id uint64) {
@@ -91,8 +82,10 @@ func (t *Calls) IsAway(c *fsmpb.Call) bool {
 	return t.TimeMS-c.Gone[len(c.Gone)-1].SinceMs > t.Settings.TombstoneMs && !t.HasWatchedParty(c)
 }
 
-// EndAway ends a call that is away, because the switch has given its ID to another.
+// EndAway ends a call without a watched party, because the switch has given its ID to another.
 func (src *Source) EndAway(c *fsmpb.Call, name string) {
-	src.edit(c).end(CauseTerminated)
+	d := src.edit(c)
+	d.c.SentTo = "" // it cannot return
+	d.end(CauseTerminated)
 	src.ForgetCallID(name)
 }

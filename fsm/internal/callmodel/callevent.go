@@ -191,6 +191,7 @@ func (d *draft) transition(e *fsmpb.CallEvent, dev string, to fsmpb.ConnectionSt
 	if x := state.ConnOf(d.c, dev); !legalTransition(x.GetState(), to) && !x.GetOffered() {
 		d.Counters.Illegal++
 	}
+	d.continueDeparted(e, dev)
 	d.joinCaller(e, dev)
 	if CanStartCall(e.Type) || e.Type == fsmpb.EventType_ESTABLISHED {
 		if d.Level >= state.LevelMembers {
@@ -218,6 +219,7 @@ func (d *draft) transition(e *fsmpb.CallEvent, dev string, to fsmpb.ConnectionSt
 	if reportsOwnExit(e, dev) {
 		d.c.Gone = d.confirmExit(d.c.Gone, dev)
 	}
+	d.noteDestination(e)
 	switch {
 	case to == fsmpb.ConnectionState_NULL && d.entersQueue(e):
 		d.put()
@@ -236,8 +238,10 @@ func (d *draft) transition(e *fsmpb.CallEvent, dev string, to fsmpb.ConnectionSt
 
 // emitForwarded emits the Diverted of a device that never alerted.
 func (d *draft) emitForwarded(e *fsmpb.CallEvent, dev string) {
+	d.continueDeparted(e, dev)
 	d.absorb(e)
 	d.addRedirection(dev)
+	d.noteDestination(e)
 	d.emitUnchanged(e, dev, append(d.c.Connections[:len(d.c.Connections):len(d.c.Connections)], &fsmpb.Connection{Device: dev}))
 }
 

@@ -160,6 +160,9 @@ func (src *Source) matchEnded(b *fsmpb.Tombstone, e *fsmpb.CallEvent) callMatch 
 	if outdatedID && !(justLeft && src.matchesEndedCall(b, e, dev)) {
 		return src.matchUnknown(e) // since the link was claimed, the ID may mean another call
 	}
+	if src.picksUpDeparted(b, e, dev) {
+		return callMatch{class: InProgress, event: e, device: dev}
+	}
 	another := src.calledByAnother(b, e, dev) || state.ConnIn(b.Gone, e.Via).GetEndHeard() || src.originatesAnother(b, e, dev)
 	tooLateForCopy := !justLeft && (gone == nil || Originates(e.Type))
 	if !CanStartCall(e.Type) || !state.ValidName(dev) || !another && !tooLateForCopy {

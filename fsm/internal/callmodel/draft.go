@@ -22,6 +22,7 @@ type draft struct {
 	continues bool                // the call ends although unmonitored parties are still in it
 	hides     bool                // a followed call ends for CSTA and Cisco clients only
 	sentOn    bool                // it ends after a transfer or a diversion
+	departure *fsmpb.Departure    // it ends at an unmonitored device, from which it may return
 }
 
 // edit returns a draft of a live call.
@@ -171,6 +172,9 @@ func (d *draft) set(device, written string, to fsmpb.ConnectionState) {
 		d.c.Connections[i] = next
 	default:
 		d.c.Connections = append(is[:len(is):len(is)], next)
+		if d.c.SentTo != "" && d.Watched(d.c.Switch, device) {
+			d.c.SentTo = ""
+		}
 		gone := d.c.Gone
 		d.c.Gone = slices.DeleteFunc(slices.Clone(gone), func(x *fsmpb.Connection) bool { return x.Device == device })
 		d.c.Followers = d.Followers(d.c, []string{device})
@@ -280,6 +284,9 @@ func (d *draft) end(cause string) {
 	}
 	d.hides = d.c.Followed && !d.lingered
 	d.continues, d.sentOn = len(d.c.Connections) > 0, wasSentOn(d.c)
+	if !d.lingered {
+		d.departure = departureOf(d.c)
+	}
 	for len(d.c.Connections) > 0 {
 		d.clear(d.c.Connections[0].Device, cause)
 	}

@@ -401,6 +401,7 @@ func (j *merger) store() (deferred bool) {
 	for _, c := range retired {
 		j.calls.table.Delete(c.Id) // frees its IDs for the result
 	}
+	j.d.noteDestination(j.e)
 	j.d.put()
 	j.d.emitCall(ch)
 	for _, c := range retired {

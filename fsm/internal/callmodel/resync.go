@@ -180,6 +180,9 @@ func (r *resync) addFound(s *snapshotCall) {
 	d.unseen = true
 	d.c.Epoch = 0 // until all its parties are verified
 	d.c.LinkedTo = cmp.Or(s.continues, r.endedWith(s.Linkage), lingered)
+	if b := r.departedWith(s.Linkage); b != nil {
+		d.inherit(b)
+	}
 	r.Counters.FoundCalls++
 	s.call = d.c
 	r.reconcile(d, s)

@@ -16,6 +16,7 @@ func (d *draft) retire(into uint64) {
 	b := &fsmpb.Tombstone{
 		Call: d.c.Id, Switch: d.c.Switch, Names: d.c.Names, Into: into,
 		DueMs: d.TimeMS + d.Settings.TombstoneMs, Gone: d.c.Gone, Epoch: d.Epoch, Linkage: d.c.Linkage, Lingered: d.lingered,
+		Departure: d.departure,
 	}
 	if d.Level >= state.LevelMembers {
 		b.Calling = d.c.Calling.GetId()
@@ -50,7 +51,7 @@ func (t *Calls) ExpireIn(id uint64, ms int64) {
 // Expire handles a TOMBSTONE deadline: it drops the tombstone, or ends a call that has no watched
 // party or only failed ones.
 func (t *Calls) Expire(id uint64) {
-	t.DropTombstone(id)
+	t.expireTombstone(id)
 	switch c, ok := t.Calls.Get(id); {
 	case !ok:
 	case !t.HasWatchedParty(c):

@@ -35,13 +35,15 @@ func (r record) plainID(qualified string) string {
 	return id
 }
 
-// noteEarlierRecord links a call, which may be nil, to its record from before its server was lost. That
-// record has ended, so it cannot end into this one as a suspended record does.
+// noteEarlierRecord links a call, which may be nil, to its record from before it left for an unmonitored
+// device, or before its server was lost. That record has ended, so it cannot end into this one as a
+// suspended record does.
 func (r record) noteEarlierRecord(c *fsmpb.Call) {
-	if r.Sequence > 0 || r.s.ServerOf(c) == "" {
-		return
-	}
-	if r.s.Tombstones.At(c.LinkedTo).GetLingered() && r.s.CallRecords.At(c.LinkedTo) == nil {
+	switch {
+	case c == nil || r.Sequence > 0 || r.s.CallRecords.At(c.LinkedTo) != nil:
+	case c.Returned:
+		r.Continues = c.LinkedTo
+	case r.s.ServerOf(c) != "" && r.s.Tombstones.At(c.LinkedTo).GetLingered():
 		r.Continues, r.Gap = c.LinkedTo, true
 	}
 }

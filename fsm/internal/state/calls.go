@@ -20,6 +20,8 @@ func (s *Data) callChanged(old, c *fsmpb.Call) {
 
 func (s *Data) tombstoneChanged(old, b *fsmpb.Tombstone) {
 	s.indexCallIDs(nameOfRetired, cmp.Or(b, old).Call, old.GetNames(), b.GetNames())
+	eachDepartureTerm(old, s.departures.remove)
+	eachDepartureTerm(b, s.departures.add)
 }
 
 // Several calls may have had one switch's call ID. It leads to the newest live one, or else to the

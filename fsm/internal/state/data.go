@@ -103,6 +103,7 @@ type Data struct {
 	provisioned     int                    // number of provisioned DNs
 	LastProbe       uint64                 // the newest Session.Asked
 	traits          postings               // trait → live calls
+	departures      postings               // see Departed
 
 	// Only Apply reads these. They are nil in a view, which goroutines share.
 	recent         *recentDevices
@@ -192,10 +193,10 @@ type index interface {
 }
 
 // indexes lists all indexes.
-func (s *Data) indexes() [29]index {
+func (s *Data) indexes() [30]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.deviceMonitors, &s.callFollowers, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
 		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.streams, &s.unreached, &s.waitingOn, &s.expiredOrder,
-		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits}
+		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits, &s.departures}
 }
 
 // Plan returns the configuration plan, if there is one.

@@ -326,6 +326,10 @@ const (
 
 	// LevelUnseenStarts: a call's changes say whether its earlier events may be missing, and so does its record.
 	LevelUnseenStarts = 15
+
+	// LevelDepartures: only a known queue keeps a call live. One that returns from another unmonitored
+	// device is a new call, which continues the old one and has its data.
+	LevelDepartures = 15
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

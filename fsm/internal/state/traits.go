@@ -12,6 +12,7 @@ const (
 	AsCaller byte = iota + 1
 	AsTransferrer
 	asLinkage
+	asDepartedName
 )
 
 // PartyTrait is the trait of the calls that have a party in a role.

@@ -12,7 +12,7 @@ import (
 const (
 	offered  = "A: Delivered x/A calling=+1 called=7000 last=7000 local=alerting data=account\n"
 	answered = offered + "A: Established x/A calling=+1 called=7000 local=connected\n"
-	diverted = offered + "A: Diverted x/A to=7001 local=null"
+	diverted = offered + "A: Diverted x/A to=7000 local=null"
 	returned = "B: Delivered x/B calling=+1 called=7000 local=alerting"
 )
 
@@ -100,7 +100,7 @@ func TestReusedIDTakesNothingFromACallAtAnUnmonitoredQueue(t *testing.T) {
 
 func TestRecordOfACallThatNeverReturnsEndsWhenItLeft(t *testing.T) {
 	for destination, waitMS := range map[string]int64{
-		"7001": 15 * state.Minute, "+2": state.Minute, "01715550123": state.Minute, "7001 cause=distributed": state.Minute,
+		"7000": 15 * state.Minute, "7001": state.Minute, "+2": state.Minute, "01715550123": state.Minute, "7001 cause=distributed": state.Minute,
 	} {
 		r := newRig(t, state.MaxLevel, offered+"A: Diverted x/A local=null to="+destination)
 		leftMS := r.record(1).ChangedMs
@@ -108,6 +108,15 @@ func TestRecordOfACallThatNeverReturnsEndsWhenItLeft(t *testing.T) {
 		if record := r.record(1); !record.Ended || record.ChangedMs != leftMS || record.Outcome != fsmpb.CallRecord_TRANSFERRED {
 			t.Errorf("diverted to %s at %d, the record is %v", destination, leftMS, record)
 		}
+	}
+}
+
+func TestUnknownExtensionCountsAsAQueueBelowLevelDepartures(t *testing.T) {
+	for destination, waitMS := range map[string]int64{
+		"7001": 15 * state.Minute, "+2": state.Minute, "01715550123": state.Minute, "7001 cause=distributed": state.Minute,
+	} {
+		r := newRig(t, state.LevelDepartures-1, offered+"A: Diverted x/A local=null to="+destination)
+		r.Pass(waitMS - 1).WantCalls("1 +1=connected").Pass(1).WantCalls("")
 	}
 }
 

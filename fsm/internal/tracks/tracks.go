@@ -114,7 +114,7 @@ func (t *Tracks) isOrdinary(src *callmodel.Source, f *fsmpb.Fact) bool {
 		return src.IsCurrentID(c, id)
 	}
 	d, ok := t.DeviceByID(src.Switch, e.Via)
-	if !ok || !t.Verified(d) || t.calls.IsAway(c) {
+	if !ok || !t.Verified(d) || t.calls.IsAway(c) || src.IsRedial(c, e) {
 		return false
 	}
 	return src.CallIDCurrent(call, id) || c == nil && t.startsCall(src, d, e)
