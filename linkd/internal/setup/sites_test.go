@@ -58,13 +58,16 @@ func TestLaterNodesInheritNeitherSiteNorRole(t *testing.T) {
 
 func TestEdgeWithoutASiteTakesThatOfTheExistingNode(t *testing.T) {
 	h := newHost(t)
-	h.must(Options{Hosts: "east=127.0.0.1,west=127.0.0.1,north=127.0.0.1", Seed: Seed{Asterisk: "127.0.0.1"}})
-	h.must(Options{From: "holdline/n1/linkd.hcl", Edges: "127.0.0.7,west=127.0.0.8", Dir: "a"})
-	h.wantNodes("east edge, west edge", "a/edge-127.0.0.7", "a/edge-127.0.0.8")
-	contains(t, h.out.String(), "Assuming that edge-127.0.0.7 is at site east, like n1")
-	h.lacks("Assuming that edge-127.0.0.8")
-	h.must(Options{From: "holdline/n1/linkd.hcl", Edges: "127.0.0.9", Site: "north", Dir: "b"})
-	h.wantNodes("north edge", "b/edge-127.0.0.9")
+	h.root, h.systemd = true, true
+	h.must(Options{Site: "east", Seed: lanAsterisk})
+	h.must(Options{From: "etc/linkd.hcl", Hosts: threeSites, Dir: "grown"})
+	h.write("etc/linkd.hcl", h.files()["grown/n1/linkd.hcl"])
+	h.must(Options{From: "etc/linkd.hcl", Edges: "192.0.2.7,west=192.0.2.8", Dir: "a"})
+	h.wantNodes("east edge, west edge", "a/edge-192.0.2.7", "a/edge-192.0.2.8")
+	contains(t, h.out.String(), "Assuming that edge-192.0.2.7 is at site east, like n1")
+	h.lacks("Assuming that edge-192.0.2.8")
+	h.must(Options{From: "etc/linkd.hcl", Edges: "192.0.2.9", Site: "north", Dir: "b"})
+	h.wantNodes("north edge", "b/edge-192.0.2.9")
 }
 
 func TestInterviewOffersAWitnessForTwoSites(t *testing.T) {
