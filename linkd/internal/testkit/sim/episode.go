@@ -38,7 +38,7 @@ func (w *world) episode(e Episode) {
 	if f := e[0]; f.Kind == Cut {
 		quorum = target(f.Node).servable(f.Variant) && !e.has(StalledDisk)
 	}
-	quorum = quorum && !w.losesForwarder(e, target)
+	quorum = quorum && !w.leavesNoService(e, target)
 	promised := w.promisesToSurvive(e, target)
 	want := &expectation{episode: e, began: time.Now(), quorum: quorum, promised: promised}
 	for _, f := range e {

@@ -109,7 +109,7 @@ var kinds = map[Kind]kind{
 	Transfer:    {inject: transfer, gap: planned, harmless: true},
 	LinkDrop:    {inject: dropLink, gap: detected, harmless: true, apart: true},
 	LinkMute:    {inject: muteLink, gap: 3 * time.Second, harmless: true, apart: true},
-	LinkRefuses: {inject: refuseWork, gap: refusalGap, harmless: true, apart: true},
+	LinkRefuses: {inject: refuseWork, gap: refusalGap, harmless: true, impairs: true, apart: true},
 	LinkReset:   {inject: resetLinks, gap: detected, apart: true},
 	Reconnect:   {inject: reconnect, gap: planned, harmless: true},
 

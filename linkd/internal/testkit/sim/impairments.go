@@ -19,6 +19,8 @@ const (
 	// failoverSyncs bounds the syncs of a slow follower from the loss of the leader to a returning client's
 	// first event: two elections, a transfer, the claim and the client's session.
 	failoverSyncs = 30
+	// noticedImpairment is how long status may still count on a line or a link that has stopped working.
+	noticedImpairment = refusalGap
 	// settledImpairment is how long the cluster may take to adapt to an impairment. Status must then promise
 	// to survive every loss that leaves a quorum and a working link.
 	settledImpairment = 15 * time.Second
@@ -58,23 +60,32 @@ func (e Episode) slowestFollower() (sync time.Duration) {
 	return sync
 }
 
-// losesForwarder reports whether the episode leaves two nodes without the witness that connects them.
-func (w *world) losesForwarder(e Episode, target func(node int) *machine) bool {
-	return e.impaired() && e[0].Kind == CutLine && target(e[1].Node) == w.witness()
+// leavesNoService reports whether an impaired episode loses the only forwarding node or the only working link.
+func (w *world) leavesNoService(e Episode, target func(node int) *machine) bool {
+	if !e.impaired() {
+		return false
+	}
+	lost := target(e[1].Node)
+	switch e[0].Kind {
+	case CutLine:
+		return lost == w.witness()
+	case LinkRefuses:
+		workingLink := 1 - e[0].Variant%2
+		return e.has(SiteReset, SiteSilent) && lost == w.machines[workingLink]
+	}
+	return false
 }
 
-// askBeforeLoss records what status says about the loss of an impaired episode. A status that promises too
-// little would make the episode pass, so that fails too.
+// askBeforeLoss records what status says about the loss of an impaired episode. Once the cluster has had
+// time to notice the impairment, status must promise neither too much nor too little.
 func (w *world) askBeforeLoss(want *expectation, lost *machine) {
 	impairment, f := want.episode[0], want.episode[1]
 	want.promised, want.warned = w.promises(w.losses(f, lost, lost))
-	adapted := time.Duration(f.At-impairment.At)*time.Millisecond >= settledImpairment
-	if adapted && want.quorum && w.o.hot() && !want.promised && w.keepsWorkingLink(impairment, f, lost) {
+	age := time.Duration(f.At-impairment.At) * time.Millisecond
+	switch {
+	case want.promised && !want.quorum && age >= noticedImpairment:
+		w.fail("status promises to survive %s on %s, which leaves no quorum or no working link", f.Kind, lost.id)
+	case !want.promised && want.quorum && age >= settledImpairment && w.o.hot():
 		w.fail("status does not promise to survive %s on %s, although a quorum and a link would work", f.Kind, lost.id)
 	}
-}
-
-// keepsWorkingLink reports whether a link that the impairment spares outlives the loss.
-func (w *world) keepsWorkingLink(impairment, f Fault, lost *machine) bool {
-	return true
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-var impairments = []Kind{SlowFollower, CutLine}
+var impairments = []Kind{SlowFollower, SlowFollower, CutLine, LinkRefuses}
 
 // drawImpaired returns a run on three sites in which each episode loses a node or site during an impairment.
 func drawImpaired(t *testing.T, seed uint64, p Protocol, episodes int) Options {
