@@ -140,6 +140,7 @@ func (t *Devices) SetService(d *fsmpb.Device, in bool) {
 func (t *Devices) Reap(d *fsmpb.Device) {
 	if !d.Provisioned && d.Monitors == 0 && !t.Reported(d) && len(d.Calls) == 0 {
 		t.Delete(d)
+		t.notify.Journals.DeviceRemoved(d)
 	}
 }
 

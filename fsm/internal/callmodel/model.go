@@ -69,6 +69,10 @@ type Observers struct {
 		// StuckCallCleared reports a call that ended because the switch no longer had it.
 		StuckCallCleared(sw string)
 	}
+	Journals interface {
+		// DeviceRemoved reports that a device was removed from a switch that remains.
+		DeviceRemoved(*fsmpb.Device)
+	}
 }
 
 // Comparison is the result of comparing a device's calls with a snapshot.

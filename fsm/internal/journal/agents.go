@@ -56,6 +56,19 @@ func (t *Journals) publishAgents(sw, device string) {
 		return
 	}
 	t.devices.Edit(d, func(d *fsmpb.Device) { d.JournalAgents = now })
+	t.appendAgentChanges(sw, device, was, now)
+}
+
+// DeviceRemoved implements callmodel.Observers. The switch reports nothing more of the device, so its
+// agents are logged off.
+func (t *Journals) DeviceRemoved(d *fsmpb.Device) {
+	if t.Level >= state.LevelRemovedAgents && t.HasJournal(d.Switch) {
+		t.appendAgentChanges(d.Switch, d.Id, d.JournalAgents, nil)
+	}
+}
+
+// appendAgentChanges appends an event for each of a device's agents that has left or changed.
+func (t *Journals) appendAgentChanges(sw, device string, was, now []*fsmpb.Agent) {
 	before := &fsmpb.Before{Kind: &fsmpb.Before_Agents{Agents: &fsmpb.DeviceAgents{Device: device, Agents: was}}}
 	publish := func(a *fsmpb.Agent) {
 		t.append(sw, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: device, Agent: a}, before)

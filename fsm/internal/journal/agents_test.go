@@ -70,6 +70,33 @@ func TestAgentFollowsItsCallsServiceAndQueues(t *testing.T) {
 	}
 }
 
+func TestRemovedDeviceLogsItsAgentsOff(t *testing.T) {
+	for _, c := range []struct {
+		level uint32
+		want  []string
+	}{{14, nil}, {15, []string{"A ada Q logged on: false", "A ada R logged on: false"}}} {
+		r := subscribed(t)
+		r.Raise(c.level)
+		r.Agent("AgentReady", "ada", "Q")
+		r.Agent("AgentReady", "ada", "R")
+		r.Change("A", func(d *fsmpb.Device) { d.Monitors = 0 })
+		j, _ := r.M.View().Journal("pbx")
+		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_DeleteDevices{DeleteDevices: &fsmpb.DeleteDevices{Switch: "pbx", Devices: []string{"A"}}}})
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "A"}}})
+		if d, ok := r.M.View().Device("pbx", "A"); ok {
+			t.Fatalf("level %d: the device remains: %v", c.level, d)
+		}
+		var got []string
+		for x := range r.M.View().JournalAfter("pbx", j.Events.Last) {
+			e := fsm.EventOf(x)
+			got = append(got, fmt.Sprintf("%s %s %s logged on: %t", e.Device, e.Agent.GetAgentId(), e.Agent.GetGroup(), e.Agent.GetLoggedOn()))
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("level %d: events %q, want %q", c.level, got, c.want)
+		}
+	}
+}
+
 func TestUpgradeTakesTheAgentsAsTheyAre(t *testing.T) {
 	r := fsmtest.NewRig(t, "A", "B")
 	r.Raise(12)

@@ -86,7 +86,7 @@ func NewLayers(store *state.Store) *Layers {
 			Sessions: t.Sessions, Sites: t.Sites, Islands: t.Islands, Operators: t.Operators,
 		})
 
-	*notify = callmodel.Observers{Streams: t.Relay, Monitors: t.Monitors, Intents: t.Intents, Routes: t.Routes, Alarms: t.Alarms}
+	*notify = callmodel.Observers{Streams: t.Relay, Monitors: t.Monitors, Intents: t.Intents, Routes: t.Routes, Alarms: t.Alarms, Journals: t.Journals}
 	return t
 }
 

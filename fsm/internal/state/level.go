@@ -163,6 +163,9 @@ const (
 	// LevelJournalAgents: applications' agents follow their devices' calls and service, and have queues and a time.
 	LevelJournalAgents = 13
 
+	// LevelRemovedAgents: the journal logs off the agents of a device that is removed.
+	LevelRemovedAgents = 15
+
 	// LevelRetention: call records can be deleted by age, and erased.
 	LevelRetention = 13
 
