@@ -71,6 +71,7 @@ const (
 	pauseDiffers
 	recordsShort
 	archiveBehind
+	archiveMissing
 	tokenRejected
 )
 
@@ -134,6 +135,7 @@ var kinds = [...]struct{ name, cause string }{
 	AssumptionBroken:     {"assumption_broken", "timingProblem"},
 	recordsShort:         {"records_short", "resourceAtOrNearingCapacity"},
 	archiveBehind:        {"archive_behind", "delayedInformation"},
+	archiveMissing:       {"archive_missing", "informationMissing"},
 	Overloaded:           {"overloaded", "congestion"},
 	SettingsDiffer:       {"settings_differ", "configurationOrCustomizationError"},
 }

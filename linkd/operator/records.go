@@ -2,10 +2,14 @@ package operator
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 const (
@@ -40,6 +44,64 @@ func (j *judgement) records(v *fsm.State, nowMS int64) {
 				"the archive of client %s is behind on switch %s: %s", w.Archive.Client, w.Switch, risk))
 		}
 	}
+	j.missingArchives(v, limit, nowMS)
+}
+
+// missingArchives reports the archives that have never stored a page, and the recorded switches that no
+// archive reads. A cluster without an archive's client has neither.
+func (j *judgement) missingArchives(v *fsm.State, limit uint32, nowMS int64) {
+	archivers := archiversOf(v)
+	if len(archivers) == 0 {
+		return
+	}
+	hasWorked, isRead := make(map[string]bool), make(map[string]bool)
+	for w := range v.Archives() {
+		hasWorked[w.Archive.Client], isRead[w.Switch] = true, true
+	}
+	for sw := range v.Switches() {
+		journal, recorded := v.Journal(sw.Name)
+		if !recorded {
+			continue
+		}
+		excluded := func(c *fsm.Client) bool { return clients.Client{Setup: c}.MayUse(sw.Name) != nil }
+		permitted := slices.DeleteFunc(slices.Clone(archivers), excluded)
+		if len(permitted) == 0 {
+			j.say("", archiveMissing.Finding(OK, sw.Name, "to archive it, add it to the switches of an archive's client",
+				"no archive reads switch %s", sw.Name))
+		}
+		for _, c := range permitted {
+			if hasWorked[c.Name] && isRead[sw.Name] {
+				continue
+			}
+			unread := &fsmpb.Webhook{Switch: sw.Name, Archive: &fsmpb.ArchiveProgress{EndedEpoch: journal.EndedEpoch}}
+			j.say("", neverArchived(c.Name, sw.Name, hasWorked[c.Name], archiveRisk(v, unread, limit, nowMS)))
+		}
+	}
+}
+
+// archiversOf returns the clients that have the right archive.
+func archiversOf(v *fsm.State) (archivers []*fsm.Client) {
+	for c := range v.Clients() {
+		if slices.Contains(c.May, string(clients.MayArchive)) {
+			archivers = append(archivers, c)
+		}
+	}
+	return archivers
+}
+
+// neverArchived is the finding for a switch that a client's archive has never read. It is only a notice
+// while no record is at risk.
+func neverArchived(client, sw string, readsOthers bool, risk string) *apipb.Finding {
+	text := fmt.Sprintf("the archive of client %s has never stored records of switch %s", client, sw)
+	todo := "start linkctl archive, and check its log and its database; if the archive is retired, remove its client"
+	if readsOthers {
+		text = fmt.Sprintf("no archive reads switch %s, although client %s may", sw, client)
+		todo = "add the switch's app_listeners to the archive's URLs, or limit the client's switches"
+	}
+	if risk == "" {
+		return archiveMissing.Finding(OK, client+"@"+sw, todo, "%s", text)
+	}
+	return archiveMissing.Finding(Degraded, client+"@"+sw, todo, "%s: %s", text, risk)
 }
 
 // archiveRisk describes the danger to an archive's unread records, or returns "" if there is none.

@@ -106,6 +106,45 @@ func TestStatusWarnsBeforeRecordsExpire(t *testing.T) {
 	})
 }
 
+func TestStatusNamesWhatNoArchiveReads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := recordingPBX(t, &fsmpb.Settings{CallRecords: 10})
+		want := func(findings ...string) {
+			t.Helper()
+			j := &judgement{new(apipb.StatusResponse)}
+			j.missingArchives(p.View(), 10, p.View().TimeMS())
+			if !slices.EqualFunc(j.Findings, findings, func(f *apipb.Finding, want string) bool { return strings.HasPrefix(f.Health+": "+f.Text, want) }) {
+				t.Errorf("findings %v, want %q", j.Findings, findings)
+			}
+		}
+		putClient := func(name string, switches ...string) {
+			c := &fsm.Client{Name: name, Tokens: []string{name}, May: []string{"archive"}, Switches: switches}
+			p.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: c}}})
+		}
+		acknowledge := func(client, sw string) {
+			p.Must(&fsmpb.Command{Kind: &fsmpb.Command_ArchiveProgress{ArchiveProgress: &fsmpb.ArchiveProgress{Client: client, Switch: sw, Backlog: 20}}})
+		}
+		want()
+		putClient("db")
+		want("ok: the archive of client db has never stored records of switch pbx")
+		missCalls(p, 11)
+		want("degraded: the archive of client db has never stored records of switch pbx: unread call records have expired")
+		acknowledge("db", instant.Switch)
+		want()
+
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "west", Protocol: "csta"}}}})
+		want()
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: "west"}}}}})
+		want("ok: no archive reads switch west, although client db may")
+		putClient("db", instant.Switch)
+		want("ok: no archive reads switch west")
+		putClient("second")
+		want("degraded: the archive of client second has never stored records of switch pbx", "ok: the archive of client second")
+		acknowledge("second", "west")
+		want()
+	})
+}
+
 func TestBackdatedCallWaitsFromWhenItWasStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := recordingPBX(t, new(fsmpb.Settings))
