@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 
@@ -20,6 +21,26 @@ func (f *fake) EraseCalls(_ context.Context, q *connect.Request[apipb.EraseCalls
 
 func TestEraseFailsWhileTheNumberHasACall(t *testing.T) {
 	run(t, []string{serve(t, newFake())}, "calls", "erase", "5550100").want(t, exitFailed, "have not ended (4711)")
+}
+
+// pagedHistory has two pages of one call each, and fails at the third.
+type pagedHistory struct{ *fake }
+
+func (pagedHistory) CallHistory(_ context.Context, q *connect.Request[apipb.CallHistoryRequest]) (*connect.Response[apipb.CallHistoryResponse], error) {
+	page := len(q.Msg.Before) + 1
+	if page == 3 {
+		return nil, connect.NewError(connect.CodeInternal, errors.New("no more pages"))
+	}
+	return connect.NewResponse(&apipb.CallHistoryResponse{Cursor: "new", Older: q.Msg.Before + "x", Calls: []*apipb.EndedCall{{Id: uint64(page)}}}), nil
+}
+
+func TestHistoryCSVIsWrittenPageByPage(t *testing.T) {
+	r := run(t, []string{serve(t, pagedHistory{newFake()})}, "calls", "history", "--csv")
+	r.want(t, exitFailed, "the CSV is incomplete, so continue with --before xx")
+	lines := strings.Fields(r.out)
+	if len(lines) != 3 || !strings.HasPrefix(lines[1], "1,") || !strings.HasPrefix(lines[2], "2,") {
+		t.Errorf("got %q", lines)
+	}
 }
 
 func TestHistoryAsCSV(t *testing.T) {

@@ -68,42 +68,51 @@ func history(ctx context.Context, c *cmd) (err error) {
 	return err
 }
 
-// writeHistoryCSV writes the calls with times in UTC. The cursor of any that were left out goes to standard error.
-func (c *cmd) writeHistoryCSV(ctx context.Context, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse) error {
-	for r.Older != "" && !c.IsSet("limit") {
-		q.Before, q.Most = r.Older, 0
-		older, err := c.api.CallHistory(ctx, q)
+// writeHistoryCSV writes the first page and, without --limit, the older ones. It holds one page at a time.
+// The cursor of any calls that were left out goes to standard error.
+func (c *cmd) writeHistoryCSV(ctx context.Context, q *apipb.CallHistoryRequest, page *apipb.CallHistoryResponse) error {
+	c.warn(each(page.Coverage.GetGaps(), func(g *apipb.HistoryGap) string { return "linkctl: " + gapText(g) }))
+	rows := append([][]string{strings.Fields(historyColumns)}, each(page.Calls, historyRow)...)
+	for {
+		_, err := c.std.Out.Write(textfile.CSV(rows))
 		if err != nil {
 			return err
 		}
-		r.Calls, r.Older, r.More = append(r.Calls, older.Calls...), older.Older, older.More
+		if page.Older == "" || c.IsSet("limit") {
+			break
+		}
+		q.Before, q.Most = page.Older, 0
+		page, err = c.api.CallHistory(ctx, q)
+		if err != nil {
+			return fmt.Errorf("the CSV is incomplete, so continue with --before %s: %w", q.Before, err)
+		}
+		rows = each(page.Calls, historyRow)
 	}
-	rows := [][]string{{
-		"id", "switch", "began", "answered", "ended", "direction", "outcome", "calling", "calling_name", "called", "queue",
-		"answered_by", "agent", "hung_up_by", "cause", "wait_ms", "talk_ms", "hold_ms", "into", "gap", "switch_call_ids",
-	}}
+	switch {
+	case page.Older != "":
+		fmt.Fprintf(c.std.Err, "linkctl: older calls were left out: raise --limit, or continue with --before %s\n", page.Older)
+	case page.More:
+		fmt.Fprintf(c.std.Err, "linkctl: newer calls were left out: continue with --after %s\n", page.Cursor)
+	}
+	return nil
+}
+
+const historyColumns = "id switch began answered ended direction outcome calling calling_name called queue " +
+	"answered_by agent hung_up_by cause wait_ms talk_ms hold_ms into gap switch_call_ids"
+
+// historyRow returns a call's historyColumns, with times in UTC.
+func historyRow(e *apipb.EndedCall) []string {
 	utc := func(ms int64) string {
 		if ms == 0 {
 			return ""
 		}
 		return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z")
 	}
-	for _, e := range r.Calls {
-		rows = append(rows, []string{
-			number(e.Id), e.Switch, utc(e.BeganMs), utc(e.AnsweredMs), utc(e.EndedMs), e.Direction, e.Outcome, e.Calling, e.CallingName, e.Called, e.Queue,
-			e.AnsweredBy, e.Agent, e.HungUpBy, e.Cause, fmt.Sprint(e.WaitMs), fmt.Sprint(e.TalkMs), fmt.Sprint(e.HoldMs), unless0(e.Into), fmt.Sprint(e.Gap),
-			strings.Join(each(e.Names, (*apipb.CallName).GetCall), "|"),
-		})
+	return []string{
+		number(e.Id), e.Switch, utc(e.BeganMs), utc(e.AnsweredMs), utc(e.EndedMs), e.Direction, e.Outcome, e.Calling, e.CallingName, e.Called, e.Queue,
+		e.AnsweredBy, e.Agent, e.HungUpBy, e.Cause, fmt.Sprint(e.WaitMs), fmt.Sprint(e.TalkMs), fmt.Sprint(e.HoldMs), unless0(e.Into), fmt.Sprint(e.Gap),
+		strings.Join(each(e.Names, (*apipb.CallName).GetCall), "|"),
 	}
-	c.warn(each(r.Coverage.GetGaps(), func(g *apipb.HistoryGap) string { return "linkctl: " + gapText(g) }))
-	switch {
-	case r.Older != "":
-		fmt.Fprintf(c.std.Err, "linkctl: older calls were left out: raise --limit, or continue with --before %s\n", r.Older)
-	case r.More:
-		fmt.Fprintf(c.std.Err, "linkctl: newer calls were left out: continue with --after %s\n", r.Cursor)
-	}
-	_, err := c.std.Out.Write(textfile.CSV(rows))
-	return err
 }
 
 // historyOf shows calls in a table, or one with its events.
