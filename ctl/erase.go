@@ -16,7 +16,7 @@ func eraseCommand() *cli.Command {
 		ArgsUsage: "NUMBER",
 		Description: "Removes every ended call that has the number, with any dialling prefix, from the call history and from\n" +
 			"the JSON API of all nodes. It cannot be undone. Calls that have not ended stay (exit status 1). Copies in\n" +
-			"the Raft log and its snapshots age out later.\n\n" +
+			"the Raft log and its snapshots age out later. Backups and an archive's database keep theirs.\n\n" +
 			examples("linkctl calls erase --dry-run +49301234567", "linkctl calls erase +49301234567"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "switch", Usage: "only the calls of this switch"},

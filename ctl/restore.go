@@ -17,6 +17,7 @@ import (
 
 const (
 	undoneWarning = "Call erasures since the backup, and revocations that this cluster no longer lists, are undone: repeat them after the restore."
+	copiedWarning = "An archive copies the restored calls again, so repeat those erasures in its database too."
 	rebindWarning = "The backup is of another cluster secret, and the tokens marked rebind work under this one. If they may have leaked, use --skip-tokens."
 
 	restorePartTime = time.Minute // is added to the default timeout
@@ -32,7 +33,7 @@ func restoreCommand() *cli.Command {
 		Usage:     "restore the configuration, tokens and call records of a backup",
 		ArgsUsage: "FILE",
 		Description: "Checks the whole file, shows the changes and asks for confirmation; - is standard input. The records join\n" +
-			"those that the cluster has. An interrupted restore can be repeated. It needs role admin.\n" + undoneWarning + "\n\n" +
+			"those that the cluster has. An interrupted restore can be repeated. It needs role admin.\n" + undoneWarning + "\n" + copiedWarning + "\n\n" +
 			examples("linkctl restore --dry-run holdline.backup", "linkctl restore holdline.backup"),
 		Flags: []cli.Flag{
 			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "check the file and show the changes without making them"},
@@ -164,9 +165,9 @@ func (r *restoration) rebinds() bool {
 
 func (r *restoration) warnings() []string {
 	if r.rebinds() {
-		return []string{rebindWarning, undoneWarning}
+		return []string{rebindWarning, undoneWarning, copiedWarning}
 	}
-	return []string{undoneWarning}
+	return []string{undoneWarning, copiedWarning}
 }
 
 func (r *restoration) result() object {

@@ -84,7 +84,7 @@ func TestBackupUnderLoadRestoresIntoANewCluster(t *testing.T) {
 		r.operate(t, 2, "needs confirmation", "restore", file)
 		r.operate(t, 0, "skip     token eva", "restore", "--dry-run", file)
 		r.operate(t, 0, "rebind   token tv", "restore", "--yes", file)
-		r.operate(t, 0, "are undone", "restore", "--yes", file)
+		r.operate(t, 0, "An archive copies the restored calls again", "restore", "--yes", file)
 		r.operate(t, 0, configuration, "export")
 		var restored, resumed callPage
 		var same, all report.Queues
