@@ -36,6 +36,17 @@ func Same(a, b string) bool {
 	return dials(x, y) || dials(y, x)
 }
 
+var (
+	address   = regexp.MustCompile(`^([-+ ./()0]*[1-9][-+ ./()0-9]*|tel:.+|.+@.+)$`)
+	anonymous = regexp.MustCompile(`(?i)^(sips?:)?(anonymous|unknown|unavailable|restricted)@`)
+)
+
+// Identifies reports whether an external caller is a number or a SIP address of its own. Switches report
+// a caller without one by a word such as anonymous, by zeros or by the trunk's name, which callers share.
+func Identifies(caller string) bool {
+	return address.MatchString(caller) && !anonymous.MatchString(caller)
+}
+
 // Tail returns the end that numbers share if they are the Same, without punctuation.
 func Tail(number string) string {
 	if d := digits(number); d != "" {

@@ -46,3 +46,15 @@ func TestSameIgnoresOnlyPrefixesAndPunctuation(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyANumberOrAnAddressIdentifiesACaller(t *testing.T) {
+	for caller, want := range map[string]bool{
+		"+49301234567": true, "(030) 123-4567": true, "1001": true, "tel:+4930123;ext=1": true, "sip:ada@example.com": true,
+		"": false, "anonymous": false, "Restricted": false, "trunk1": false, "PJSIP/carrier": false, "0000000000": false,
+		"sip:anonymous@anonymous.invalid": false, "Unavailable@10.0.0.1": false,
+	} {
+		if Identifies(caller) != want {
+			t.Errorf("Identifies(%q) is not %v", caller, want)
+		}
+	}
+}

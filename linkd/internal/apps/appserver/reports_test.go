@@ -218,6 +218,15 @@ func TestCalledBack(t *testing.T) {
 	})
 }
 
+func TestAnonymousCallerIsNeverCalledBack(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		r.addQueues("7000")
+		r.visit("anonymous", "7000", time.Second, "")
+		r.visit("anonymous", "7000", time.Second, "1002")
+		r.wantFound(map[string]string{"outcome=abandoned&called_back=false": "1"})
+	})
+}
+
 func TestEndedCallsAsCSV(t *testing.T) {
 	inBubble(t, func(r *rig) {
 		r.addQueues("7000")

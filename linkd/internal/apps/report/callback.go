@@ -64,6 +64,9 @@ func (s *search) calledBack(c *summary) bool {
 	if c.direction == fsmpb.CallRecord_OUTBOUND {
 		customer = own.called
 	}
+	if c.direction == fsmpb.CallRecord_INBOUND && !phone.Identifies(customer) {
+		return false
+	}
 	returns := func(later ends) bool { // a colleague's own calls return nothing
 		return phone.Same(later.called, customer) || c.direction != fsmpb.CallRecord_INTERNAL && phone.Same(later.calling, customer)
 	}
