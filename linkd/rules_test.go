@@ -28,9 +28,9 @@ var mayImport = map[string][]string{
 	"fsm/fsmpb":     {},
 	"transport":     {"transport/markup", "transport/textfile", "transport/tlsfiles", "transport/crowd", "transport/iolock"}, // and its own sub-packages, see isOwn
 	"linkd":         {"fsm", "fsm/fsmpb", "transport/...", "linkd/..."},
-	"ctl":           {"ctl/...", "transport/api/...", "transport/raftnet/secret", "transport/textfile", "transport/ami/...", "transport/esl/...", "transport/tlsfiles", "transport/cmdline"},
+	"ctl":           {"ctl/...", "transport/api/...", "transport/appclient", "transport/raftnet/secret", "transport/textfile", "transport/ami/...", "transport/esl/...", "transport/tlsfiles", "transport/cmdline"},
 	"cmd/internal":  {},
-	"docs/example":  {},
+	"docs/example":  {"transport/appclient"},
 	"cmd/linkd":     {"linkd", "linkd/config", "linkd/demo", "linkd/drill", "transport/cmdline", "cmd/internal/..."},
 	"cmd/linkctl":   {"ctl", "cmd/internal/..."},
 	"cmd/switchsim": {"transport/switchsim/...", "transport/csta/cstaber", "transport/api/release"},

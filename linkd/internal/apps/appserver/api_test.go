@@ -14,6 +14,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	"github.com/holdline/holdline/linkd/internal/apps/report"
+	"github.com/holdline/holdline/transport/appclient"
 )
 
 // control sends a request, and lets the switch respond to it.
@@ -228,6 +229,18 @@ func TestDescriptionMatchesTheCode(t *testing.T) {
 			}
 		}
 		same(name, slices.Collect(maps.Keys(doc.Components.Schemas[name].Properties)), fields)
+	}
+	for _, value := range []any{
+		appclient.Event{}, appclient.State{}, appclient.Call{}, appclient.Party{}, appclient.Visit{}, appclient.Agent{}, appclient.Membership{},
+	} {
+		typ := reflect.TypeOf(value)
+		var fields []string
+		for f := range typ.Fields() {
+			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "-" {
+				fields = append(fields, name)
+			}
+		}
+		same(typ.String(), slices.Collect(maps.Keys(doc.Components.Schemas[typ.Name()].Properties)), fields)
 	}
 }
 

@@ -223,6 +223,7 @@ func TestScreenPopFollowsTheCluster(t *testing.T) {
 	}
 	r := newRig(t, l)
 	dying := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		w.Header().Set("Content-Type", eventStream)
 		fmt.Fprint(w, "id: torn\ndata: {")
 		_ = http.NewResponseController(w).Flush()
 		<-q.Context().Done()
@@ -257,7 +258,7 @@ func TestScreenPopFollowsTheCluster(t *testing.T) {
 	}
 	awaitTaps(1)
 	complaint, _ := bufio.NewReader(complaints).ReadString('\n')
-	r.want(complaint, dying.URL+": no heartbeat")
+	r.want(complaint, dying.URL+": stream lost: no heartbeat")
 	r.call("x", "1001")
 	wantPop(1)
 	r.cutOff.Store(true)
