@@ -4,17 +4,22 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
 
-// pause is the time between two rounds that have nothing more to copy, or that fail.
-const pause = time.Second
+const (
+	pause       = time.Second     // between two rounds that have nothing more to copy, or that fail
+	surveyPause = 5 * time.Second // between two searches for new switches and listeners
+)
 
 // Options of an Archive.
 type Options struct {
-	URLs     []string // of the nodes' app_listeners
+	URLs     []string // of the nodes' app_listeners, which may serve different switches
 	Token    string
 	TLS      *tls.Config   // nil: the system's roots
 	Timeout  time.Duration // of a request to one node
@@ -35,13 +40,20 @@ type Archive struct {
 // setupError is a failure that only an operator can fix.
 type setupError struct{ error }
 
+func (e setupError) Unwrap() error { return e.error }
+
+func isSetupError(err error) bool {
+	_, ok := errors.AsType[setupError](err)
+	return ok
+}
+
 // New checks the options. It does not connect yet.
 func New(o Options) (*Archive, error) {
 	c, err := newCluster(o)
 	if err != nil {
 		return nil, err
 	}
-	db, err := newDatabase(o.Database)
+	db, err := newDatabase(o.Database, o.Logger)
 	if err != nil {
 		return nil, err
 	}
@@ -50,20 +62,28 @@ func New(o Options) (*Archive, error) {
 
 // Close closes the connections.
 func (a *Archive) Close() {
-	a.cluster.http.CloseIdleConnections()
+	a.cluster.close()
 	a.database.close()
 }
 
 // Follow copies until ctx ends. It retries every failure, except a wrong set-up before its first success.
 func (a *Archive) Follow(ctx context.Context) error {
+	var surveys sync.WaitGroup
+	defer surveys.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	surveys.Go(func() { // a silent node must not delay the rounds
+		for sleep(ctx, surveyPause) {
+			a.cluster.survey(ctx)
+		}
+	})
 	const working = "working"
 	var hasWorked bool
 	for logged := ""; ctx.Err() == nil; {
-		err := a.CatchUp(ctx)
-		_, wrongSetup := errors.AsType[setupError](err)
+		err := a.round(ctx)
 		switch {
 		case ctx.Err() != nil:
-		case wrongSetup && !hasWorked:
+		case isSetupError(err) && !hasWorked:
 			return err
 		case err == nil && logged != working:
 			a.log.Info("archive is up to date", "added_calls", a.Calls)
@@ -72,24 +92,50 @@ func (a *Archive) Follow(ctx context.Context) error {
 			a.log.Warn("archiving failed: retrying", "error", err)
 			logged = err.Error()
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		sleep(ctx, pause)
 	}
 	return nil
 }
 
-// CatchUp copies what the cluster has. The switches take turns, and one that fails does not stop the others.
-func (a *Archive) CatchUp(ctx context.Context) (failed error) {
-	pending, err := a.cluster.switches(ctx)
-	if err != nil {
-		return err
+// sleep reports whether ctx has outlasted a duration.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
 	}
+}
+
+// round copies the switches that are known, and searches for them if none is.
+func (a *Archive) round(ctx context.Context) error {
+	if switches := a.cluster.switches(); len(switches) > 0 {
+		return a.copySwitches(ctx, switches)
+	}
+	failures := a.cluster.survey(ctx)
+	if !slices.Contains(failures, nil) {
+		return errors.Join(failures...)
+	}
+	return a.copySwitches(ctx, a.cluster.switches())
+}
+
+// CatchUp copies what the cluster has. It tolerates an unreachable listener beside one that works, but not one
+// that refuses the client, because that one's switch is left out for good.
+func (a *Archive) CatchUp(ctx context.Context) error {
+	failures := a.cluster.survey(ctx)
+	if !slices.Contains(failures, nil) {
+		return errors.Join(failures...)
+	}
+	refusals := slices.DeleteFunc(failures, func(err error) bool { return !isForbidden(err) })
+	return errors.Join(append(refusals, a.copySwitches(ctx, a.cluster.switches()))...)
+}
+
+// copySwitches copies all pages that are ready. The switches take turns, and one that fails does not stop the others.
+func (a *Archive) copySwitches(ctx context.Context, pending []string) (failed error) {
 	for ; len(pending) > 0; pending = pending[1:] {
 		more, err := a.copyPage(ctx, pending[0])
 		if err != nil {
-			failed = err
+			failed = fmt.Errorf("switch %s: %w", pending[0], err)
 		} else if more {
 			pending = append(pending, pending[0])
 		}

@@ -1,46 +1,154 @@
 package archive
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
+	"maps"
 	"net/http"
 	"net/url"
-	"strings"
+	"os"
+	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/holdline/holdline/transport/appclient"
 )
 
-const (
-	maxResponse = 32 << 20 // bytes; a page has about 1 MB
-	// requestEvery keeps two archives within a client's default share of a node.
-	requestEvery = 20 * time.Millisecond
-)
+// requestEvery keeps two archives within a client's default share of a node.
+const requestEvery = 20 * time.Millisecond
 
-// cluster is a client of the JSON API. It stays with a node until that fails.
+// cluster finds out which switches each URL serves, and reads each switch from its own listeners.
+// Only survey may run beside the other methods.
 type cluster struct {
 	Options
-	http *http.Client
-	pace *rate.Limiter
-	node int // in URLs
+	pace    *rate.Limiter
+	sources map[string]source // by switch
+
+	mu        sync.Mutex
+	listeners []listener // one for each of URLs
+}
+
+// listener is what the surveys have found out about a URL.
+type listener struct {
+	switches []string // they stay while it is unreachable
+	failing  bool     // its last probe has failed
+}
+
+// source is the client of one switch's listeners.
+type source struct {
+	*appclient.Client
+	urls []string
 }
 
 func newCluster(o Options) (*cluster, error) {
-	for _, text := range o.URLs {
-		u, err := url.Parse(text)
-		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return nil, fmt.Errorf("%q is no URL of an app_listener, such as http://10.0.0.1:8480", text)
+	c := &cluster{Options: o, pace: rate.NewLimiter(rate.Every(requestEvery), 10), listeners: make([]listener, len(o.URLs))}
+	_, err := appclient.New(c.config(o.URLs...))
+	return c, err
+}
+
+func (c *cluster) config(urls ...string) appclient.Config {
+	return appclient.Config{URLs: urls, Token: c.Token, TLS: c.TLS, Timeout: c.Timeout * time.Duration(len(urls))}
+}
+
+func (c *cluster) close() {
+	for _, s := range c.sources {
+		s.Close()
+	}
+}
+
+// survey requests the switches of all URLs at once, and returns the error of each.
+func (c *cluster) survey(ctx context.Context) []error {
+	failures := make([]error, len(c.URLs))
+	var probes sync.WaitGroup
+	for i := range c.URLs {
+		probes.Go(func() {
+			switches, err := c.probe(ctx, c.URLs[i])
+			failures[i] = err
+			if ctx.Err() == nil {
+				c.note(i, switches, err)
+			}
+		})
+	}
+	probes.Wait()
+	return failures
+}
+
+// probe lists a URL's switches. It waits for a slow node, but retries no other failure.
+func (c *cluster) probe(ctx context.Context, address string) ([]string, error) {
+	ctx, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	var failure error
+	config := c.config(address)
+	config.OnError = func(err error) {
+		failure = err
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			giveUp()
 		}
 	}
-	return &cluster{Options: o, pace: rate.NewLimiter(rate.Every(requestEvery), 10), http: &http.Client{
-		Transport:     &http.Transport{TLSClientConfig: o.TLS},
-		Timeout:       o.Timeout,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}, nil
+	client, _ := appclient.New(config) // newCluster has checked it
+	defer client.Close()
+	var list struct{ Switches []string }
+	err := client.Get(ctx, "/v1/archive", &list)
+	if err != nil {
+		return nil, classify(cmp.Or(failure, fmt.Errorf("%s: %w", address, err)))
+	}
+	return list.Switches, nil
+}
+
+// note stores the result of a probe, and logs a failure that is new.
+func (c *cluster) note(i int, switches []string, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	l := &c.listeners[i]
+	if err == nil {
+		*l = listener{switches: switches}
+		return
+	}
+	if isSetupError(err) {
+		l.switches = nil
+	}
+	if !l.failing && len(c.URLs) > 1 {
+		c.Logger.Warn("app_listener unusable: a switch that only it serves is not archived", "error", err)
+	}
+	l.failing = true
+}
+
+// switches returns the switches that the surveys have found, and gives each a source.
+func (c *cluster) switches() []string {
+	previous := c.sources
+	c.sources = make(map[string]source)
+	for sw, urls := range c.urlsBySwitch() {
+		if slices.Equal(previous[sw].urls, urls) {
+			c.sources[sw] = previous[sw]
+			delete(previous, sw)
+			continue
+		}
+		config := c.config(urls...)
+		config.Switch = sw
+		client, _ := appclient.New(config) // newCluster has checked it
+		c.sources[sw] = source{client, urls}
+	}
+	for _, outdated := range previous {
+		outdated.Close()
+	}
+	return slices.Sorted(maps.Keys(c.sources))
+}
+
+func (c *cluster) urlsBySwitch() map[string][]string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	urls := make(map[string][]string)
+	for i, l := range c.listeners {
+		for _, sw := range l.switches {
+			urls[sw] = append(urls[sw], c.URLs[i])
+		}
+	}
+	return urls
 }
 
 // page is a response of /v1/archive/records. Only the database decodes its records.
@@ -48,68 +156,39 @@ type page struct {
 	Cursor string
 	More   bool
 	Gaps   []struct{ Reason, From, To string }
-	body   []byte
-}
-
-func (c *cluster) switches(ctx context.Context) ([]string, error) {
-	var list struct{ Switches []string }
-	_, err := c.request(ctx, http.MethodGet, "/v1/archive", nil, &list)
-	return list.Switches, err
+	body   json.RawMessage
 }
 
 func (c *cluster) read(ctx context.Context, sw, after string) (p page, err error) {
-	p.body, err = c.request(ctx, http.MethodGet, "/v1/archive/records?"+url.Values{"switch": {sw}, "after": {after}}.Encode(), nil, &p)
+	if err := c.pace.Wait(ctx); err != nil {
+		return p, err
+	}
+	if err := c.sources[sw].Get(ctx, "/v1/archive/records?after="+url.QueryEscape(after), &p.body); err != nil {
+		return p, classify(err)
+	}
+	err = json.Unmarshal(p.body, &p)
 	return p, err
 }
 
 func (c *cluster) acknowledge(ctx context.Context, sw, cursor string) error {
-	body, _ := json.Marshal(map[string]any{"cursor": cursor, "backlog": c.Backlog}) // these types cannot fail
-	_, err := c.request(ctx, http.MethodPut, "/v1/archive/cursor?switch="+url.QueryEscape(sw), body, new(struct{}))
+	if err := c.pace.Wait(ctx); err != nil {
+		return err
+	}
+	r := appclient.Request{Method: http.MethodPut, Path: "/v1/archive/cursor", Body: map[string]any{"cursor": cursor, "backlog": c.Backlog}}
+	return classify(c.sources[sw].Do(ctx, r, nil))
+}
+
+// classify makes a node's rejection a setupError.
+func classify(err error) error {
+	p, ok := errors.AsType[*appclient.Problem](err)
+	if ok && p.Status < http.StatusInternalServerError && p.Status != http.StatusTooManyRequests {
+		return setupError{err}
+	}
 	return err
 }
 
-// request tries each node once. It decodes the response into result, and also returns it.
-func (c *cluster) request(ctx context.Context, method, path string, body []byte, result any) ([]byte, error) {
-	if err := c.pace.Wait(ctx); err != nil {
-		return nil, err
-	}
-	var failures []error
-	for range c.URLs {
-		base := strings.TrimSuffix(c.URLs[c.node], "/")
-		response, err := c.send(ctx, method, base+path, body)
-		if err == nil {
-			err = json.Unmarshal(response, result)
-		}
-		if err == nil {
-			return response, nil
-		}
-		failures = append(failures, fmt.Errorf("%s: %w", base, err))
-		c.node = (c.node + 1) % len(c.URLs)
-	}
-	return nil, errors.Join(failures...)
-}
-
-func (c *cluster) send(ctx context.Context, method, address string, body []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	req.Header.Set("Authorization", "Bearer "+c.Token)
-	req.Header.Set("Content-Type", "application/json")
-	res, err := c.http.Do(req)
-	if err != nil {
-		return nil, errors.Unwrap(err) // a *url.Error would repeat the URL
-	}
-	defer res.Body.Close()
-	response, err := io.ReadAll(io.LimitReader(res.Body, maxResponse))
-	if err != nil || res.StatusCode == http.StatusOK {
-		return response, err
-	}
-	problem := struct{ Detail string }{"the response is not an app_listener's"}
-	_ = json.Unmarshal(response, &problem)
-	err = fmt.Errorf("status %d: %s", res.StatusCode, problem.Detail)
-	if res.StatusCode < http.StatusInternalServerError && res.StatusCode != http.StatusTooManyRequests {
-		return nil, setupError{err}
-	}
-	return nil, err
+// isForbidden reports whether an app_listener has refused the archive's client.
+func isForbidden(err error) bool {
+	p, ok := errors.AsType[*appclient.Problem](err)
+	return ok && p.Code == "forbidden"
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -34,9 +35,10 @@ var errOvertaken = errors.New("the stored cursor has changed")
 type database struct {
 	config *pgx.ConnConfig
 	conn   *pgx.Conn // nil: not connected
+	log    hclog.Logger
 }
 
-func newDatabase(connection string) (*database, error) {
+func newDatabase(connection string, log hclog.Logger) (*database, error) {
 	config, err := pgx.ParseConfig(connection)
 	if err != nil {
 		return nil, fmt.Errorf("%w: name the database as postgres://USER@HOST/DATABASE", err)
@@ -45,7 +47,10 @@ func newDatabase(connection string) (*database, error) {
 	config.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe // prepared statements need a session, which a pooler may not keep
 	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], "linkctl archive")
 	config.RuntimeParams["client_encoding"] = "UTF8"
-	return &database{config: config}, nil
+	if config.ValidateConnect == nil { // of several hosts, skip a standby, which a former primary becomes
+		config.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+	}
+	return &database{config: config, log: log}, nil
 }
 
 func (d *database) close() {
@@ -121,11 +126,11 @@ func (d *database) connect(ctx context.Context) (err error) {
 	if encoding := d.conn.PgConn().ParameterStatus("server_encoding"); encoding != "UTF8" || major < 14 {
 		return setupError{fmt.Errorf("the database has version %d and encoding %s: use version 14 or later, and UTF8", major, encoding)}
 	}
-	return pgx.BeginTxFunc(ctx, d.conn, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error { return migrate(ctx, tx) })
+	return pgx.BeginTxFunc(ctx, d.conn, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error { return d.migrate(ctx, tx) })
 }
 
 // migrate applies the migrations that the database lacks.
-func migrate(ctx context.Context, tx pgx.Tx) error {
+func (d *database) migrate(ctx context.Context, tx pgx.Tx) error {
 	version, err := lockVersion(ctx, tx)
 	if err != nil {
 		return err
@@ -133,6 +138,9 @@ func migrate(ctx context.Context, tx pgx.Tx) error {
 	files, _ := fs.Glob(migrations, "schema/*.sql") // the pattern is valid
 	if version > len(files) {
 		return setupError{fmt.Errorf("the schema has version %d, and this release knows %d: upgrade linkctl", version, len(files))}
+	}
+	if 0 < version && version < len(files) {
+		d.log.Info("migrating the schema: this takes minutes in a large database", "from", version, "to", len(files))
 	}
 	for ; version < len(files); version++ {
 		sql, _ := migrations.ReadFile(files[version]) // it is embedded
