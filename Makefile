@@ -133,8 +133,8 @@ generate: ## make the committed generated code again
 	done
 	@$(BUF) generate fsm/fsmpb --template '{"version":"v2","plugins":[{"local":["go","run","github.com/planetscale/vtprotobuf/cmd/protoc-gen-go-vtproto@v0.6.0"],"out":"fsm/fsmpb","opt":["paths=source_relative","features=marshal+size"]}]}'
 
-docs: ## regenerate the CLI reference and the settings tables
-	go test ./cmd/linkd ./linkd/config -run 'TestCLIReference|TestSettingsReference' -update
+docs: ## regenerate the CLI reference, the settings tables and the manual's OpenAPI file
+	go test ./cmd/linkd ./linkd/config ./linkd/internal/apps/appserver -run 'TestCLIReference|TestSettingsReference|TestOpenAPIReference' -update
 
 docs-examples: test-programs ## run the linkctl guide's examples on a real cluster, and store their output
 	PATH=$(CURDIR)/bin/test:$$PATH ctl/examples.sh

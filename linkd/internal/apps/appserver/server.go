@@ -3,7 +3,7 @@ package appserver
 import (
 	"context"
 	"crypto/tls"
-	_ "embed" // the OpenAPI description
+	_ "embed" // the OpenAPI description and the client
 	"errors"
 	"fmt"
 	"maps"
@@ -114,6 +114,9 @@ type Server struct {
 //go:embed openapi.json
 var description []byte
 
+//go:embed client.mjs
+var clientModule []byte
+
 // New makes a Server.
 func New(o Options, d Deps) (*Server, error) {
 	labels := prometheus.Labels{"listener": o.Name}
@@ -209,7 +212,8 @@ func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
 		return map[string]http.HandlerFunc{"POST": s.handle(s.control(single(b)))}
 	}
 	return map[string]map[string]http.HandlerFunc{
-		"/v1/openapi.json":          {"GET": s.describe},
+		"/v1/openapi.json":          {"GET": s.publicFile("application/json", description)},
+		"/v1/client.mjs":            {"GET": s.publicFile("text/javascript; charset=utf-8", clientModule)},
 		"/v1/nodes":                 get(s.nodes),
 		tokensPath:                  {"POST": s.handle(s.createToken)},
 		"/v1/events":                {"GET": s.events},
@@ -287,9 +291,12 @@ func (s *Server) handle(h handler) http.HandlerFunc {
 	}
 }
 
-func (s *Server) describe(w http.ResponseWriter, _ *http.Request) {
-	w.Header().Set("Access-Control-Allow-Origin", "*")
-	s.respond(w, http.StatusOK, "application/json", description)
+// publicFile serves a file that has no data, so any page may load it without a token.
+func (s *Server) publicFile(contentType string, body []byte) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Access-Control-Allow-Origin", "*")
+		s.respond(w, http.StatusOK, contentType, body)
+	}
 }
 
 func (s *Server) respond(w http.ResponseWriter, status int, contentType string, body []byte) {

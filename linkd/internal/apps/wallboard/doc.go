@@ -2,5 +2,5 @@
 // in a browser.
 //
 // The page reads only the public application API, with its viewer's token, so this package never
-// reads the state. files/cluster.js is the example of a browser client that fails over.
+// reads the state. It fails over with the module /v1/client.mjs.
 package wallboard

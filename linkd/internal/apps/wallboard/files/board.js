@@ -1,6 +1,7 @@
 // The wallboard's data. Agents and waiting callers come from the event stream, and all that is
 // counted over the day from requests. The page counts nothing itself, so a failover changes no figure.
-import {sleep} from "./cluster.js";
+
+export const sleep = ms => new Promise(done => setTimeout(done, ms));
 
 const minute = 60000, hour = 60 * minute;
 // Together these stay below one request per second, so that 100 screens can share a token.

@@ -1,10 +1,10 @@
 // The wallboard's start: its options, its token, and the line that says whether its data is current.
-import {Board} from "./board.js";
-import {Cluster, Problem} from "./cluster.js";
+import {Client, Problem} from "../v1/client.mjs";
+import {Board, sleep} from "./board.js";
 import {$, duration, fillsTheScreen, setText, turnPage} from "./elements.js";
 import {draw, fitLists} from "./view.js";
 
-const drawMS = 1000, pageMS = 8000;
+const drawMS = 1000, pageMS = 8000, retryMS = 1000;
 const storageKey = "holdline-wallboard-token";
 
 /** readOptions reads ?queue=7000:Sales,7001&threshold=30s&target=90&title=Support. */
@@ -39,28 +39,51 @@ function setStatus(level, text) {
 }
 
 /** statusOf returns the level and the text of the status line. error is the last one. */
-function statusOf(board, cluster, error) {
+function statusOf(board, client, error) {
   const cause = error instanceof Problem ? error.message : "no node responds";
   if (!board.loaded()) return error ? ["stale", "Not connected: " + cause] : ["starting", "Connecting"];
   if (board.stale()) return ["stale", `Data is stale for ${duration(board.now() - board.updated)}: ${cause}`];
   if (!board.figures.switch_up) return ["down", "The switch is disconnected: calls and agents may be out of date"];
-  return ["live", "Live from " + cluster.node];
+  return ["live", "Live from " + client.node];
+}
+
+/** follow keeps the board up to date for ever. A screen has no user who could restart it after a rejection. */
+async function follow(client, board, onError) {
+  const retry = async task => {
+    for (;;) {
+      try {
+        return await task();
+      } catch (error) {
+        onError(error);
+      }
+      await sleep(retryMS);
+    }
+  };
+  await retry(async () => {
+    const {switches = []} = await client.get("/v1/nodes");
+    if (switches.length > 1) throw new Problem(400, {detail: `add ?switch=NAME to the address, with one of ${switches.join(", ")}`});
+  });
+  retry(() => board.poll(async (path, query) => {
+    while (!client.connected) await sleep(100); // without events the board is stale, whatever its figures are
+    return client.get(path, query);
+  }));
+  retry(async () => {
+    for await (const event of client.events()) board.apply(event);
+  });
 }
 
 function start(token, options) {
-  const board = new Board(options.filter), cluster = new Cluster(location.origin, token, options.switch);
+  const board = new Board(options.filter);
   let error = null, failedAt = 0;
-  cluster.run({
-    onEvent: event => board.apply(event),
-    poll: get => board.poll(get),
-    onError(e) {
-      error = e;
-      failedAt = board.updated;
-    },
-  });
+  const onError = e => {
+    error = e;
+    failedAt = board.updated;
+  };
+  const client = new Client({urls: [location.origin], token, switch: options.switch, onError});
+  follow(client, board, onError);
   setInterval(() => {
     if (board.updated != failedAt) error = null;
-    const [level, text] = statusOf(board, cluster, error);
+    const [level, text] = statusOf(board, client, error);
     const rejected = error instanceof Problem && [401, 403].includes(error.status);
     setStatus(level, text);
     if (level != "stale") $("login").hidden = true;
