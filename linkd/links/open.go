@@ -76,6 +76,9 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 			}
 			nc, err := dial(ctx)
 			reached.Store(reached.Load() || err == nil)
+			if err == nil && via != "" {
+				nc = tunnelled{nc, c.Address}
+			}
 			return nc, err
 		},
 		Password: func() (string, error) { return l.m.password(c.Switch) },
@@ -112,6 +115,21 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 	}
 	return conn, err
 }
+
+// tunnelled is a connection through another node. It names the switch as its peer, because a driver may
+// dial that peer again: BroadWorks needs an event's response at the server that has sent the event.
+type tunnelled struct {
+	net.Conn
+	address string
+}
+
+func (c tunnelled) RemoteAddr() net.Addr { return switchAddress(c.address) }
+
+// switchAddress is a link's configured address as a net.Addr.
+type switchAddress string
+
+func (switchAddress) Network() string  { return "tcp" }
+func (a switchAddress) String() string { return string(a) }
 
 // passwordError is a password that this node cannot read. It says nothing about the path to the switch.
 type passwordError struct{ error }

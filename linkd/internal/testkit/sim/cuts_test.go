@@ -150,3 +150,12 @@ func TestOnlyGapsAreReported(t *testing.T) {
 		t.Errorf("messagesLost was sent %d times before the outage and %d times after it", strings.Count(before, line), strings.Count(after, line))
 	}
 }
+
+// The followers are a witness and a drained node, so leadership stays with the node that needs the tunnel.
+func TestBroadWorksKeepsItsChannelsThroughATunnel(t *testing.T) {
+	r := mustHold(t, Options{Seed: 1, Protocol: BroadWorks, Witness: true, Episodes: []Episode{{{Drain, 1, 0, 30000, 0}, {SwitchCut, 0, 500, 29000, 0}}}})
+	_, tunnelled, found := strings.Cut(lastEpisode(r), "tunnelling the link through another node")
+	if failures := strings.Count(tunnelled, "event channel error"); !found || failures > 0 {
+		t.Errorf("there is a tunnel: %t; its event channels had %d errors", found, failures)
+	}
+}
