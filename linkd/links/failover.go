@@ -80,7 +80,6 @@ func (t *tenure) observe(ctx context.Context) phase.Observation {
 	switch t.state.Phase {
 	case phase.Selected:
 		o.Previous = t.previous.observe(v)
-		o.NeedsOverlap = t.proof.NeedsOverlap()
 	case phase.Confirming:
 		o.Previous = t.previous.observe(v)
 		o.NeedsOverlap = t.proof.NeedsOverlap()

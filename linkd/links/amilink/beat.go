@@ -40,6 +40,21 @@ func (c *Conn) fence(passed func(error)) error {
 	return c.exchange(write, func(_ ami.Answer, err error) { passed(err) })
 }
 
+// AskStatus implements driver.Conn. A rejected fence ends the link, because its picture may be out of
+// date, and a resync from that would invent events.
+func (c *Conn) AskStatus(passed func()) {
+	c.Go(func() {
+		_ = c.fence(func(err error) { // it fails only on a connection that has ended
+			if errors.Is(err, ami.ErrRefused) {
+				c.End(fmt.Errorf("%w: %w", driver.ErrRefusesWork, err))
+			}
+			if passed != nil {
+				passed()
+			}
+		})
+	})
+}
+
 // movesCheckpoint reports whether an event is a fence that a connection of this switch may have set.
 // Each move is a Raft entry.
 func (c *Conn) movesCheckpoint(m *ami.Message) bool {

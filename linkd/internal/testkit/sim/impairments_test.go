@@ -110,3 +110,24 @@ func TestCutLineBesideAWitnessIsDetoured(t *testing.T) {
 		t.Errorf("%d elections, %d detours and %d isolated nodes; want only detours", r.Failovers, logged(r, "connecting through another node"), logged(r, "isolated"))
 	}
 }
+
+// Leadership moves to a node whose standby has just stopped receiving events, before its heartbeat shows that.
+func TestSwitchoverDoesNotClaimALinkThatHasJustBegunToRefuse(t *testing.T) {
+	var episodes []Episode
+	for link := range 2 {
+		for node := 1; node <= 2; node++ {
+			episodes = append(episodes, Episode{{LinkRefuses, 0, 0, 4000, link}, {Transfer, node, 800, 100, 0}})
+		}
+	}
+	r := mustHold(t, Options{Seed: 21, Protocol: Asterisk, Traits: []Trait{Sites}, Delay: 15 * time.Millisecond, Episodes: episodes})
+	if r.Resynced+r.Needless > 0 {
+		t.Errorf("the client received messagesLost in %d episodes", r.Resynced+r.Needless)
+	}
+	for i, history := range strings.Split(strings.Join(r.History, "\n"), "FAULT link-refuses")[1:] {
+		during, _, _ := strings.Cut(history, "END link-refuses")
+		refusing := []string{"a", "b"}[episodes[i][0].Variant]
+		if strings.Contains(during, "link claimed: link="+refusing) {
+			t.Errorf("episode %d: link %s was claimed while it refused work", i+1, refusing)
+		}
+	}
+}

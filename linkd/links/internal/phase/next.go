@@ -44,7 +44,7 @@ func (s State) selected(o Observation, now time.Time) Step {
 	switch {
 	case s.Setup.Origin == Draining:
 		return s.enter(Resuming, now, FlushEpoch)
-	case o.Previous.Reading != NotRead && (o.NeedsOverlap || o.Previous.Unheard):
+	case o.Previous.Reading != NotRead:
 		return s.enterUntil(Confirming, now, now.Add(s.Setup.ConnectTimeout), BufferEvents, ProbePath)
 	}
 	return s.assess(s.Handover, now)

@@ -29,8 +29,11 @@ func TestWaysToTheClaim(t *testing.T) {
 	}{
 		"planned switchover":  {func(*Observation, time.Duration) {}, planned, Overlapped, 300 * ms},
 		"crash":               {func(o *Observation, _ time.Duration) { o.Previous.Reading = NotRead }, "", Abrupt, 0},
-		"redelivering switch": {func(o *Observation, _ time.Duration) { o.NeedsOverlap = false }, "", Abrupt, 0},
-		"dead host":           {func(o *Observation, _ time.Duration) { o.Previous.Unheard = true }, "Confirming", Abrupt, 0},
+		"redelivering switch": {func(o *Observation, _ time.Duration) { o.NeedsOverlap = false }, "Confirming", Abrupt, 0},
+		"softswitch that has stopped responding": {func(o *Observation, _ time.Duration) {
+			o.NeedsOverlap, o.Doubted = false, true
+		}, "Confirming", Abrupt, 2000 * ms},
+		"dead host": {func(o *Observation, _ time.Duration) { o.Previous.Unheard = true }, "Confirming", Abrupt, 0},
 		"lost site of a softswitch": {func(o *Observation, _ time.Duration) {
 			o.Previous.Unheard, o.NeedsOverlap, o.Doubted = true, false, true
 		}, "Confirming", Abrupt, 2000 * ms},
