@@ -47,11 +47,13 @@ func TestElectionWaitsForASlowVote(t *testing.T) {
 					for _, id := range slow {
 						v.hosts[id].writeTime.Store(int64(slowSync))
 					}
+					v.writes("n1", 4*slowSync)
 					fail(v)
-					time.Sleep(10 * slowSync)
+					time.Sleep(20 * slowSync)
 					led := v.nodes["n2"].Role().Leading() || v.nodes["n3"].Role().Leading()
-					if elections := v.nodes["n2"].Raft().CurrentTerm() - term; !led || elections != 1 {
-						v.t.Errorf("a follower leads: %t, after %d elections; want one to lead after one", led, elections)
+					// Two slow nodes can both stand before either sees the other do so.
+					if elections := v.nodes["n2"].Raft().CurrentTerm() - term; !led || int(elections) > len(slow) {
+						v.t.Errorf("a follower leads: %t, after %d elections; want one to lead after %d at most", led, elections, len(slow))
 					}
 				}, withSlowBallots)
 			})
@@ -73,4 +75,29 @@ func TestLeadershipIsTransferredToASlowDisk(t *testing.T) {
 			}
 		}, withSlowBallots)
 	}
+}
+
+func TestCandidateWhoseDiskStallsDoesNotHoldBackAQuorum(t *testing.T) {
+	withStalling(t, func(v *stalling) {
+		v.hosts["n3"].onLine.Store("entering candidate state", func() { v.hosts["n3"].writeTime.Store(int64(10 * time.Second)) })
+		_ = v.nodes["n1"].Transfer(v.t.Context(), "n3") // its result depends on who is asked for a vote first
+		time.Sleep(metro.Heartbeat / 2)
+		if v.nodes["n1"].Consensus().ElectionPostponed() {
+			v.t.Error("n1 waits for the vote of a candidate whose disk was fast until now")
+		}
+		v.hosts["n3"].writeTime.Store(0)
+	}, withSlowBallots)
+}
+
+func TestElectionTimeoutIsLongerOnlyWhileTheDiskIsSlow(t *testing.T) {
+	withStalling(t, func(v *stalling) {
+		for _, sync := range []time.Duration{slowSync, 0} {
+			v.hosts["n2"].writeTime.Store(int64(sync))
+			v.writes("n1", 3*slowSync)
+			got := v.nodes["n2"].Raft().ReloadableConfig().ElectionTimeout.Truncate(100 * time.Millisecond)
+			if want := metro.Election + 2*sync; got != want {
+				v.t.Errorf("with syncs of %s, the election timeout is %s, want %s", sync, got, want)
+			}
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"bytes"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -17,7 +18,8 @@ import (
 
 const (
 	// voteKey is the key that Raft writes last for a vote.
-	voteKey = "LastVoteCand"
+	voteKey      = "LastVoteCand"
+	syncsPerVote = 2
 	// maxVoteTime is two syncs of a disk that has not quite stalled. A longer write is no longer announced.
 	maxVoteTime = 6 * time.Second
 )
@@ -27,6 +29,9 @@ type elections struct {
 	announce atomic.Pointer[func(context.Context)] // see AnnounceSlowVotes
 	// writing is true while this node writes a vote.
 	writing atomic.Bool
+	// ownVote is how long this node would take to write a vote, going by its last sync. It is 0 if that is
+	// too short to be announced.
+	ownVote atomic.Int64
 
 	mu sync.Mutex // also held while Raft's timeouts are changed
 	// postponedUntil is when the last announcement of another node expires.
@@ -72,16 +77,31 @@ func (n *Node) restartElectionTimer() {
 	n.reload(c)
 }
 
-// allowForOwnVote adds the time of this node's last vote to its election timeout. Raft starts that timer
-// before it writes its own vote, and cannot restart it during the write.
-func (n *Node) allowForOwnVote(took time.Duration) {
+// noteSync takes the time of this node's last sync. While that is long, its election timeout includes the
+// time of a vote: Raft starts that timer before it writes its own vote, and cannot restart it meanwhile.
+func (n *Node) noteSync(took time.Duration) {
+	vote := min(syncsPerVote*took, maxVoteTime)
+	if vote < n.announceEvery() {
+		vote = 0
+	}
+	r := n.Raft()
+	if r == nil || n.elections.ownVote.Swap(int64(vote)) == int64(vote) {
+		return
+	}
 	n.elections.mu.Lock()
 	defer n.elections.mu.Unlock()
-	if r := n.Raft(); r != nil {
-		c := r.ReloadableConfig()
-		c.ElectionTimeout = n.config.ElectionTimeout + min(took, maxVoteTime)
-		n.reload(c)
+	c := r.ReloadableConfig()
+	c.ElectionTimeout = n.config.ElectionTimeout + vote
+	n.reload(c)
+}
+
+// announceLimit is how long a vote for a candidate is announced. The others may be a quorum without this
+// node, so they wait for its vote for itself only about as long as its disk is known to need.
+func (n *Node) announceLimit(candidate []byte) time.Duration {
+	if !bytes.Equal(candidate, n.header().Addr) {
+		return maxVoteTime
 	}
+	return min(time.Duration(n.elections.ownVote.Load())*3/2, maxVoteTime)
 }
 
 func (n *Node) reload(c raft.ReloadableConfig) {
@@ -117,11 +137,11 @@ func (b ballots) Set(key, value []byte) error {
 	began := time.Now()
 	b.n.elections.writing.Store(true)
 	defer b.n.elections.writing.Store(false)
-	writing, written := context.WithTimeout(b.n.ctx, maxVoteTime)
+	writing, written := context.WithTimeout(b.n.ctx, b.n.announceLimit(value))
 	defer written()
 	b.n.running.Go(func() { b.n.announceVote(writing) })
 	err := b.StableStore.Set(key, value)
-	b.n.allowForOwnVote(time.Since(began))
+	b.n.noteSync(time.Since(began) / syncsPerVote)
 	return err
 }
 

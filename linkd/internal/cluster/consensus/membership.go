@@ -3,6 +3,7 @@ package consensus
 import (
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -83,7 +84,7 @@ func (m *memberships) truncated(from uint64) {
 	}
 }
 
-// membershipLog is a raft.LogStore that keeps Node.members up to date.
+// membershipLog is a raft.LogStore that keeps Node.members up to date, and times the syncs.
 type membershipLog struct {
 	compaction
 }
@@ -91,9 +92,11 @@ type membershipLog struct {
 func (m membershipLog) StoreLog(l *raft.Log) error { return m.StoreLogs([]*raft.Log{l}) }
 
 func (m membershipLog) StoreLogs(logs []*raft.Log) error {
+	began := time.Now()
 	if err := m.compaction.StoreLogs(logs); err != nil {
 		return err
 	}
+	m.n.noteSync(time.Since(began))
 	for _, l := range logs {
 		m.n.members.appended(l)
 	}
