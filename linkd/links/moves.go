@@ -27,24 +27,13 @@ const (
 type verdict int
 
 const (
-	// undecided means that no majority has reported, or that an urgent move has failed.
+	// undecided means that no majority has reported, or that an urgent move has just been tried.
 	undecided verdict = iota
 	// awaitSuccessor means that a better leader is still catching up with the Raft log.
 	awaitSuccessor
 	// mayClaim means that no other node would do better.
 	mayClaim
 )
-
-// patience is how long a claim waits while placement gives this verdict.
-func (v verdict) patience() time.Duration {
-	switch v {
-	case undecided:
-		return quorumWait
-	case awaitSuccessor:
-		return successorWait
-	}
-	return 0
-}
 
 // attempts is the placer's memory of the transfers that have failed in its term.
 type attempts struct {
@@ -63,6 +52,12 @@ func (a *attempts) awaits(move placement.Move) bool {
 	return a.awaited == move.Next && time.Since(a.awaitedSince) < successorWait
 }
 
+// awaitedIsSilent reports whether the awaited node has missed a survey, shortly after the last attempt.
+func (a *attempts) awaitedIsSilent(c *placement.Cluster) bool {
+	silent := func(m placement.Member) bool { return m.ID == a.awaited && m.Report == nil }
+	return slices.ContainsFunc(c.Others, silent) && time.Since(a.urgentFailed) < moveRetry+quorumWait
+}
+
 // consult returns after a new survey and its consequences, for a switch that is about to be claimed
 // with a gap. ctx has ended if leadership moved.
 func (p *placer) consult(ctx context.Context, sw *fsm.Switch, planned bool) error {
@@ -77,11 +72,17 @@ func (p *placer) consultAbout(link string) bool {
 	return p.awaitDecision(p.leading) == nil
 }
 
-// awaitDecision repeats the placement until its verdict allows a claim, or has used up its patience.
+// awaitDecision repeats the placement until its verdict allows a claim. The wait ends after quorumWait
+// without a successor that catches up, and after successorWait in any case.
 func (p *placer) awaitDecision(ctx context.Context) error {
-	for began := time.Now(); ctx.Err() == nil; clock.Sleep(ctx, surveyEvery/5) {
+	began := time.Now()
+	for progress := began; ctx.Err() == nil; clock.Sleep(ctx, surveyEvery/5) {
 		v := p.placeNow(ctx)
-		if p.m.o.HandOver == nil || time.Since(began) >= v.patience() {
+		if v == awaitSuccessor {
+			progress = time.Now()
+		}
+		expired := time.Since(progress) >= quorumWait || time.Since(began) >= successorWait
+		if v == mayClaim || expired || p.m.o.HandOver == nil {
 			break
 		}
 	}
@@ -107,6 +108,9 @@ func (p *placer) placeNow(ctx context.Context) verdict {
 // place surveys, and moves leadership if the policy says so.
 func (p *placer) place(ctx context.Context) verdict {
 	c, move, due := p.decide(ctx, nil)
+	if p.tried.awaitedIsSilent(c) { // without its report, no move to it is due
+		return undecided
+	}
 	stays := undecided
 	if c.HasQuorum() {
 		stays = mayClaim

@@ -186,20 +186,28 @@ func TestPlannedSwitchoverWithAGapDoesNotReturnToTheOldLeader(t *testing.T) {
 // c has the missing events, but a transfer to it fails for a time.
 func TestClaimWaitsForASuccessorOnlyWhileItAdvances(t *testing.T) {
 	for name, test := range map[string]struct {
-		advancing bool
-		behindFor time.Duration
-		claimant  string
+		advancing     bool
+		behindFor     time.Duration
+		claimant      string
+		missesSurveys bool
 	}{
-		"it catches up":       {true, successorWait - 3*time.Second, "c"},
-		"it never catches up": {true, time.Hour, "b"},
-		"it has stalled":      {false, 2 * quorumWait, "b"},
+		"it catches up":          {true, successorWait - 3*time.Second, "c", false},
+		"it misses some surveys": {true, 8 * time.Second, "c", true},
+		"it never catches up":    {true, time.Hour, "b", false},
+		"it has stalled":         {false, 2 * quorumWait, "b", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := stillRig(t, nil, "a", "b", "c")
 				defer r.close()
-				var caughtUp atomic.Bool
-				r.leadWithSurveys(func(_ *rigNode, o *Options) {
+				var caughtUp, silent atomic.Bool
+				r.leadWithSurveys(func(n *rigNode, o *Options) {
+					o.Survey = func(ctx context.Context, node string, request []byte) ([]byte, error) {
+						if silent.Load() {
+							return nil, errors.New("no response")
+						}
+						return n.survey(ctx, node, request)
+					}
 					handOver := o.HandOver
 					o.Advancing = func(string) bool { return test.advancing }
 					o.HandOver = func(ctx context.Context, to string) error {
@@ -211,6 +219,8 @@ func TestClaimWaitsForASuccessorOnlyWhileItAdvances(t *testing.T) {
 				})
 				epoch := r.epoch()
 				defer time.AfterFunc(test.behindFor, func() { caughtUp.Store(true) }).Stop()
+				defer time.AfterFunc(4*time.Second, func() { silent.Store(test.missesSurveys) }).Stop()
+				defer time.AfterFunc(5*time.Second, func() { silent.Store(false) }).Stop()
 				r.crashToIncompleteStandby()
 				r.await(successorWait+quorumWait, "the claim", func(*fsm.State) bool { return r.epoch() > epoch })
 				sw, _ := r.state().Switch("sw")
