@@ -63,6 +63,7 @@ func (w *withheld) takes(e *examiner, f *fsmpb.Fact) bool {
 		response.Accuses() && held,
 		response.Accuses() && condition.NeedsTrial() && e.l.wasAccepted(m.Device):
 		w.add(f, response == fitness.Ended)
+		e.poke() // it may have looked before the claim was complete
 		return true
 	case held:
 		w.release()

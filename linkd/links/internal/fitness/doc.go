@@ -4,5 +4,5 @@
 // accepted before, for any reason but a limit or rights. A [Record] follows one connection and says when
 // that is in question. A [Trial] of a few devices then gives the verdict.
 //
-// The package sends nothing, reads no clock and is not safe for concurrent use.
+// The package never sends a request or reads a clock, and is not safe for concurrent use.
 package fitness
