@@ -33,9 +33,9 @@ func (c *cmd) awaitStandby(request func(progressMS uint32) error) error {
 		// A leader cannot tell a slow standby from a stalled one in so short a request, so none is repeated.
 		return request(0)
 	}
-	for began := time.Now(); ; progress = nextProgress {
+	for end := time.Now().Add(limit); ; progress = min(nextProgress, time.Until(end)) {
 		err := request(uint32(progress.Milliseconds()))
-		if !errors.Is(err, api.ErrRefused) || time.Since(began) >= limit {
+		if !errors.Is(err, api.ErrRefused) || time.Until(end) < firstProgress {
 			return err
 		}
 		standby := startingStandby.FindStringSubmatch(err.Error())
