@@ -17,6 +17,7 @@ func drawImpaired(t *testing.T, seed uint64, p Protocol, episodes int) Options {
 	o.Traits = slices.DeleteFunc(o.Traits, func(trait Trait) bool { return trait == Sites || trait == Edge })
 	o.Traits = append(o.Traits, Sites)
 	o.Brief, o.Witness = true, seed%2 == 0
+	o.Control = setting(t, "SIM_CONTROL", 1) != 0
 	from := slices.Clone(impairments)
 	if names := os.Getenv("SIM_KINDS"); names != "" {
 		from = slices.DeleteFunc(from, func(k Kind) bool { return !slices.Contains(strings.Fields(names), string(k)) })
