@@ -108,12 +108,22 @@ func (t *transaction) run(ctx context.Context) error {
 		if len(failures) > 0 {
 			last = failures
 		}
-		sleepUntil(ctx, began.Add(failures.pause()))
+		awaitNextRound(ctx, began.Add(failures.pause()))
 	}
 	if last == nil {
 		return ctx.Err()
 	}
 	return fmt.Errorf("%w: %w", ctx.Err(), last)
+}
+
+// awaitNextRound waits until a round is due, or until ctx ends if the round would have no time left.
+// Such a round could only turn a known failure into an unknown outcome.
+func awaitNextRound(ctx context.Context, due time.Time) {
+	if deadline, limited := ctx.Deadline(); limited && !due.Before(deadline) {
+		<-ctx.Done()
+		return
+	}
+	sleepUntil(ctx, due)
 }
 
 func (t *transaction) attempt(ctx context.Context, node string, patience time.Duration) error {
