@@ -21,8 +21,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
 
-// daemon is a node that runs in this process until the test ends.
-type daemon struct {
+// testNode is a node that runs in this process until the test ends.
+type testNode struct {
 	api       *api.Client // through the socket
 	operators string      // address of the port for those from elsewhere
 	http      string
@@ -65,13 +65,13 @@ func (l *lines) wait(t *testing.T, text string) {
 }
 
 // startNode starts n1 of a cluster with further peers that aren't there.
-func startNode(t *testing.T, others ...string) *daemon {
+func startNode(t *testing.T, others ...string) *testNode {
 	t.Helper()
 	return startNodeWith(t, "", others...)
 }
 
 // startNodeWith adds settings to the cluster block.
-func startNodeWith(t *testing.T, settings string, others ...string) *daemon {
+func startNodeWith(t *testing.T, settings string, others ...string) *testNode {
 	t.Helper()
 	dir := t.TempDir()
 	raft, operators, health := loopback.Address(t), loopback.Address(t), loopback.Address(t)
@@ -110,7 +110,7 @@ cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &daemon{operators: operators, http: "http://" + health, log: &lines{more: make(chan struct{})}, again: make(chan os.Signal)}
+	d := &testNode{operators: operators, http: "http://" + health, log: &lines{more: make(chan struct{})}, again: make(chan os.Signal)}
 	if d.api, err = api.NewClient(api.ClientConfig{Endpoints: []string{c.Node.APISocket}, Timeout: time.Minute}); err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +132,7 @@ cluster {
 }
 
 // untilReady waits until the node leads a cluster of its own.
-func (d *daemon) untilReady(t *testing.T) {
+func (d *testNode) untilReady(t *testing.T) {
 	t.Helper()
 	for {
 		r, err := d.api.Status(t.Context(), &apipb.StatusRequest{})

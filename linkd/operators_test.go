@@ -3,7 +3,6 @@ package linkd
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -14,13 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/raftnet/authority"
 	"github.com/holdline/holdline/transport/raftnet/secret"
-	"github.com/holdline/holdline/transport/tlsfiles"
 )
 
 // From elsewhere than its host a node with a secret answers nobody without a token, and a token
@@ -163,40 +159,6 @@ func TestSecretRotationInvalidatesTokens(t *testing.T) {
 	responds(create("ada"), http.StatusOK)
 }
 
-// A certificate of its own, given to a node later, takes nobody's token away.
-func TestTokensOutliveACertificate(t *testing.T) {
-	t.Setenv(config.SecretVariable, secret.New())
-	token := func(d *Daemon) string {
-		shown, err := d.shows()
-		if err != nil {
-			t.Fatal(err)
-		}
-		d.shown = shown
-		pin, err := d.pin()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return api.PinnedName(pin)
-	}
-	before := token(&Daemon{c: new(config.Config), log: hclog.NewNullLogger()})
-	ca, err := authority.New(time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-	files, err := ca.Issue(t.TempDir(), "n1", time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-	d := &Daemon{c: &config.Config{HTTPS: &config.HTTPS{Cert: files.Cert, Key: files.Key}}, log: hclog.NewNullLogger()}
-	token(d)
-	for name, own := range map[string]bool{before: false, "n1": true, "": true} {
-		c, err := d.speak().GetCertificate(&tls.ClientHelloInfo{ServerName: name, SignatureSchemes: []tls.SignatureScheme{tls.ECDSAWithP256AndSHA256, tls.Ed25519}})
-		if err != nil || (api.PinnedName(api.Pin(c.Leaf)) == before) == own {
-			t.Errorf("who asks for %q is shown the wrong certificate: %v", name, err)
-		}
-	}
-}
-
 // foreignToken makes a token that another cluster's nodes would take.
 func foreignToken(t *testing.T) string {
 	certs, err := secret.ForOperators(secret.New())
@@ -204,21 +166,4 @@ func foreignToken(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return api.NewToken(api.Pin(certs[0].Leaf)).String()
-}
-
-// Browsers don't take the key that tokens name.
-func TestOperatorsAreShownAKeyThatTheyTake(t *testing.T) {
-	shown, err := tlsfiles.Follow(hclog.NewNullLogger(), func() ([]tls.Certificate, error) { return secret.ForOperators(secret.New()) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	d := &Daemon{shown: shown}
-	for want, takes := range map[x509.PublicKeyAlgorithm][]tls.SignatureScheme{
-		x509.Ed25519: {tls.ECDSAWithP256AndSHA256, tls.Ed25519}, x509.ECDSA: {tls.ECDSAWithP256AndSHA256, tls.PSSWithSHA256},
-	} {
-		c, err := d.speak().GetCertificate(&tls.ClientHelloInfo{SignatureSchemes: takes})
-		if err != nil || c.Leaf.PublicKeyAlgorithm != want {
-			t.Errorf("who takes %v is shown %v, %v", takes, c.Leaf.PublicKeyAlgorithm, err)
-		}
-	}
 }

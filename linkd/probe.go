@@ -2,10 +2,7 @@ package linkd
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io"
-	"net"
 	"time"
 
 	"github.com/holdline/holdline/linkd/config"
@@ -21,55 +18,5 @@ type ProbeOptions struct {
 
 // Probe connects to a file's CSTA switches and softswitches without a cluster, and writes a report on each.
 func Probe(ctx context.Context, c *config.Config, o ProbeOptions, out io.Writer) error {
-	var failed []error
-	found := false
-	for i := range c.Switches {
-		sw := &c.Switches[i]
-		if !canProbe(sw) || o.Switch != "" && sw.Name != o.Switch {
-			continue
-		}
-		report, usable := probeSwitch(ctx, c, sw, o)
-		if ctx.Err() != nil {
-			return errors.New("the probe was interrupted")
-		}
-		if found {
-			fmt.Fprintln(out)
-		}
-		found = true
-		if fmt.Fprint(out, report); !usable {
-			failed = append(failed, fmt.Errorf("switch %q cannot be used", sw.Name))
-		}
-	}
-	switch {
-	case !found && o.Switch != "":
-		return fmt.Errorf("the file has no CSTA switch, Asterisk or FreeSWITCH %q", o.Switch)
-	case !found:
-		return errors.New("the file has no CSTA switch, Asterisk or FreeSWITCH")
-	}
-	return errors.Join(failed...)
-}
-
-func canProbe(sw *config.Switch) bool {
-	return sw.CSTA() != nil || sw.Asterisk() != nil || sw.FreeSWITCH() != nil
-}
-
-func probeSwitch(ctx context.Context, c *config.Config, sw *config.Switch, o ProbeOptions) (report string, usable bool) {
-	options := probe.Options{
-		Switch: sw, Nodes: max(len(c.Cluster.Peers), 1), Listen: o.Listen, DNs: o.DNs,
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
-		},
-	}
-	if sw.CSTA() != nil {
-		r := probe.Run(ctx, options)
-		return r.String(), r.Usable()
-	}
-	password, err := c.Password(sw.Name)
-	if err != nil {
-		return fmt.Sprintf("switch %q\n  %v\n", sw.Name, err), false
-	}
-	if sw.Asterisk() != nil {
-		return probe.Asterisk(ctx, options, password)
-	}
-	return probe.FreeSWITCH(ctx, options, password)
+	return probe.File(ctx, c, probe.FileOptions(o), out)
 }

@@ -59,7 +59,7 @@ func TestNoHurryWhileTheIslandsNodeIsCutOff(t *testing.T) {
 	})
 }
 
-// linkd/island.go, serveAlone: the others are heard, the links' shift ends, they are lost again, and the next shift
+// linkd/internal/daemon/island.go, runIsland: the others are heard, the links' shift ends, they are lost again, and the next shift
 // begins on the same island: with new links, in the same term.
 func TestLeadingTwiceInATermAsksOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

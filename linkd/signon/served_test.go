@@ -27,7 +27,7 @@ func (f *follower) LeaderWithID() (raft.ServerAddress, raft.ServerID) {
 	return "", ""
 }
 
-// servedBy is linkd/served.go: the log of the group that serves at this moment.
+// servedBy is linkd/internal/daemon/serving.go: the log of the group that serves at this moment.
 type servedBy struct{ now atomic.Pointer[Log] }
 
 func (s *servedBy) Propose(ctx context.Context, c *fsmpb.Command) (fsm.Result, error) {

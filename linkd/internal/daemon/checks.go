@@ -1,0 +1,38 @@
+package daemon
+
+import (
+	"github.com/holdline/holdline/linkd/alarms"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/apps/webhook"
+	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
+	"github.com/holdline/holdline/linkd/internal/cluster/names"
+	"github.com/holdline/holdline/linkd/internal/diagnose"
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/node"
+	"github.com/holdline/holdline/linkd/store"
+)
+
+// checksDeps are the components that the checks examine.
+type checksDeps struct {
+	node      *node.Node
+	store     *store.Store
+	disk      *diskhealth.Monitor
+	resolver  *names.Cache
+	serving   *serving
+	readiness *readiness
+	alarms    *alarms.Alarms
+	webhooks  *webhook.Webhooks
+}
+
+// newChecks builds the source of this node's findings in the cluster's status.
+func newChecks(env *environment, deps checksDeps) *diagnose.Checks {
+	s := deps.serving
+	return &diagnose.Checks{
+		Config: env.Config, Reloaded: env.currentConfig, File: diagnose.File{Name: env.Reload.File, Read: env.Reload.Read},
+		Node: deps.node, Store: deps.store, Disk: deps.disk, Names: deps.resolver, Alarms: deps.alarms, Webhooks: deps.webhooks,
+		Monitors: new(diagnose.MonitorResponses), Waiting: deps.readiness.waiting, Served: s.View,
+		Links:     func() []links.LinkInfo { return s.links().Status() },
+		Listeners: func() []*clients.Listener { return s.plane().runningServers() },
+		Overload:  func() clients.Overload { return s.plane().pressure.Overload() },
+	}
+}

@@ -1,0 +1,167 @@
+package daemon
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/ciscoserver"
+	"github.com/holdline/holdline/linkd/clients/cstaserver"
+	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/group"
+	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/linkd/internal/cluster/names"
+	"github.com/holdline/holdline/linkd/internal/host"
+	"github.com/holdline/holdline/linkd/internal/listeners"
+	"github.com/holdline/holdline/linkd/internal/vault"
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/protocols"
+	"github.com/holdline/holdline/linkd/node"
+	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/transport/crowd"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// maxNotices bounds the peers for which one kind of listener remembers that it has logged a problem.
+const maxNotices = 4096
+
+// dataPlane is the links and CTI listeners that serve from one Raft group: the cluster's, or an
+// island's. It runs once. A change of group replaces it with a new one on the same ports.
+type dataPlane struct {
+	group    *group.Group
+	failover *failover.Recorder
+	links    *links.Manager
+	pressure *clients.Pressure
+	metrics  *listeners.Metrics // unregistered when the plane stops
+
+	mu      sync.Mutex
+	servers []*clients.Listener // those that are running
+}
+
+func (p *dataPlane) runningServers() []*clients.Listener {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.servers)
+}
+
+func (p *dataPlane) addServer(l *clients.Listener) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.servers = append(p.servers, l)
+}
+
+func (p *dataPlane) removeServer(l *clients.Listener) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.servers = slices.DeleteFunc(p.servers, func(o *clients.Listener) bool { return o == l })
+}
+
+// planeFactory builds and starts data planes. Its fields are shared by all planes of a daemon.
+type planeFactory struct {
+	env        *environment
+	node       *node.Node
+	peers      *peers
+	supervisor *supervisor
+	listeners  *listeners.Set
+	metrics    prometheus.Registerer
+	dial       names.Dialer
+	slowDisk   func() bool
+	vault      *vault.Vault
+	trace      *trace.Ring
+	activity   *activity.Register
+	crossings  clients.Crossings // the sessions that have moved between the cluster and an island
+}
+
+// build returns a plane that is not running. The previous plane must have stopped.
+func (f *planeFactory) build(g *group.Group, timeline *failover.Recorder) *dataPlane {
+	p := &dataPlane{group: g, failover: timeline, metrics: &listeners.Metrics{Registerer: f.metrics}}
+	p.pressure = clients.NewPressure(g.Lag, g.Role().LeaderKnown)
+	p.pressure.ApplyLoad = g.Replica().ApplyLoad
+	p.links = links.New(f.linkOptions(p))
+	return p
+}
+
+// start runs a plane. Once stop has returned, it sends nothing to a switch, but may still write to clients.
+func (f *planeFactory) start(ctx context.Context, p *dataPlane) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	s, deps := f.supervisor, f.clientDeps(p)
+	var linksOpen sync.WaitGroup
+	linksOpen.Go(func() { s.report("links", p.links.Run(ctx)) })
+	s.tasks.Go(func() { deps.Progress.Run(ctx) })
+	s.tasks.Go(func() { p.pressure.Run(ctx) })
+	s.report("metrics", p.metrics.Register(p.pressure))
+	stopServers := s.serve(ctx, f.listeners, p.ctiServers(deps))
+	return func() {
+		cancel()
+		linksOpen.Wait()
+		stopServers()
+		p.metrics.UnregisterAll()
+	}
+}
+
+func (f *planeFactory) linkOptions(p *dataPlane) links.Options {
+	env, c, g, state := f.env, f.env.Config, p.group, p.group.Replica()
+	return links.Options{
+		NodeID: env.id, Boot: f.node.Port().BootID(), Edge: c.IsEdge(), Clock: env.Host.Clock,
+
+		// The Raft group.
+		Log: g.Log(), Secrets: g.Log(), Vault: f.vault, Follows: g.Role().LeaderKnown, Busy: p.pressure.Busy,
+		Replica: state, Applied: state.WatchFacts, Late: state.Late, LogTime: state, SteadyMS: state.SteadyMS,
+
+		// The switches.
+		Drivers: protocols.All, Dial: f.dial, MayOverhear: clients.Overhearers(c.Clients),
+		TokenFile: func(sw string) string { return env.currentConfig().TokenFile(sw) },
+		Password:  func(sw string) (string, error) { return env.currentConfig().Password(sw) },
+		Files:     func(sw string) map[string]string { return env.currentConfig().Files(sw) },
+
+		// The other nodes, and the placement of the leader.
+		Ended: f.node.Ended, Vital: f.node.Vital, Unheard: f.node.Unheard,
+		Relay: f.peers.tunnelToSwitch, Reach: f.peers.reachableSwitches, Survey: f.peers.survey, HandOver: f.peers.transferLeadership,
+		Votes: f.peers.isVoter, Advancing: f.peers.advancing, Detoured: f.peers.detoured,
+		SlowDisk: f.slowDisk, Nearest: c.Cluster.Placement != "stay", PreferredSite: c.Cluster.PreferredSite,
+
+		// Diagnostics.
+		Logger: env.Logger.Named("links"), Metrics: p.metrics, Trace: f.trace,
+		Mark: p.failover.Mark, Gaps: p.failover.Gaps, SkipResync: env.Faults.SkipResync,
+	}
+}
+
+func (f *planeFactory) clientDeps(p *dataPlane) clients.Deps {
+	c, g, log := f.env.Config, p.group, f.env.Logger.Named("clients")
+	return clients.Deps{
+		Node: c.Node.ID, Site: c.Node.Site, Edge: c.IsEdge(), Boot: f.node.Port().BootID(), Known: c.Clients,
+		Log: g.Log(), Replica: g.Replica(), Role: g.Role(), Vault: f.vault, Forgets: protocols.All.Forgets,
+		Nodes: f.node, Excluded: f.node.Excluded, Offline: f.node.Offline, Crossings: &f.crossings,
+		Progress: clients.NewProgress(g.Log(), log), Pressure: p.pressure,
+		Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(), Turns: clients.NewTurns(),
+		Failover: p.failover, Notices: crowd.NewNotices(maxNotices), Trace: f.trace, Activity: f.activity, Logger: log,
+	}
+}
+
+// ctiServers serve CSTA and GED-188 clients.
+func (p *dataPlane) ctiServers(deps clients.Deps) listeners.Factory {
+	events := new(cstaserver.Events)
+	return func(l *listeners.Listener, metrics prometheus.Registerer) (_ *listeners.Server, err error) {
+		deps.Metrics = metrics
+		var server *clients.Listener
+		switch o := l.Options.(type) {
+		case cstaserver.Options:
+			server, err = cstaserver.New(o, deps, events)
+		case ciscoserver.Options:
+			server, err = ciscoserver.New(o, deps)
+		}
+		if server == nil || err != nil {
+			return nil, err
+		}
+		port, err := host.Lend(l.Port) // the port stays open for the next plane
+		if err != nil {
+			return nil, err
+		}
+		p.addServer(server)
+		return &listeners.Server{ReadTLS: server.ReadTLS, Serve: func(ctx context.Context) error {
+			defer p.removeServer(server)
+			return server.Serve(ctx, port)
+		}}, nil
+	}
+}

@@ -1,0 +1,53 @@
+package daemon
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/holdline/holdline/linkd/alarms"
+	"github.com/holdline/holdline/linkd/health"
+	"github.com/holdline/holdline/linkd/internal/apps/report"
+	"github.com/holdline/holdline/linkd/logbook"
+	"github.com/holdline/holdline/linkd/node"
+	"github.com/holdline/holdline/linkd/operator"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/common/expfmt"
+)
+
+func newRegistry(env *environment) (*prometheus.Registry, error) {
+	if env.simulated() {
+		return prometheus.NewRegistry(), nil
+	}
+	registry, err := health.NewRegistry()
+	if log, ok := env.Logger.(*logbook.Logger); ok && err == nil {
+		err = health.RegisterStats(registry, "holdline_log", log.Stats)
+	}
+	return registry, err
+}
+
+// registerMetrics adds the metrics of the node as a whole. Links and listeners register their own.
+func registerMetrics(registry *prometheus.Registry, n *node.Node, s *serving, raised *alarms.Alarms, layout layoutFunc) error {
+	role := n.Role()
+	return errors.Join(
+		health.RegisterStats(registry, "holdline_raftnet", n.Port().Stats),
+		health.RegisterStats(registry, "holdline_proposer", n.Log().Stats),
+		health.RegisterStats(registry, "holdline_crash", n.CrashStats),
+		health.RegisterStats(registry, "holdline_state", n.StateStats),
+		registry.Register(&operator.Gauges{Replica: s, Leading: role.Leading, Hears: role.LeaderKnown, NoLeader: raised.NoLeader, DiskStalled: raised.DiskStalled}),
+		registry.Register(report.Gauges{Replica: s, Live: s.role().Live}),
+		registry.Register(&survivalGauges{leading: role.Leading, layout: layout}),
+	)
+}
+
+// metricsText renders the metrics for a support bundle.
+func metricsText(registry prometheus.Gatherer) []byte {
+	var text bytes.Buffer
+	families, err := registry.Gather() // after an error, it still returns the other families
+	if err != nil {
+		text.WriteString("# " + err.Error() + "\n")
+	}
+	for _, f := range families {
+		_, _ = expfmt.MetricFamilyToText(&text, f)
+	}
+	return text.Bytes()
+}

@@ -1,0 +1,41 @@
+package daemon
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/cluster/names"
+	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
+)
+
+// operatorClients connect to the operator APIs of the other nodes.
+type operatorClients struct {
+	tunnelled *http.Client // through the Raft port, which authenticates this node
+	direct    *http.Client // for releases that have no tunnel, and serve the API without TLS
+}
+
+func newOperatorClients(tunnel names.Dialer) *operatorClients {
+	tunnelled := api.Plain(func(ctx context.Context, _, address string) (net.Conn, error) { return tunnel(ctx, address) })
+	if t, ok := tunnelled.Transport.(*http.Transport); ok { // requests would keep a dead connection in use
+		t.HTTP2 = &http.HTTP2Config{SendPingTimeout: 2 * time.Second, PingTimeout: 4 * time.Second}
+	}
+	return &operatorClients{tunnelled: tunnelled, direct: api.Plain(nil)}
+}
+
+func (o *operatorClients) client(n *fsm.Node) apipbconnect.OperatorClient {
+	if n.Level < fsm.LevelOperators {
+		return apipbconnect.NewOperatorClient(o.direct, "http://"+n.ApiAddress, connect.WithGRPC())
+	}
+	return api.NewNodeClient(o.tunnelled, "http://"+n.RaftAddress, connect.WithGRPC())
+}
+
+func (o *operatorClients) close() error {
+	o.tunnelled.CloseIdleConnections()
+	o.direct.CloseIdleConnections()
+	return nil
+}

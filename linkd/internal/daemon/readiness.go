@@ -1,0 +1,100 @@
+package daemon
+
+import (
+	"crypto/tls"
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/group"
+	"github.com/holdline/holdline/linkd/health"
+	"github.com/holdline/holdline/linkd/internal/diagnose"
+)
+
+// stage is how far a node has started or stopped. Its text follows the node's name in a status.
+type stage string
+
+// The stages, in their order.
+const (
+	starting       stage = "is starting"
+	awaitingPeers  stage = "is waiting for the other nodes"
+	awaitingLeader stage = "is waiting for a leader"
+	registered     stage = ""
+	stopping       stage = "is stopping"
+)
+
+// member is the part of node.Node that readiness depends on.
+type member interface {
+	Role() group.Role
+	Drained(id string) bool
+}
+
+// readiness decides the results of the node's health checks. An island passes them all.
+type readiness struct {
+	config   *config.Config
+	member   member
+	isIsland func() bool
+	stage    atomic.Pointer[stage] // never nil
+}
+
+func newReadiness(c *config.Config, m member, isIsland func() bool) *readiness {
+	r := &readiness{config: c, member: m, isIsland: isIsland}
+	r.enter(starting)
+	return r
+}
+
+func (r *readiness) enter(s stage) { r.stage.Store(&s) }
+
+// waiting describes the stage of a node that is starting or stopping. Otherwise it is empty.
+func (r *readiness) waiting() []string {
+	if s := *r.stage.Load(); s != registered {
+		return []string{string(s)}
+	}
+	return nil
+}
+
+// notReady is why /readyz fails, or empty.
+func (r *readiness) notReady() []string {
+	waiting := r.waiting()
+	switch {
+	case r.isIsland():
+		return nil
+	case len(waiting) > 0:
+		return waiting
+	case !r.member.Role().LeaderKnown():
+		return append([]string{"has no contact with a leader"}, diagnose.ForeignAddress(r.config)...)
+	}
+	return nil
+}
+
+// notServing is why /servez fails, and listeners with serve = "any" report disabled. Unlike notReady,
+// it stays empty during an election, so that a proxy keeps the connections of the surviving nodes.
+func (r *readiness) notServing() []string {
+	waiting, role := r.waiting(), r.member.Role()
+	switch {
+	case r.isIsland():
+		return nil
+	case len(waiting) > 0:
+		return waiting
+	case !role.Live():
+		return []string{"is isolated"}
+	case r.member.Drained(r.config.Node.ID) && !role.Leading():
+		return []string{"is drained"}
+	}
+	return nil
+}
+
+// healthServer is the part that serves the health checks and the metrics.
+func healthServer(res *resources, r *readiness, log hclog.Logger) part {
+	var server *health.Server
+	p := step("health checks and metrics", func() {
+		port := res.ports.http
+		if res.credentials.https {
+			port = tls.NewListener(port, res.credentials.tlsConfig())
+		}
+		server = health.Start(port, r.notReady, res.metrics, log.Named("health"))
+		server.Serving(r.notServing)
+	})
+	p.stop = func() error { return server.Close() }
+	return p
+}
