@@ -132,4 +132,23 @@ const (
 )
 
 // Alarms yields the active and recently cleared alarms, oldest first.
-func (s *State) Alarms() iter.Seq[*Alarm] { return dataOf(s).Alarms.Values() }
+func (s *State) Alarms() iter.Seq[*Alarm] {
+	return func(yield func(*Alarm) bool) {
+		for a := range dataOf(s).Alarms.Values() {
+			if a.Failover == nil && !yield(a) {
+				return
+			}
+		}
+	}
+}
+
+// Failovers yields the recorded changes of leader, by term.
+func (s *State) Failovers() iter.Seq[*fsmpb.Failover] {
+	return func(yield func(*fsmpb.Failover) bool) {
+		for a := range dataOf(s).Alarms.Values() {
+			if a.Failover != nil && !yield(a.Failover) {
+				return
+			}
+		}
+	}
+}

@@ -41,6 +41,7 @@ const (
 	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
 	LevelExtendedSignOns   = state.LevelExtendedSignOns   // an IVR's channel can have heartbeats
 	LevelClientGroups      = state.LevelClientGroups      // clients have groups
+	LevelFailoverHistory   = state.LevelFailoverHistory   // the alarm history records failovers
 	LevelDelegation        = state.LevelDelegation        // clients can create short-lived tokens
 	LevelListenerURLs      = state.LevelListenerURLs      // subscriptions have the URLs of application listeners
 	LevelCallIDRanges      = state.LevelCallIDRanges      // applications' call IDs start from the time of forming or of a recovery
@@ -61,6 +62,9 @@ func Needs(c *fsmpb.Command) uint32 {
 	case *fsmpb.Command_ArchiveProgress:
 		return state.LevelArchives
 	case *fsmpb.Command_PutClient:
+		if k.PutClient.GetClient().GetOptional() {
+			return state.LevelOptionalClients
+		}
 		if slices.Contains(k.PutClient.GetClient().GetMay(), journal.ArchiveRight) {
 			return state.LevelArchives
 		}
@@ -167,6 +171,8 @@ func Needs(c *fsmpb.Command) uint32 {
 		return state.LevelInheritance
 	case len(c.GetPutToken().GetToken().GetSecrets()) > 0:
 		return state.LevelTokenSecrets
+	case len(c.GetChangeAlarms().GetFailovers()) > 0:
+		return state.LevelFailoverHistory
 	case c.GetChangeAlarms() != nil:
 		return state.LevelOperators
 	case f.GetEvent() != "", f.GetCall().GetRenamedFrom() != "", f.GetLost().GetDevice() != "":

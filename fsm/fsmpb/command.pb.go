@@ -4164,6 +4164,7 @@ type ChangeAlarms struct {
 	Raise         []*Alarm               `protobuf:"bytes,2,rep,name=raise,proto3" json:"raise,omitempty"`         // unless one of that name and object is raised
 	Clear         []uint64               `protobuf:"varint,3,rep,packed,name=clear,proto3" json:"clear,omitempty"` // by ID
 	Told          []*Alarm               `protobuf:"bytes,4,rep,name=told,proto3" json:"told,omitempty"`           // ID, and what was told of it
+	Failovers     []*Failover            `protobuf:"bytes,5,rep,name=failovers,proto3" json:"failovers,omitempty"` // level 15: each replaces the record of its term
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4222,6 +4223,13 @@ func (x *ChangeAlarms) GetClear() []uint64 {
 func (x *ChangeAlarms) GetTold() []*Alarm {
 	if x != nil {
 		return x.Told
+	}
+	return nil
+}
+
+func (x *ChangeAlarms) GetFailovers() []*Failover {
+	if x != nil {
+		return x.Failovers
 	}
 	return nil
 }
@@ -5217,12 +5225,13 @@ const file_command_proto_rawDesc = "" +
 	"\x04step\x18\x02 \x01(\rR\x04step\"=\n" +
 	"\n" +
 	"NoteAction\x12/\n" +
-	"\x06action\x18\x01 \x01(\v2\x17.holdline.fsm.v1.ActionR\x06action\"\x92\x01\n" +
+	"\x06action\x18\x01 \x01(\v2\x17.holdline.fsm.v1.ActionR\x06action\"\xcb\x01\n" +
 	"\fChangeAlarms\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12,\n" +
 	"\x05raise\x18\x02 \x03(\v2\x16.holdline.fsm.v1.AlarmR\x05raise\x12\x14\n" +
 	"\x05clear\x18\x03 \x03(\x04R\x05clear\x12*\n" +
-	"\x04told\x18\x04 \x03(\v2\x16.holdline.fsm.v1.AlarmR\x04told\"\x94\x02\n" +
+	"\x04told\x18\x04 \x03(\v2\x16.holdline.fsm.v1.AlarmR\x04told\x127\n" +
+	"\tfailovers\x18\x05 \x03(\v2\x19.holdline.fsm.v1.FailoverR\tfailovers\"\x94\x02\n" +
 	"\aSignOns\x123\n" +
 	"\x05items\x18\x01 \x03(\v2\x1d.holdline.fsm.v1.SignOns.ItemR\x05items\x1a\xd3\x01\n" +
 	"\x04Item\x12\x16\n" +
@@ -5369,10 +5378,11 @@ var file_command_proto_goTypes = []any{
 	(*Step)(nil),                 // 83: holdline.fsm.v1.Step
 	(*Action)(nil),               // 84: holdline.fsm.v1.Action
 	(*Alarm)(nil),                // 85: holdline.fsm.v1.Alarm
-	(AgentState)(0),              // 86: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 87: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 88: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 89: holdline.fsm.v1.Position
+	(*Failover)(nil),             // 86: holdline.fsm.v1.Failover
+	(AgentState)(0),              // 87: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 88: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 89: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 90: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
@@ -5466,18 +5476,19 @@ var file_command_proto_depIdxs = []int32{
 	84, // 88: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
 	85, // 89: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
 	85, // 90: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	60, // 91: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	86, // 92: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	87, // 93: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	88, // 94: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	89, // 95: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	89, // 96: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
-	88, // 97: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	98, // [98:98] is the sub-list for method output_type
-	98, // [98:98] is the sub-list for method input_type
-	98, // [98:98] is the sub-list for extension type_name
-	98, // [98:98] is the sub-list for extension extendee
-	0,  // [0:98] is the sub-list for field type_name
+	86, // 91: holdline.fsm.v1.ChangeAlarms.failovers:type_name -> holdline.fsm.v1.Failover
+	60, // 92: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	87, // 93: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	88, // 94: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	89, // 95: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	90, // 96: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	90, // 97: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	89, // 98: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	99, // [99:99] is the sub-list for method output_type
+	99, // [99:99] is the sub-list for method input_type
+	99, // [99:99] is the sub-list for extension type_name
+	99, // [99:99] is the sub-list for extension extendee
+	0,  // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

@@ -4208,6 +4208,18 @@ func (m *ChangeAlarms) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Failovers) > 0 {
+		for iNdEx := len(m.Failovers) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Failovers[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x2a
+		}
+	}
 	if len(m.Told) > 0 {
 		for iNdEx := len(m.Told) - 1; iNdEx >= 0; iNdEx-- {
 			size, err := m.Told[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
@@ -6634,6 +6646,12 @@ func (m *ChangeAlarms) SizeVT() (n int) {
 	}
 	if len(m.Told) > 0 {
 		for _, e := range m.Told {
+			l = e.SizeVT()
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.Failovers) > 0 {
+		for _, e := range m.Failovers {
 			l = e.SizeVT()
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}

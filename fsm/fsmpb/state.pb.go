@@ -571,7 +571,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65, 0}
+	return file_state_proto_rawDescGZIP(), []int{66, 0}
 }
 
 // Position is a place in the feed.
@@ -2130,6 +2130,7 @@ type Client struct {
 	Destinations  []string `protobuf:"bytes,8,rep,name=destinations,proto3" json:"destinations,omitempty"` // where it may send calls, written like dns; empty: anywhere
 	Groups        []string `protobuf:"bytes,9,rep,name=groups,proto3" json:"groups,omitempty"`             // level 13: the queues that it may join, written like dns; empty: dns decides
 	Switches      []string `protobuf:"bytes,10,rep,name=switches,proto3" json:"switches,omitempty"`        // level 13: the switches that it may use, or "*"; empty: any, on a listener of one
+	Optional      bool     `protobuf:"varint,11,opt,name=optional,proto3" json:"optional,omitempty"`       // level 15: its absence raises no alarm
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2232,6 +2233,13 @@ func (x *Client) GetSwitches() []string {
 		return x.Switches
 	}
 	return nil
+}
+
+func (x *Client) GetOptional() bool {
+	if x != nil {
+		return x.Optional
+	}
+	return false
 }
 
 type Device struct {
@@ -5849,6 +5857,7 @@ type Alarm struct {
 	Count         uint64                 `protobuf:"varint,9,opt,name=count,proto3" json:"count,omitempty"`                          // of what is over at once: how often it was; else 0
 	Told          uint32                 `protobuf:"varint,10,opt,name=told,proto3" json:"told,omitempty"`                           // outside of the cluster: 1: that it was raised; 2: that it is over, too
 	Node          string                 `protobuf:"bytes,11,opt,name=node,proto3" json:"node,omitempty"`                            // whose word it is; empty: the cluster's
+	Failover      *Failover              `protobuf:"bytes,12,opt,name=failover,proto3" json:"failover,omitempty"`                    // level 15: the entry records a failover, and was never raised
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5960,6 +5969,114 @@ func (x *Alarm) GetNode() string {
 	return ""
 }
 
+func (x *Alarm) GetFailover() *Failover {
+	if x != nil {
+		return x.Failover
+	}
+	return nil
+}
+
+// Failover is one change of leader, as the new leader measured it. Level 15.
+type Failover struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`                                  // crash, planned, silence or start
+	BeganMs       int64                  `protobuf:"varint,4,opt,name=began_ms,json=beganMs,proto3" json:"began_ms,omitempty"`            // by the node's wall clock
+	Previous      string                 `protobuf:"bytes,5,opt,name=previous,proto3" json:"previous,omitempty"`                          // the leader before; empty: unknown
+	PauseUs       int64                  `protobuf:"varint,6,opt,name=pause_us,json=pauseUs,proto3" json:"pause_us,omitempty"`            // 0: unknown
+	Gaps          []*Failover_Gap        `protobuf:"bytes,7,rep,name=gaps,proto3" json:"gaps,omitempty"`                                  // of each claimed switch
+	PassedOnUs    int64                  `protobuf:"varint,8,opt,name=passed_on_us,json=passedOnUs,proto3" json:"passed_on_us,omitempty"` // when the node passed leadership on without a claim; 0: it did not
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Failover) Reset() {
+	*x = Failover{}
+	mi := &file_state_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Failover) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Failover) ProtoMessage() {}
+
+func (x *Failover) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Failover.ProtoReflect.Descriptor instead.
+func (*Failover) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *Failover) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Failover) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *Failover) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Failover) GetBeganMs() int64 {
+	if x != nil {
+		return x.BeganMs
+	}
+	return 0
+}
+
+func (x *Failover) GetPrevious() string {
+	if x != nil {
+		return x.Previous
+	}
+	return ""
+}
+
+func (x *Failover) GetPauseUs() int64 {
+	if x != nil {
+		return x.PauseUs
+	}
+	return 0
+}
+
+func (x *Failover) GetGaps() []*Failover_Gap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+func (x *Failover) GetPassedOnUs() int64 {
+	if x != nil {
+		return x.PassedOnUs
+	}
+	return 0
+}
+
 // Counters mint identifiers and count what operators want to see.
 type Counters struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6006,7 +6123,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6018,7 +6135,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6031,7 +6148,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -6322,7 +6439,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6334,7 +6451,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6347,7 +6464,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -6501,7 +6618,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6513,7 +6630,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6526,7 +6643,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -6556,7 +6673,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6568,7 +6685,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6581,7 +6698,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -6617,7 +6734,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6629,7 +6746,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6642,7 +6759,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -6706,7 +6823,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6718,7 +6835,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6731,7 +6848,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -7281,7 +7398,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7293,7 +7410,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7306,7 +7423,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -7360,7 +7477,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7372,7 +7489,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7385,7 +7502,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -7734,7 +7851,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7746,7 +7863,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7759,7 +7876,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -7823,7 +7940,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7835,7 +7952,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7848,7 +7965,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -7923,7 +8040,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7935,7 +8052,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7948,7 +8065,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -8251,7 +8368,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8263,7 +8380,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8276,7 +8393,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -8321,7 +8438,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8333,7 +8450,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8346,7 +8463,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -8409,7 +8526,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8421,7 +8538,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8434,7 +8551,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -8523,7 +8640,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8535,7 +8652,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8548,7 +8665,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -8622,7 +8739,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8634,7 +8751,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8647,7 +8764,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -8707,7 +8824,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8719,7 +8836,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8732,7 +8849,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -8799,7 +8916,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8811,7 +8928,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8824,7 +8941,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -8958,7 +9075,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8970,7 +9087,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8983,7 +9100,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -9067,7 +9184,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9079,7 +9196,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9092,7 +9209,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -9132,7 +9249,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9144,7 +9261,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9157,7 +9274,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -9225,7 +9342,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9237,7 +9354,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9250,7 +9367,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -9272,7 +9389,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9284,7 +9401,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9297,7 +9414,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -9342,7 +9459,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9354,7 +9471,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9367,7 +9484,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -9422,7 +9539,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9434,7 +9551,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9447,7 +9564,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -9481,7 +9598,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9493,7 +9610,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9506,7 +9623,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67}
+	return file_state_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -9588,7 +9705,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9600,7 +9717,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9613,7 +9730,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{68}
+	return file_state_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -9678,7 +9795,7 @@ type UnseenMerger struct {
 
 func (x *UnseenMerger) Reset() {
 	*x = UnseenMerger{}
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9690,7 +9807,7 @@ func (x *UnseenMerger) String() string {
 func (*UnseenMerger) ProtoMessage() {}
 
 func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9703,7 +9820,7 @@ func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
 func (*UnseenMerger) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{69}
+	return file_state_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *UnseenMerger) GetCall() uint64 {
@@ -9746,7 +9863,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9758,7 +9875,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9771,7 +9888,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{70}
+	return file_state_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9820,7 +9937,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9832,7 +9949,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9845,7 +9962,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{71}
+	return file_state_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Server) GetLink() string {
@@ -9925,7 +10042,7 @@ type ServerView struct {
 
 func (x *ServerView) Reset() {
 	*x = ServerView{}
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9937,7 +10054,7 @@ func (x *ServerView) String() string {
 func (*ServerView) ProtoMessage() {}
 
 func (x *ServerView) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9950,7 +10067,7 @@ func (x *ServerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerView.ProtoReflect.Descriptor instead.
 func (*ServerView) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{72}
+	return file_state_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ServerView) GetServer() string {
@@ -9986,6 +10103,58 @@ func (x *ServerView) GetMembers() []*QueueMember {
 		return x.Members
 	}
 	return nil
+}
+
+type Failover_Gap struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Devices       uint64                 `protobuf:"varint,2,opt,name=devices,proto3" json:"devices,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Failover_Gap) Reset() {
+	*x = Failover_Gap{}
+	mi := &file_state_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Failover_Gap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Failover_Gap) ProtoMessage() {}
+
+func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Failover_Gap.ProtoReflect.Descriptor instead.
+func (*Failover_Gap) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{42, 0}
+}
+
+func (x *Failover_Gap) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *Failover_Gap) GetDevices() uint64 {
+	if x != nil {
+		return x.Devices
+	}
+	return 0
 }
 
 var File_state_proto protoreflect.FileDescriptor
@@ -10158,7 +10327,7 @@ const file_state_proto_rawDesc = "" +
 	"\arecords\x18\r \x03(\v2\x1d.holdline.fsm.v1.IslandRecordR\arecords\"a\n" +
 	"\fIslandRecord\x123\n" +
 	"\x06record\x18\x01 \x01(\v2\x1b.holdline.fsm.v1.CallRecordR\x06record\x12\x1c\n" +
-	"\tcontinues\x18\x02 \x01(\x04R\tcontinues\"\x96\x02\n" +
+	"\tcontinues\x18\x02 \x01(\x04R\tcontinues\"\xb2\x02\n" +
 	"\x06Client\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12\"\n" +
@@ -10170,7 +10339,8 @@ const file_state_proto_rawDesc = "" +
 	"\fdestinations\x18\b \x03(\tR\fdestinations\x12\x16\n" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
-	" \x03(\tR\bswitches\"\xc3\x11\n" +
+	" \x03(\tR\bswitches\x12\x1a\n" +
+	"\boptional\x18\v \x01(\bR\boptional\"\xc3\x11\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -10566,7 +10736,7 @@ const file_state_proto_rawDesc = "" +
 	"\bDeadline\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.holdline.fsm.v1.DeadlineKindR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x15\n" +
-	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\"\xfd\x01\n" +
+	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\"\xb4\x02\n" +
 	"\x05Alarm\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -10580,7 +10750,21 @@ const file_state_proto_rawDesc = "" +
 	"\x05count\x18\t \x01(\x04R\x05count\x12\x12\n" +
 	"\x04told\x18\n" +
 	" \x01(\rR\x04told\x12\x12\n" +
-	"\x04node\x18\v \x01(\tR\x04node\"\x85\b\n" +
+	"\x04node\x18\v \x01(\tR\x04node\x125\n" +
+	"\bfailover\x18\f \x01(\v2\x19.holdline.fsm.v1.FailoverR\bfailover\"\xa6\x02\n" +
+	"\bFailover\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x19\n" +
+	"\bbegan_ms\x18\x04 \x01(\x03R\abeganMs\x12\x1a\n" +
+	"\bprevious\x18\x05 \x01(\tR\bprevious\x12\x19\n" +
+	"\bpause_us\x18\x06 \x01(\x03R\apauseUs\x121\n" +
+	"\x04gaps\x18\a \x03(\v2\x1d.holdline.fsm.v1.Failover.GapR\x04gaps\x12 \n" +
+	"\fpassed_on_us\x18\b \x01(\x03R\n" +
+	"passedOnUs\x1a7\n" +
+	"\x03Gap\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x18\n" +
+	"\adevices\x18\x02 \x01(\x04R\adevices\"\x85\b\n" +
 	"\bCounters\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04xref\x18\x02 \x01(\x04R\x04xref\x12\x18\n" +
@@ -11073,7 +11257,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -11125,127 +11309,129 @@ var file_state_proto_goTypes = []any{
 	(*Heard)(nil),             // 47: holdline.fsm.v1.Heard
 	(*Deadline)(nil),          // 48: holdline.fsm.v1.Deadline
 	(*Alarm)(nil),             // 49: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 50: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 51: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 52: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 53: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 54: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 55: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 56: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 57: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 58: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 59: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 60: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 61: holdline.fsm.v1.CallContext
-	(*NewConnection)(nil),     // 62: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 63: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 64: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 65: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 66: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 67: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 68: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 69: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 70: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 71: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 72: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 73: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 74: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 75: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 76: holdline.fsm.v1.Unsynced
-	(*UnseenMerger)(nil),      // 77: holdline.fsm.v1.UnseenMerger
-	(*CallsRenamed)(nil),      // 78: holdline.fsm.v1.CallsRenamed
-	(*Server)(nil),            // 79: holdline.fsm.v1.Server
-	(*ServerView)(nil),        // 80: holdline.fsm.v1.ServerView
-	(*KeyedOutcome)(nil),      // 81: holdline.fsm.v1.KeyedOutcome
-	(*Note)(nil),              // 82: holdline.fsm.v1.Note
-	(*CallRecord)(nil),        // 83: holdline.fsm.v1.CallRecord
-	(*Agent)(nil),             // 84: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 85: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 86: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 87: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),       // 88: holdline.fsm.v1.QueueMember
-	(*Party)(nil),             // 89: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 90: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 91: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 92: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 93: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 94: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 95: holdline.fsm.v1.Verbatim
-	(*Subscriptions)(nil),     // 96: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 97: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 98: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 99: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 100: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 101: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 102: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 103: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 104: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 105: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 106: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 107: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 108: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 109: holdline.fsm.v1.OutcomeResult
+	(*Failover)(nil),          // 50: holdline.fsm.v1.Failover
+	(*Counters)(nil),          // 51: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 52: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 53: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 54: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 55: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 56: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 57: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 58: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 59: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 60: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 61: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 62: holdline.fsm.v1.CallContext
+	(*NewConnection)(nil),     // 63: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 64: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 65: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 66: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 67: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 68: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 69: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 70: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 71: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 72: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 73: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 74: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 75: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 76: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 77: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 78: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 79: holdline.fsm.v1.CallsRenamed
+	(*Server)(nil),            // 80: holdline.fsm.v1.Server
+	(*ServerView)(nil),        // 81: holdline.fsm.v1.ServerView
+	(*Failover_Gap)(nil),      // 82: holdline.fsm.v1.Failover.Gap
+	(*KeyedOutcome)(nil),      // 83: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 84: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 85: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 86: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 87: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 88: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 89: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),       // 90: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 91: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 92: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 93: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 94: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 95: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 96: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 97: holdline.fsm.v1.Verbatim
+	(*Subscriptions)(nil),     // 98: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 99: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 100: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 101: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 102: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 103: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 104: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 105: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 106: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 107: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 108: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 109: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 110: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 111: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
 	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	79,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
+	80,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
 	16,  // 4: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
 	28,  // 5: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
 	26,  // 6: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
 	26,  // 7: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
 	40,  // 8: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	23,  // 9: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	81,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	83,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
 	32,  // 11: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	82,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	84,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
 	21,  // 13: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
-	83,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	85,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
 	0,   // 15: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 16: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 17: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	84,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	85,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	86,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	87,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	27,  // 20: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	27,  // 21: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	27,  // 22: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	27,  // 23: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	86,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	63,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	88,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	64,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	24,  // 26: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
 	25,  // 27: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
-	87,  // 28: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	88,  // 29: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
-	80,  // 30: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
+	89,  // 28: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	90,  // 29: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	81,  // 30: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
 	42,  // 31: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
-	84,  // 32: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	86,  // 32: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
 	33,  // 33: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
 	34,  // 34: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	89,  // 35: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	89,  // 36: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	89,  // 37: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	90,  // 38: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	91,  // 35: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	91,  // 36: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	91,  // 37: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	92,  // 38: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
 	35,  // 39: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
 	34,  // 40: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	60,  // 41: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	91,  // 42: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	61,  // 41: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	93,  // 42: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
 	33,  // 43: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
 	30,  // 44: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	60,  // 45: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	92,  // 46: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	93,  // 47: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	92,  // 48: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	94,  // 49: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	86,  // 50: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	93,  // 51: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	94,  // 52: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	61,  // 45: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	94,  // 46: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	95,  // 47: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	94,  // 48: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	96,  // 49: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	88,  // 50: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	95,  // 51: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	96,  // 52: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
 	33,  // 53: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
 	34,  // 54: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	90,  // 55: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	92,  // 55: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
 	37,  // 56: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
 	33,  // 57: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
-	90,  // 58: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
+	92,  // 58: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
 	8,   // 59: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
 	8,   // 60: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
 	8,   // 61: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
@@ -11256,136 +11442,138 @@ var file_state_proto_depIdxs = []int32{
 	6,   // 66: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
 	41,  // 67: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
 	41,  // 68: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	90,  // 69: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	92,  // 69: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
 	43,  // 70: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
 	42,  // 71: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	89,  // 72: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	89,  // 73: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	90,  // 74: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	95,  // 75: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	91,  // 72: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	91,  // 73: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	92,  // 74: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	97,  // 75: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
 	42,  // 76: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
 	4,   // 77: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 78: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	50,  // 79: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 80: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	52,  // 81: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 82: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	54,  // 83: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	53,  // 84: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 85: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 86: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 87: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	23,  // 88: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	28,  // 89: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	36,  // 90: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	38,  // 91: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	39,  // 92: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	44,  // 93: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	45,  // 94: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	46,  // 95: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	48,  // 96: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	57,  // 97: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	56,  // 98: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	47,  // 99: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 100: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 101: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 102: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 103: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	22,  // 104: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	49,  // 105: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	26,  // 106: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 107: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	29,  // 108: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	40,  // 109: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	82,  // 110: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	32,  // 111: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	31,  // 112: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	96,  // 113: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	97,  // 114: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	98,  // 115: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	83,  // 116: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	99,  // 117: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	100, // 118: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	81,  // 119: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 120: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	60,  // 121: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	63,  // 122: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	64,  // 123: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	101, // 124: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	65,  // 125: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	67,  // 126: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	72,  // 127: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	73,  // 128: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	74,  // 129: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	75,  // 130: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	76,  // 131: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	78,  // 132: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	66,  // 133: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	58,  // 134: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	59,  // 135: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	102, // 136: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	60,  // 137: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	77,  // 138: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	94,  // 139: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	95,  // 140: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	60,  // 141: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	63,  // 142: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	103, // 143: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	95,  // 144: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	94,  // 145: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	93,  // 146: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	92,  // 147: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	89,  // 148: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	89,  // 149: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	89,  // 150: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	89,  // 151: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	89,  // 152: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	89,  // 153: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	62,  // 154: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	90,  // 155: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	89,  // 156: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	89,  // 157: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	89,  // 158: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	104, // 159: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	33,  // 160: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	105, // 161: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	106, // 162: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	61,  // 163: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	107, // 164: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	89,  // 165: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	89,  // 166: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	89,  // 167: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	93,  // 168: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	94,  // 169: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	108, // 170: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	94,  // 171: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	85,  // 172: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	68,  // 173: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	70,  // 174: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	71,  // 175: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	69,  // 176: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 177: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	39,  // 178: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	42,  // 179: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	109, // 180: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	41,  // 181: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	62,  // 182: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	95,  // 183: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 184: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	46,  // 185: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	89,  // 186: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	95,  // 187: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	93,  // 188: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	93,  // 189: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	2,   // 190: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
-	84,  // 191: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
-	87,  // 192: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
-	88,  // 193: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
-	194, // [194:194] is the sub-list for method output_type
-	194, // [194:194] is the sub-list for method input_type
-	194, // [194:194] is the sub-list for extension type_name
-	194, // [194:194] is the sub-list for extension extendee
-	0,   // [0:194] is the sub-list for field type_name
+	50,  // 78: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
+	82,  // 79: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
+	9,   // 80: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	51,  // 81: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 82: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	53,  // 83: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 84: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	55,  // 85: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	54,  // 86: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 87: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 88: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 89: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	23,  // 90: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	28,  // 91: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	36,  // 92: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	38,  // 93: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	39,  // 94: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	44,  // 95: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	45,  // 96: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	46,  // 97: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	48,  // 98: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	58,  // 99: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	57,  // 100: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	47,  // 101: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 102: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 103: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 104: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 105: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	22,  // 106: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	49,  // 107: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	26,  // 108: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 109: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	29,  // 110: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	40,  // 111: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	84,  // 112: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	32,  // 113: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	31,  // 114: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	98,  // 115: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	99,  // 116: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	100, // 117: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	85,  // 118: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	101, // 119: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	102, // 120: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	83,  // 121: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 122: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	61,  // 123: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	64,  // 124: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	65,  // 125: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	103, // 126: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	66,  // 127: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	68,  // 128: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	73,  // 129: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	74,  // 130: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	75,  // 131: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	76,  // 132: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	77,  // 133: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	79,  // 134: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	67,  // 135: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	59,  // 136: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	60,  // 137: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	104, // 138: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	61,  // 139: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	78,  // 140: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	96,  // 141: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	97,  // 142: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	61,  // 143: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	64,  // 144: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	105, // 145: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	97,  // 146: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	96,  // 147: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	95,  // 148: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	94,  // 149: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	91,  // 150: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	91,  // 151: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	91,  // 152: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	91,  // 153: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	91,  // 154: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	91,  // 155: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	63,  // 156: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	92,  // 157: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	91,  // 158: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	91,  // 159: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	91,  // 160: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	106, // 161: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	33,  // 162: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	107, // 163: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	108, // 164: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	62,  // 165: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	109, // 166: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	91,  // 167: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	91,  // 168: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	91,  // 169: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	95,  // 170: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	96,  // 171: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	110, // 172: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	96,  // 173: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	87,  // 174: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	69,  // 175: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	71,  // 176: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	72,  // 177: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	70,  // 178: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 179: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	39,  // 180: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	42,  // 181: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	111, // 182: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	41,  // 183: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	63,  // 184: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	97,  // 185: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 186: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	46,  // 187: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	91,  // 188: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	97,  // 189: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	95,  // 190: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	95,  // 191: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 192: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	86,  // 193: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	89,  // 194: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	90,  // 195: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	196, // [196:196] is the sub-list for method output_type
+	196, // [196:196] is the sub-list for method input_type
+	196, // [196:196] is the sub-list for extension type_name
+	196, // [196:196] is the sub-list for extension extendee
+	0,   // [0:196] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -11395,7 +11583,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[47].OneofWrappers = []any{
+	file_state_proto_msgTypes[48].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -11432,7 +11620,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[49].OneofWrappers = []any{
+	file_state_proto_msgTypes[50].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -11452,8 +11640,8 @@ func file_state_proto_init() {
 		(*Record_Unmonitored)(nil),
 		(*Record_UnseenMerger)(nil),
 	}
-	file_state_proto_msgTypes[52].OneofWrappers = []any{}
-	file_state_proto_msgTypes[59].OneofWrappers = []any{
+	file_state_proto_msgTypes[53].OneofWrappers = []any{}
+	file_state_proto_msgTypes[60].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -11465,7 +11653,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   73,
+			NumMessages:   75,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

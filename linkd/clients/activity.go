@@ -2,6 +2,7 @@ package clients
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/holdline/holdline/linkd/internal/activity"
 )
@@ -13,7 +14,30 @@ func (l *Listener) listedAs(c Client) activity.Client {
 // list records an admitted connection under its present client, which changes if it introduces itself.
 func (c *Conn) list() {
 	c.unlist()
-	c.closeListing = c.l.d.Activity.Open(c.l.listedAs(c.client), c.addr, nil)
+	_, viaProxy := socketOf(c.nc)
+	from := activity.Origin{Peer: c.addr, Listener: c.l.place.Name, Proxied: viaProxy, Silent: c.seemsGone}
+	c.closeListing = c.l.d.Activity.Open(c.l.listedAs(c.client), from, nil)
+}
+
+// goneAfter is how long a client may take to respond before status reports it. It ends no connection.
+const goneAfter = 5 * time.Second
+
+// seemsGone reports whether the client has sent nothing since a probe or heartbeat that is overdue. Any
+// goroutine may call it.
+func (c *Conn) seemsGone() bool {
+	if c.ignoresProbes() || c.full.Load() {
+		return false
+	}
+	heard := c.born.Add(time.Duration(c.heard.Load()))
+	k := &c.confirmations
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, probe := range k.awaited {
+		if probe.asked.After(heard) {
+			return time.Since(probe.asked) > goneAfter
+		}
+	}
+	return false
 }
 
 func (c *Conn) unlist() {

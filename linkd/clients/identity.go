@@ -42,13 +42,14 @@ type Known struct {
 	Destinations []string `hcl:"destinations" form:"numbers"`
 	Groups       []string `hcl:"groups" form:"numbers"` // the queues that it may join
 	Switches     []string `hcl:"switches" form:"switch"`
+	Optional     bool     `hcl:"optional" default:"false"` // its absence raises no alarm
 }
 
 // Setup is what a file says of a client as the cluster's state has it.
 func (k Known) Setup() *fsm.Client {
 	return &fsm.Client{
 		Name: k.Name, Addresses: k.Addresses, Certificates: k.Certificates, Applications: k.Applications, May: k.May, Dns: k.DNs,
-		Tokens: k.Tokens, Destinations: k.Destinations, Groups: k.Groups, Switches: k.Switches,
+		Tokens: k.Tokens, Destinations: k.Destinations, Groups: k.Groups, Switches: k.Switches, Optional: k.Optional,
 	}
 }
 
@@ -56,7 +57,7 @@ func (k Known) Setup() *fsm.Client {
 func KnownAs(c *fsm.Client) Known {
 	return Known{
 		Name: c.Name, Addresses: c.Addresses, Certificates: c.Certificates, Applications: c.Applications, May: c.May, DNs: c.Dns,
-		Tokens: c.Tokens, Destinations: c.Destinations, Groups: c.Groups, Switches: c.Switches,
+		Tokens: c.Tokens, Destinations: c.Destinations, Groups: c.Groups, Switches: c.Switches, Optional: c.Optional,
 	}
 }
 

@@ -426,6 +426,7 @@ func (s *Session) changed(v *fsm.State, r *fsm.Record, k *fsmpb.SessionChange) {
 		s.toldBefore = fsm.PositionOf(state.Delivered)
 		defer s.drainQueue()
 		c.l.d.Failover.Mark(failover.Attached, c.l.place.Switch)
+		c.l.d.Activity.Attached(c.l.listedAs(c.client), c.addr)
 		c.Log.Info("session attached", "client", s.c.client.Name, "identity", s.c.client.Identity, "session", s.ID,
 			"attachment", s.attachment, "edition", s.Edition, "resumed", s.Resume != 0)
 		if s.Resume != 0 && s.Resume == s.ID {

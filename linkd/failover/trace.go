@@ -54,6 +54,9 @@ type Trace struct {
 	Kind  Kind
 	Marks []Mark // in the order in which they came; the first is when it began
 	Gaps  []Gap  // of each switch's first claim
+
+	Previous  string    // the leader before; empty: unknown
+	Succeeded time.Time // when this node learned of the next leader; zero: it has not
 }
 
 // Gap is the number of devices that a claim of a switch left with a gap in their events.
@@ -69,6 +72,9 @@ const fresh = 10 * time.Second
 // maxMarks bounds a trace: a cluster may have many switches.
 const maxMarks = 512
 
+// maxEarlier bounds the traces before the last, which a leader may yet have to copy to the history.
+const maxEarlier = 16
+
 // Recorder makes the traces of one node.
 type Recorder struct {
 	steps *prometheus.HistogramVec
@@ -82,6 +88,9 @@ type Recorder struct {
 	kind  Kind   // that they tell of
 	last  Trace
 	seen  map[[2]string]bool // steps of last, by step and switch
+
+	earlier []Trace // oldest first
+	leader  string  // the last other leader since this node's election; empty: none
 }
 
 // New makes a Recorder. metrics may be nil.
@@ -120,12 +129,23 @@ func (r *Recorder) Other() {
 	r.signs, r.kind = nil, ""
 }
 
+// Follows is Other with the leader's ID, for the history of failovers.
+func (r *Recorder) Follows(leader string) {
+	r.Other()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.leader = leader
+	if r.last.Term != 0 && r.last.Succeeded.IsZero() {
+		r.last.Succeeded = time.Now()
+	}
+}
+
 // Elected begins the trace of a takeover: this node was elected in a term.
 func (r *Recorder) Elected(term uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
-	t := Trace{Term: term, Kind: r.kind}
+	t := Trace{Term: term, Kind: r.kind, Previous: r.leader}
 	for _, m := range r.signs {
 		// When it was last heard is the beginning only where nothing else told.
 		if now.Sub(m.At) <= fresh && (m.Step != LastHeard || t.Kind == "" || t.Kind == Silence) {
@@ -139,7 +159,13 @@ func (r *Recorder) Elected(term uint64) {
 	case t.Kind == "":
 		t.Kind = Silence
 	}
-	r.signs, r.kind = nil, ""
+	if r.last.Term != 0 {
+		r.earlier = append(r.earlier, r.last)
+	}
+	if len(r.earlier) > maxEarlier {
+		r.earlier = slices.Delete(r.earlier, 0, 1)
+	}
+	r.signs, r.kind, r.leader = nil, "", ""
 	r.last, r.seen = t, make(map[[2]string]bool)
 	r.open.Store(true)
 	for _, m := range t.Marks {
@@ -200,4 +226,14 @@ func (r *Recorder) Last() (t Trace, ok bool) {
 	t = r.last
 	t.Marks, t.Gaps = slices.Clone(t.Marks), slices.Clone(t.Gaps)
 	return t, t.Term != 0
+}
+
+// Recent returns the traces of this node's latest takeovers, oldest first. The caller must not change them.
+func (r *Recorder) Recent() []Trace {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.last.Term == 0 {
+		return nil
+	}
+	return append(slices.Clone(r.earlier), r.last)
 }

@@ -121,7 +121,7 @@ func (g *Group) watchLeader(ctx context.Context) {
 			g.o.Failover.Sign(failover.LastHeard, "", heard)
 		}
 		if id != "" && string(id) != g.o.ID && string(id) != g.role.get().leader {
-			g.o.Failover.Other()
+			g.o.Failover.Follows(string(id))
 		}
 		if id != "" && g.role.get().isolated {
 			g.log.Info("contact with a leader restored", "leader", id)

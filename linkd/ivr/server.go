@@ -262,7 +262,7 @@ func (s *Server) admit(r *http.Request, may clients.Right) (*asked, *Refused) {
 	v := s.d.Replica.View()
 	a := &asked{r: r, v: v, who: clients.Recognise(v, s.known, peer)}
 	listed := activity.Client{Kind: activity.IVR, Name: a.who.Name, Configured: a.who.Setup != nil}
-	s.d.Activity.Served(listed, r.RemoteAddr)
+	s.d.Activity.Served(listed, r.RemoteAddr, s.o.Name)
 	forbid := func(reason string) *Refused {
 		s.d.Activity.Rejected(listed, r.RemoteAddr, reason)
 		return s.forbid(r, "%s", reason)

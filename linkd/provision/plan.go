@@ -66,7 +66,7 @@ func (s *Setup) PutDevices(ctx context.Context, v *fsm.State, put *fsmpb.PutDevi
 func checkLevel(v *fsm.State, steps []step) error {
 	for _, c := range slices.Concat(steps...) {
 		if client := c.GetPutClient().GetClient(); client != nil && fsm.Needs(c) > v.Level() {
-			return fmt.Errorf("the rights of client %s need feature level %d: upgrade all nodes first", client.Name, fsm.Needs(c))
+			return fmt.Errorf("the settings of client %s need feature level %d: upgrade all nodes first", client.Name, fsm.Needs(c))
 		}
 		if sw := c.GetPutSwitch().GetSwitch(); sw != nil && fsm.Needs(c) > v.Level() {
 			return fmt.Errorf("switch %s needs feature level %d for its protocol %s, its island or separate_servers: upgrade all nodes first", sw.Name, fsm.Needs(c), sw.Protocol)

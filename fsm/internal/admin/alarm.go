@@ -63,6 +63,11 @@ func (t *Alarms) Change(c *fsmpb.ChangeAlarms) state.Result {
 			t.add(&fsmpb.Alarm{Name: a.Name, Object: a.Object, Health: truncateAlarmText(a.Health), Text: truncateAlarmText(a.Text), Todo: truncateAlarmText(a.Todo), Node: truncateAlarmText(a.Node)})
 		}
 	}
+	if t.Level >= state.LevelFailoverHistory {
+		for _, f := range c.Failovers {
+			t.recordFailover(f)
+		}
+	}
 	return state.Result{}
 }
 
@@ -95,27 +100,32 @@ func (t *Alarms) raised(name, object string) (*fsmpb.Alarm, bool) {
 	return nil, false
 }
 
-// add stores a new alarm. A full table evicts its oldest cleared alarm, or else drops the new one.
+// add stores a new alarm, unless the table is full of active ones.
 func (t *Alarms) add(a *fsmpb.Alarm) {
-	if t.Alarms.Len() >= MaxAlarms {
-		oldest := uint64(0)
-		for id, old := range t.Alarms.All() {
-			if old.ClearedMs != 0 {
-				oldest = id
-				break
-			}
-		}
-		if oldest == 0 {
-			return
-		}
-		if t.Alarms.At(oldest).Told < ClearTold {
-			t.Counters.AlarmsUntold++
-		}
-		t.table.Delete(oldest)
+	if !t.makeRoom() {
+		return
 	}
 	t.Counters.Alarm++
 	a.Id, a.RaisedMs = t.Counters.Alarm, t.TimeMS
 	t.table.Put(a)
+}
+
+// makeRoom evicts the first cleared entry of a full table, and reports whether there is room.
+func (t *Alarms) makeRoom() bool {
+	if t.Alarms.Len() < MaxAlarms {
+		return true
+	}
+	for id, old := range t.Alarms.All() {
+		if old.ClearedMs == 0 {
+			continue
+		}
+		if old.Told < ClearTold {
+			t.Counters.AlarmsUntold++
+		}
+		t.table.Delete(id)
+		return true
+	}
+	return false
 }
 
 func truncateAlarmText(text string) string {

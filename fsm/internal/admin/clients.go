@@ -44,6 +44,8 @@ func CheckClient(s *state.Data, p *fsmpb.PutClient) state.Result {
 		return state.Refuse("operation", "serviceNotSupported", "client %s: groups needs feature level %d; upgrade all nodes first", c.Name, state.LevelClientGroups)
 	case s.Level < state.LevelClientSwitches && len(c.Switches) > 0:
 		return state.Refuse("operation", "serviceNotSupported", "client %s: switches needs feature level %d; upgrade all nodes first", c.Name, state.LevelClientSwitches)
+	case s.Level < state.LevelOptionalClients && c.Optional:
+		return state.Refuse("operation", "serviceNotSupported", "client %s: optional needs feature level %d; upgrade all nodes first", c.Name, state.LevelOptionalClients)
 	case len(own) == 0:
 		return state.Refuse("operation", "invalidParameterValue", "client %s can't be told apart: give it addresses, certificates or applications", c.Name)
 	case !exists && s.Clients.Len() >= maxClients:

@@ -333,6 +333,12 @@ const (
 	// LevelDepartures: only a known queue keeps a call live. One that returns from another unmonitored
 	// device is a new call, which continues the old one and has its data.
 	LevelDepartures = 15
+
+	// LevelOptionalClients: a client can be optional.
+	LevelOptionalClients = 15
+
+	// LevelFailoverHistory: the alarm history records failovers.
+	LevelFailoverHistory = 15
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

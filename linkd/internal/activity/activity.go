@@ -55,6 +55,10 @@ type Contact struct {
 	Last      Outcome
 	Rejected  time.Time
 	Rejection string
+	// Listener is that of its last accepted request; empty for a webhook.
+	Listener string
+	// HadSession is true once a session was attached, which a port check or a rejected login never does.
+	HadSession bool
 }
 
 // Report is a client's history, and the state of its open connections.
@@ -64,9 +68,18 @@ type Report struct {
 	Lag         uint64 // of the slowest, in events
 }
 
+// Origin describes how a client is connected.
+type Origin struct {
+	Peer, Listener string
+	// Proxied is true if the connection began with a PROXY protocol header.
+	Proxied bool
+	// Silent reports whether the client has stopped responding. It may be nil, and is called from other goroutines.
+	Silent func() bool
+}
+
 type connection struct {
+	Origin
 	client Client
-	peer   string
 	lag    func() uint64
 }
 
@@ -79,8 +92,13 @@ type Register struct {
 }
 
 // Served records an accepted request or delivery.
-func (r *Register) Served(c Client, peer string) {
-	r.update(c, peer, func(x *Contact) { x.Last = Accepted })
+func (r *Register) Served(c Client, peer, listener string) {
+	r.update(c, peer, func(x *Contact) { x.Last, x.Listener = Accepted, listener })
+}
+
+// Attached records that a CSTA or Cisco client's session was attached.
+func (r *Register) Attached(c Client, peer string) {
+	r.update(c, peer, func(x *Contact) { x.HadSession = true })
 }
 
 // Rejected records a rejection. Every operator can read the reason, so it must not contain a caller's number.
@@ -130,17 +148,17 @@ func makeRoom(contacts map[Client]*Contact, limit int) {
 
 // Open records a connection or an event stream until closed is called. lag may be nil, and is called from
 // other goroutines.
-func (r *Register) Open(c Client, peer string, lag func() uint64) (closed func()) {
+func (r *Register) Open(c Client, from Origin, lag func() uint64) (closed func()) {
 	if r == nil {
 		return func() {}
 	}
-	conn := &connection{c, peer, lag}
-	r.update(c, peer, func(x *Contact) {
+	conn := &connection{from, c, lag}
+	r.update(c, from.Peer, func(x *Contact) {
 		x.Last = Accepted
 		r.open[conn] = struct{}{}
 	})
 	return func() {
-		r.update(c, peer, func(x *Contact) {
+		r.update(c, from.Peer, func(x *Contact) {
 			x.Last = Closed
 			delete(r.open, conn)
 		})
@@ -177,8 +195,8 @@ func (r *Register) Reports() map[Client]Report {
 		c := conn.client
 		c.Name = printable(c.Name)
 		report := all[c]
-		if report.Connections == 0 || conn.peer < report.Peer {
-			report.Peer = conn.peer
+		if report.Connections == 0 || conn.Peer < report.Peer {
+			report.Peer = conn.Peer
 		}
 		report.Seen = time.Now()
 		report.Connections++

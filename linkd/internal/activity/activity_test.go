@@ -13,7 +13,7 @@ func TestUnknownClientsAreBoundedAndExpire(t *testing.T) {
 		var r Register
 		crm, guest := Client{Application, "crm", true}, Client{CSTA, "guest", false}
 		r.Rejected(crm, "a", "forbidden")
-		r.Open(guest, "b", nil)
+		r.Open(guest, Origin{Peer: "b"}, nil)
 		for i := range 3 * maxUnknown {
 			time.Sleep(time.Millisecond)
 			r.Rejected(Client{CSTA, fmt.Sprint("\xff", i), false}, "c", "\xff")

@@ -73,7 +73,7 @@ func (x ChangeLinkRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChangeLinkRequest_Action.Descriptor instead.
 func (ChangeLinkRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{34, 0}
+	return file_api_proto_rawDescGZIP(), []int{37, 0}
 }
 
 // NotLeader is the detail of an UNAVAILABLE error: the node doesn't lead and
@@ -360,12 +360,13 @@ type StatusResponse struct {
 	NotReady      []string               `protobuf:"bytes,13,rep,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"` // reasons
 	Version       string                 `protobuf:"bytes,14,opt,name=version,proto3" json:"version,omitempty"`
 	// What the node that answers makes of all this; not in a local answer.
-	Health        string      `protobuf:"bytes,15,opt,name=health,proto3" json:"health,omitempty"` // ok, degraded, unhealthy or no_leader
-	Findings      []*Finding  `protobuf:"bytes,16,rep,name=findings,proto3" json:"findings,omitempty"`
-	Links         []*LinkInfo `protobuf:"bytes,17,rep,name=links,proto3" json:"links,omitempty"`                             // on every node
-	EdgeHealth    string      `protobuf:"bytes,30,opt,name=edge_health,json=edgeHealth,proto3" json:"edge_health,omitempty"` // ok, degraded or unhealthy, from the findings about edges, which health leaves out; empty: there is no edge
-	Survival      *Survival   `protobuf:"bytes,31,opt,name=survival,proto3" json:"survival,omitempty"`
-	Streams       uint64      `protobuf:"varint,40,opt,name=streams,proto3" json:"streams,omitempty"` // open event streams of applications; in a local answer, those of this node
+	Health        string          `protobuf:"bytes,15,opt,name=health,proto3" json:"health,omitempty"` // ok, degraded, unhealthy or no_leader
+	Findings      []*Finding      `protobuf:"bytes,16,rep,name=findings,proto3" json:"findings,omitempty"`
+	Links         []*LinkInfo     `protobuf:"bytes,17,rep,name=links,proto3" json:"links,omitempty"`                             // on every node
+	EdgeHealth    string          `protobuf:"bytes,30,opt,name=edge_health,json=edgeHealth,proto3" json:"edge_health,omitempty"` // ok, degraded or unhealthy, from the findings about edges, which health leaves out; empty: there is no edge
+	Survival      *Survival       `protobuf:"bytes,31,opt,name=survival,proto3" json:"survival,omitempty"`
+	Streams       uint64          `protobuf:"varint,40,opt,name=streams,proto3" json:"streams,omitempty"` // open event streams of applications; in a local answer, those of this node
+	Clients       []*ClientStatus `protobuf:"bytes,41,rep,name=clients,proto3" json:"clients,omitempty"`  // in a local answer, this node's own observations
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -540,6 +541,175 @@ func (x *StatusResponse) GetStreams() uint64 {
 	return 0
 }
 
+func (x *StatusResponse) GetClients() []*ClientStatus {
+	if x != nil {
+		return x.Clients
+	}
+	return nil
+}
+
+// ClientStatus is one client's use of one listener, or a CSTA or Cisco client that no node serves.
+type ClientStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Configured    bool                   `protobuf:"varint,2,opt,name=configured,proto3" json:"configured,omitempty"` // it has a client block
+	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`              // as in ClientInfo
+	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`            // connected, active (a recent request), silent (it does not respond), unreachable (its node is) or away
+	Node          string                 `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`              // empty: unknown
+	Listener      string                 `protobuf:"bytes,6,opt,name=listener,proto3" json:"listener,omitempty"`      // empty: unknown
+	Proxied       bool                   `protobuf:"varint,7,opt,name=proxied,proto3" json:"proxied,omitempty"`       // it connects with the PROXY protocol
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClientStatus) Reset() {
+	*x = ClientStatus{}
+	mi := &file_api_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClientStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClientStatus) ProtoMessage() {}
+
+func (x *ClientStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClientStatus.ProtoReflect.Descriptor instead.
+func (*ClientStatus) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ClientStatus) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ClientStatus) GetConfigured() bool {
+	if x != nil {
+		return x.Configured
+	}
+	return false
+}
+
+func (x *ClientStatus) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ClientStatus) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *ClientStatus) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ClientStatus) GetListener() string {
+	if x != nil {
+		return x.Listener
+	}
+	return ""
+}
+
+func (x *ClientStatus) GetProxied() bool {
+	if x != nil {
+		return x.Proxied
+	}
+	return false
+}
+
+// ListenerInfo is a listener that a node runs.
+type ListenerInfo struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"` // of its clients, as in ClientInfo
+	Switches      []string               `protobuf:"bytes,3,rep,name=switches,proto3" json:"switches,omitempty"`
+	LeaderOnly    bool                   `protobuf:"varint,4,opt,name=leader_only,json=leaderOnly,proto3" json:"leader_only,omitempty"` // it serves only while its node leads
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListenerInfo) Reset() {
+	*x = ListenerInfo{}
+	mi := &file_api_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListenerInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListenerInfo) ProtoMessage() {}
+
+func (x *ListenerInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListenerInfo.ProtoReflect.Descriptor instead.
+func (*ListenerInfo) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ListenerInfo) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ListenerInfo) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ListenerInfo) GetSwitches() []string {
+	if x != nil {
+		return x.Switches
+	}
+	return nil
+}
+
+func (x *ListenerInfo) GetLeaderOnly() bool {
+	if x != nil {
+		return x.LeaderOnly
+	}
+	return false
+}
+
 // Survival says which single failures the cluster would survive now without losing events.
 type Survival struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -552,7 +722,7 @@ type Survival struct {
 
 func (x *Survival) Reset() {
 	*x = Survival{}
-	mi := &file_api_proto_msgTypes[5]
+	mi := &file_api_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -564,7 +734,7 @@ func (x *Survival) String() string {
 func (*Survival) ProtoMessage() {}
 
 func (x *Survival) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[5]
+	mi := &file_api_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -577,7 +747,7 @@ func (x *Survival) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Survival.ProtoReflect.Descriptor instead.
 func (*Survival) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{5}
+	return file_api_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Survival) GetSurvives() bool {
@@ -605,18 +775,21 @@ type Loss struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // node, link or site
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Survived      bool                   `protobuf:"varint,3,opt,name=survived,proto3" json:"survived,omitempty"` // a quorum remains, and no switch has a gap
+	Survived      bool                   `protobuf:"varint,3,opt,name=survived,proto3" json:"survived,omitempty"` // a quorum remains, and switches, clients and without_login are empty
 	Quorum        bool                   `protobuf:"varint,4,opt,name=quorum,proto3" json:"quorum,omitempty"`
 	Switches      []string               `protobuf:"bytes,5,rep,name=switches,proto3" json:"switches,omitempty"` // that would have a gap
 	Devices       uint64                 `protobuf:"varint,6,opt,name=devices,proto3" json:"devices,omitempty"`  // their monitored devices that would have one
 	Remedy        string                 `protobuf:"bytes,7,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	Clients       []string               `protobuf:"bytes,8,rep,name=clients,proto3" json:"clients,omitempty"`                               // that would be left without a listener
+	WithoutLogin  []string               `protobuf:"bytes,9,rep,name=without_login,json=withoutLogin,proto3" json:"without_login,omitempty"` // possible successors that cannot log in to a switch
+	Effect        string                 `protobuf:"bytes,10,opt,name=effect,proto3" json:"effect,omitempty"`                                // completes "the loss would ..."; empty if it is survived
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Loss) Reset() {
 	*x = Loss{}
-	mi := &file_api_proto_msgTypes[6]
+	mi := &file_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +801,7 @@ func (x *Loss) String() string {
 func (*Loss) ProtoMessage() {}
 
 func (x *Loss) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[6]
+	mi := &file_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +814,7 @@ func (x *Loss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loss.ProtoReflect.Descriptor instead.
 func (*Loss) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{6}
+	return file_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Loss) GetKind() string {
@@ -693,6 +866,27 @@ func (x *Loss) GetRemedy() string {
 	return ""
 }
 
+func (x *Loss) GetClients() []string {
+	if x != nil {
+		return x.Clients
+	}
+	return nil
+}
+
+func (x *Loss) GetWithoutLogin() []string {
+	if x != nil {
+		return x.WithoutLogin
+	}
+	return nil
+}
+
+func (x *Loss) GetEffect() string {
+	if x != nil {
+		return x.Effect
+	}
+	return ""
+}
+
 type Counter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -703,7 +897,7 @@ type Counter struct {
 
 func (x *Counter) Reset() {
 	*x = Counter{}
-	mi := &file_api_proto_msgTypes[7]
+	mi := &file_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -715,7 +909,7 @@ func (x *Counter) String() string {
 func (*Counter) ProtoMessage() {}
 
 func (x *Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[7]
+	mi := &file_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -728,7 +922,7 @@ func (x *Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counter.ProtoReflect.Descriptor instead.
 func (*Counter) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{7}
+	return file_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Counter) GetName() string {
@@ -769,18 +963,20 @@ type Member struct {
 	SinceMs      int64                  `protobuf:"varint,20,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`                  // that its process has been a member
 	StateSinceMs int64                  `protobuf:"varint,31,opt,name=state_since_ms,json=stateSinceMs,proto3" json:"state_since_ms,omitempty"` // when it became leader or was drained; 0: another state, or unknown
 	// Settings of its file that must be equal on all nodes. An older release reports no timing.
-	Timing        string `protobuf:"bytes,40,opt,name=timing,proto3" json:"timing,omitempty"`
-	Placement     string `protobuf:"bytes,41,opt,name=placement,proto3" json:"placement,omitempty"`
-	PreferredSite string `protobuf:"bytes,42,opt,name=preferred_site,json=preferredSite,proto3" json:"preferred_site,omitempty"`
-	Edge          bool   `protobuf:"varint,50,opt,name=edge,proto3" json:"edge,omitempty"`                // it serves clients, and never votes or holds a link
-	LagMs         int64  `protobuf:"varint,51,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"` // how long it takes to store the leader's entries, as the leader measures it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Timing         string          `protobuf:"bytes,40,opt,name=timing,proto3" json:"timing,omitempty"`
+	Placement      string          `protobuf:"bytes,41,opt,name=placement,proto3" json:"placement,omitempty"`
+	PreferredSite  string          `protobuf:"bytes,42,opt,name=preferred_site,json=preferredSite,proto3" json:"preferred_site,omitempty"`
+	Edge           bool            `protobuf:"varint,50,opt,name=edge,proto3" json:"edge,omitempty"`                // it serves clients, and never votes or holds a link
+	LagMs          int64           `protobuf:"varint,51,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"` // how long it takes to store the leader's entries, as the leader measures it
+	Listeners      []*ListenerInfo `protobuf:"bytes,52,rep,name=listeners,proto3" json:"listeners,omitempty"`
+	ListenersKnown bool            `protobuf:"varint,53,opt,name=listeners_known,json=listenersKnown,proto3" json:"listeners_known,omitempty"` // false if it is unreachable, or runs a release that does not report them
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_api_proto_msgTypes[8]
+	mi := &file_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +988,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[8]
+	mi := &file_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +1001,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{8}
+	return file_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Member) GetId() string {
@@ -990,6 +1186,20 @@ func (x *Member) GetLagMs() int64 {
 	return 0
 }
 
+func (x *Member) GetListeners() []*ListenerInfo {
+	if x != nil {
+		return x.Listeners
+	}
+	return nil
+}
+
+func (x *Member) GetListenersKnown() bool {
+	if x != nil {
+		return x.ListenersKnown
+	}
+	return false
+}
+
 // Unreached is a member whose Raft port another one tried just now, in vain.
 type Unreached struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1002,7 +1212,7 @@ type Unreached struct {
 
 func (x *Unreached) Reset() {
 	*x = Unreached{}
-	mi := &file_api_proto_msgTypes[9]
+	mi := &file_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1014,7 +1224,7 @@ func (x *Unreached) String() string {
 func (*Unreached) ProtoMessage() {}
 
 func (x *Unreached) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[9]
+	mi := &file_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1027,7 +1237,7 @@ func (x *Unreached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreached.ProtoReflect.Descriptor instead.
 func (*Unreached) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{9}
+	return file_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Unreached) GetId() string {
@@ -1058,17 +1268,18 @@ type Finding struct {
 	Health        string                 `protobuf:"bytes,1,opt,name=health,proto3" json:"health,omitempty"` // ok: only good to know; degraded: it can wait for the morning; unhealthy: something isn't served
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	Todo          string                 `protobuf:"bytes,3,opt,name=todo,proto3" json:"todo,omitempty"`
-	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`     // of its kind, for programs: docs/guides/monitoring.md lists them
-	Object        string                 `protobuf:"bytes,5,opt,name=object,proto3" json:"object,omitempty"` // that it is about: a switch, link or node; empty: the cluster
-	Node          string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`     // that the text is about; empty: the cluster
-	Edge          bool                   `protobuf:"varint,20,opt,name=edge,proto3" json:"edge,omitempty"`   // it is about an edge, and counts for edge_health instead of health
+	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`       // of its kind, for programs: docs/guides/monitoring.md lists them
+	Object        string                 `protobuf:"bytes,5,opt,name=object,proto3" json:"object,omitempty"`   // that it is about: a switch, link or node; empty: the cluster
+	Node          string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`       // that the text is about; empty: the cluster
+	Edge          bool                   `protobuf:"varint,20,opt,name=edge,proto3" json:"edge,omitempty"`     // it is about an edge, and counts for edge_health instead of health
+	Client        bool                   `protobuf:"varint,21,opt,name=client,proto3" json:"client,omitempty"` // it is about a client, and counts for neither
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_api_proto_msgTypes[10]
+	mi := &file_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1291,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[10]
+	mi := &file_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1304,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{10}
+	return file_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Finding) GetHealth() string {
@@ -1145,6 +1356,13 @@ func (x *Finding) GetEdge() bool {
 	return false
 }
 
+func (x *Finding) GetClient() bool {
+	if x != nil {
+		return x.Client
+	}
+	return false
+}
+
 type SwitchStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1170,7 +1388,7 @@ type SwitchStatus struct {
 
 func (x *SwitchStatus) Reset() {
 	*x = SwitchStatus{}
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1182,7 +1400,7 @@ func (x *SwitchStatus) String() string {
 func (*SwitchStatus) ProtoMessage() {}
 
 func (x *SwitchStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1195,7 +1413,7 @@ func (x *SwitchStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchStatus.ProtoReflect.Descriptor instead.
 func (*SwitchStatus) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{11}
+	return file_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SwitchStatus) GetName() string {
@@ -1333,7 +1551,7 @@ type ServerStatus struct {
 
 func (x *ServerStatus) Reset() {
 	*x = ServerStatus{}
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1345,7 +1563,7 @@ func (x *ServerStatus) String() string {
 func (*ServerStatus) ProtoMessage() {}
 
 func (x *ServerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1358,7 +1576,7 @@ func (x *ServerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerStatus.ProtoReflect.Descriptor instead.
 func (*ServerStatus) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{12}
+	return file_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ServerStatus) GetLink() string {
@@ -1421,7 +1639,7 @@ type AlarmsRequest struct {
 
 func (x *AlarmsRequest) Reset() {
 	*x = AlarmsRequest{}
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1651,7 @@ func (x *AlarmsRequest) String() string {
 func (*AlarmsRequest) ProtoMessage() {}
 
 func (x *AlarmsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1664,7 @@ func (x *AlarmsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmsRequest.ProtoReflect.Descriptor instead.
 func (*AlarmsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{13}
+	return file_api_proto_rawDescGZIP(), []int{15}
 }
 
 type AlarmsResponse struct {
@@ -1459,7 +1677,7 @@ type AlarmsResponse struct {
 
 func (x *AlarmsResponse) Reset() {
 	*x = AlarmsResponse{}
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1689,7 @@ func (x *AlarmsResponse) String() string {
 func (*AlarmsResponse) ProtoMessage() {}
 
 func (x *AlarmsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1702,7 @@ func (x *AlarmsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmsResponse.ProtoReflect.Descriptor instead.
 func (*AlarmsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{14}
+	return file_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AlarmsResponse) GetApplied() *Applied {
@@ -1518,7 +1736,7 @@ type AlarmInfo struct {
 
 func (x *AlarmInfo) Reset() {
 	*x = AlarmInfo{}
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1748,7 @@ func (x *AlarmInfo) String() string {
 func (*AlarmInfo) ProtoMessage() {}
 
 func (x *AlarmInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1761,7 @@ func (x *AlarmInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmInfo.ProtoReflect.Descriptor instead.
 func (*AlarmInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{15}
+	return file_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AlarmInfo) GetId() uint64 {
@@ -1613,7 +1831,7 @@ type TransferLeaderRequest struct {
 
 func (x *TransferLeaderRequest) Reset() {
 	*x = TransferLeaderRequest{}
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1625,7 +1843,7 @@ func (x *TransferLeaderRequest) String() string {
 func (*TransferLeaderRequest) ProtoMessage() {}
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1638,7 +1856,7 @@ func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{16}
+	return file_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TransferLeaderRequest) GetTo() string {
@@ -1673,7 +1891,7 @@ type TransferLeaderResponse struct {
 
 func (x *TransferLeaderResponse) Reset() {
 	*x = TransferLeaderResponse{}
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1903,7 @@ func (x *TransferLeaderResponse) String() string {
 func (*TransferLeaderResponse) ProtoMessage() {}
 
 func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1916,7 @@ func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{17}
+	return file_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TransferLeaderResponse) GetFrom() string {
@@ -1733,7 +1951,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_api_proto_msgTypes[18]
+	mi := &file_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +1963,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[18]
+	mi := &file_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +1976,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{18}
+	return file_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RemoveMemberRequest) GetId() string {
@@ -1787,7 +2005,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_api_proto_msgTypes[19]
+	mi := &file_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1799,7 +2017,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[19]
+	mi := &file_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1812,7 +2030,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{19}
+	return file_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveMemberResponse) GetId() string {
@@ -1855,7 +2073,7 @@ type DrainMemberRequest struct {
 
 func (x *DrainMemberRequest) Reset() {
 	*x = DrainMemberRequest{}
-	mi := &file_api_proto_msgTypes[20]
+	mi := &file_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1867,7 +2085,7 @@ func (x *DrainMemberRequest) String() string {
 func (*DrainMemberRequest) ProtoMessage() {}
 
 func (x *DrainMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[20]
+	mi := &file_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +2098,7 @@ func (x *DrainMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainMemberRequest.ProtoReflect.Descriptor instead.
 func (*DrainMemberRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{20}
+	return file_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DrainMemberRequest) GetId() string {
@@ -1915,7 +2133,7 @@ type DrainMemberResponse struct {
 
 func (x *DrainMemberResponse) Reset() {
 	*x = DrainMemberResponse{}
-	mi := &file_api_proto_msgTypes[21]
+	mi := &file_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1927,7 +2145,7 @@ func (x *DrainMemberResponse) String() string {
 func (*DrainMemberResponse) ProtoMessage() {}
 
 func (x *DrainMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[21]
+	mi := &file_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1940,7 +2158,7 @@ func (x *DrainMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainMemberResponse.ProtoReflect.Descriptor instead.
 func (*DrainMemberResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{21}
+	return file_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DrainMemberResponse) GetId() string {
@@ -1969,13 +2187,14 @@ func (x *DrainMemberResponse) GetAlready() bool {
 type FailoverRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Local         bool                   `protobuf:"varint,1,opt,name=local,proto3" json:"local,omitempty"`
+	History       bool                   `protobuf:"varint,2,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FailoverRequest) Reset() {
 	*x = FailoverRequest{}
-	mi := &file_api_proto_msgTypes[22]
+	mi := &file_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2206,7 @@ func (x *FailoverRequest) String() string {
 func (*FailoverRequest) ProtoMessage() {}
 
 func (x *FailoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[22]
+	mi := &file_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2219,7 @@ func (x *FailoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverRequest.ProtoReflect.Descriptor instead.
 func (*FailoverRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{22}
+	return file_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FailoverRequest) GetLocal() bool {
@@ -2010,18 +2229,26 @@ func (x *FailoverRequest) GetLocal() bool {
 	return false
 }
 
+func (x *FailoverRequest) GetHistory() bool {
+	if x != nil {
+		return x.History
+	}
+	return false
+}
+
 type FailoverResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Applied       *Applied               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`
 	Failover      *FailoverInfo          `protobuf:"bytes,2,opt,name=failover,proto3" json:"failover,omitempty"`
 	Unreachable   []string               `protobuf:"bytes,3,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	History       []*PastFailover        `protobuf:"bytes,4,rep,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FailoverResponse) Reset() {
 	*x = FailoverResponse{}
-	mi := &file_api_proto_msgTypes[23]
+	mi := &file_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2260,7 @@ func (x *FailoverResponse) String() string {
 func (*FailoverResponse) ProtoMessage() {}
 
 func (x *FailoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[23]
+	mi := &file_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2273,7 @@ func (x *FailoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverResponse.ProtoReflect.Descriptor instead.
 func (*FailoverResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{23}
+	return file_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FailoverResponse) GetApplied() *Applied {
@@ -2070,6 +2297,13 @@ func (x *FailoverResponse) GetUnreachable() []string {
 	return nil
 }
 
+func (x *FailoverResponse) GetHistory() []*PastFailover {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
 type FailoverInfo struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -2084,7 +2318,7 @@ type FailoverInfo struct {
 
 func (x *FailoverInfo) Reset() {
 	*x = FailoverInfo{}
-	mi := &file_api_proto_msgTypes[24]
+	mi := &file_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2096,7 +2330,7 @@ func (x *FailoverInfo) String() string {
 func (*FailoverInfo) ProtoMessage() {}
 
 func (x *FailoverInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[24]
+	mi := &file_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2109,7 +2343,7 @@ func (x *FailoverInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverInfo.ProtoReflect.Descriptor instead.
 func (*FailoverInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{24}
+	return file_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FailoverInfo) GetNode() string {
@@ -2154,6 +2388,107 @@ func (x *FailoverInfo) GetGaps() []*FailoverGap {
 	return nil
 }
 
+// PastFailover summarises one change of leader. A history lists them by term.
+type PastFailover struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	BeganMs       int64                  `protobuf:"varint,4,opt,name=began_ms,json=beganMs,proto3" json:"began_ms,omitempty"`            // as in FailoverInfo
+	Previous      string                 `protobuf:"bytes,5,opt,name=previous,proto3" json:"previous,omitempty"`                          // the leader before; empty: unknown
+	PauseUs       int64                  `protobuf:"varint,6,opt,name=pause_us,json=pauseUs,proto3" json:"pause_us,omitempty"`            // until the switches' events were committed again; 0: unknown
+	Gaps          []*FailoverGap         `protobuf:"bytes,7,rep,name=gaps,proto3" json:"gaps,omitempty"`                                  // of each claimed switch
+	PassedOnUs    int64                  `protobuf:"varint,8,opt,name=passed_on_us,json=passedOnUs,proto3" json:"passed_on_us,omitempty"` // when the node passed leadership on without a claim; 0: it did not
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PastFailover) Reset() {
+	*x = PastFailover{}
+	mi := &file_api_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PastFailover) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PastFailover) ProtoMessage() {}
+
+func (x *PastFailover) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PastFailover.ProtoReflect.Descriptor instead.
+func (*PastFailover) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *PastFailover) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *PastFailover) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *PastFailover) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *PastFailover) GetBeganMs() int64 {
+	if x != nil {
+		return x.BeganMs
+	}
+	return 0
+}
+
+func (x *PastFailover) GetPrevious() string {
+	if x != nil {
+		return x.Previous
+	}
+	return ""
+}
+
+func (x *PastFailover) GetPauseUs() int64 {
+	if x != nil {
+		return x.PauseUs
+	}
+	return 0
+}
+
+func (x *PastFailover) GetGaps() []*FailoverGap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+func (x *PastFailover) GetPassedOnUs() int64 {
+	if x != nil {
+		return x.PassedOnUs
+	}
+	return 0
+}
+
 type FailoverGap struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
@@ -2164,7 +2499,7 @@ type FailoverGap struct {
 
 func (x *FailoverGap) Reset() {
 	*x = FailoverGap{}
-	mi := &file_api_proto_msgTypes[25]
+	mi := &file_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2176,7 +2511,7 @@ func (x *FailoverGap) String() string {
 func (*FailoverGap) ProtoMessage() {}
 
 func (x *FailoverGap) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[25]
+	mi := &file_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2189,7 +2524,7 @@ func (x *FailoverGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverGap.ProtoReflect.Descriptor instead.
 func (*FailoverGap) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{25}
+	return file_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FailoverGap) GetSwitch() string {
@@ -2217,7 +2552,7 @@ type FailoverStep struct {
 
 func (x *FailoverStep) Reset() {
 	*x = FailoverStep{}
-	mi := &file_api_proto_msgTypes[26]
+	mi := &file_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2229,7 +2564,7 @@ func (x *FailoverStep) String() string {
 func (*FailoverStep) ProtoMessage() {}
 
 func (x *FailoverStep) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[26]
+	mi := &file_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2242,7 +2577,7 @@ func (x *FailoverStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverStep.ProtoReflect.Descriptor instead.
 func (*FailoverStep) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{26}
+	return file_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FailoverStep) GetStep() string {
@@ -2276,7 +2611,7 @@ type RatesRequest struct {
 
 func (x *RatesRequest) Reset() {
 	*x = RatesRequest{}
-	mi := &file_api_proto_msgTypes[27]
+	mi := &file_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2288,7 +2623,7 @@ func (x *RatesRequest) String() string {
 func (*RatesRequest) ProtoMessage() {}
 
 func (x *RatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[27]
+	mi := &file_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2301,7 +2636,7 @@ func (x *RatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RatesRequest.ProtoReflect.Descriptor instead.
 func (*RatesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{27}
+	return file_api_proto_rawDescGZIP(), []int{30}
 }
 
 type RatesResponse struct {
@@ -2316,7 +2651,7 @@ type RatesResponse struct {
 
 func (x *RatesResponse) Reset() {
 	*x = RatesResponse{}
-	mi := &file_api_proto_msgTypes[28]
+	mi := &file_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2328,7 +2663,7 @@ func (x *RatesResponse) String() string {
 func (*RatesResponse) ProtoMessage() {}
 
 func (x *RatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[28]
+	mi := &file_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2341,7 +2676,7 @@ func (x *RatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RatesResponse.ProtoReflect.Descriptor instead.
 func (*RatesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{28}
+	return file_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RatesResponse) GetApplied() *Applied {
@@ -2384,7 +2719,7 @@ type SwitchRates struct {
 
 func (x *SwitchRates) Reset() {
 	*x = SwitchRates{}
-	mi := &file_api_proto_msgTypes[29]
+	mi := &file_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2396,7 +2731,7 @@ func (x *SwitchRates) String() string {
 func (*SwitchRates) ProtoMessage() {}
 
 func (x *SwitchRates) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[29]
+	mi := &file_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2409,7 +2744,7 @@ func (x *SwitchRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchRates.ProtoReflect.Descriptor instead.
 func (*SwitchRates) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{29}
+	return file_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SwitchRates) GetSwitch() string {
@@ -2449,7 +2784,7 @@ type LinksRequest struct {
 
 func (x *LinksRequest) Reset() {
 	*x = LinksRequest{}
-	mi := &file_api_proto_msgTypes[30]
+	mi := &file_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2461,7 +2796,7 @@ func (x *LinksRequest) String() string {
 func (*LinksRequest) ProtoMessage() {}
 
 func (x *LinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[30]
+	mi := &file_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2474,7 +2809,7 @@ func (x *LinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinksRequest.ProtoReflect.Descriptor instead.
 func (*LinksRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{30}
+	return file_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LinksRequest) GetLocal() bool {
@@ -2494,7 +2829,7 @@ type LinksResponse struct {
 
 func (x *LinksResponse) Reset() {
 	*x = LinksResponse{}
-	mi := &file_api_proto_msgTypes[31]
+	mi := &file_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2506,7 +2841,7 @@ func (x *LinksResponse) String() string {
 func (*LinksResponse) ProtoMessage() {}
 
 func (x *LinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[31]
+	mi := &file_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2519,7 +2854,7 @@ func (x *LinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinksResponse.ProtoReflect.Descriptor instead.
 func (*LinksResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{31}
+	return file_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LinksResponse) GetApplied() *Applied {
@@ -2561,15 +2896,16 @@ type LinkInfo struct {
 	Standby           string                 `protobuf:"bytes,21,opt,name=standby,proto3" json:"standby,omitempty"`                    // the mode in effect on an open connection that is not active: hot or warm
 	Covered           uint64                 `protobuf:"varint,22,opt,name=covered,proto3" json:"covered,omitempty"`                   // devices that it would continue without a gap
 	BrokenAssumptions []*BrokenAssumption    `protobuf:"bytes,23,rep,name=broken_assumptions,json=brokenAssumptions,proto3" json:"broken_assumptions,omitempty"`
-	CoversAll         bool                   `protobuf:"varint,24,opt,name=covers_all,json=coversAll,proto3" json:"covers_all,omitempty"` // covered includes every device that a client monitors
-	Site              string                 `protobuf:"bytes,25,opt,name=site,proto3" json:"site,omitempty"`                             // of the link; empty: unknown
+	CoversAll         bool                   `protobuf:"varint,24,opt,name=covers_all,json=coversAll,proto3" json:"covers_all,omitempty"`   // covered includes every device that a client monitors
+	Site              string                 `protobuf:"bytes,25,opt,name=site,proto3" json:"site,omitempty"`                               // of the link; empty: unknown
+	LoginError        string                 `protobuf:"bytes,26,opt,name=login_error,json=loginError,proto3" json:"login_error,omitempty"` // why the node's next login would fail, even if the link is open now
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *LinkInfo) Reset() {
 	*x = LinkInfo{}
-	mi := &file_api_proto_msgTypes[32]
+	mi := &file_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2917,7 @@ func (x *LinkInfo) String() string {
 func (*LinkInfo) ProtoMessage() {}
 
 func (x *LinkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[32]
+	mi := &file_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2930,7 @@ func (x *LinkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkInfo.ProtoReflect.Descriptor instead.
 func (*LinkInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{32}
+	return file_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LinkInfo) GetName() string {
@@ -2772,6 +3108,13 @@ func (x *LinkInfo) GetSite() string {
 	return ""
 }
 
+func (x *LinkInfo) GetLoginError() string {
+	if x != nil {
+		return x.LoginError
+	}
+	return ""
+}
+
 // BrokenAssumption is a recent measurement that contradicts an assumption of the guarantees about the switch.
 type BrokenAssumption struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2784,7 +3127,7 @@ type BrokenAssumption struct {
 
 func (x *BrokenAssumption) Reset() {
 	*x = BrokenAssumption{}
-	mi := &file_api_proto_msgTypes[33]
+	mi := &file_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2796,7 +3139,7 @@ func (x *BrokenAssumption) String() string {
 func (*BrokenAssumption) ProtoMessage() {}
 
 func (x *BrokenAssumption) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[33]
+	mi := &file_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2809,7 +3152,7 @@ func (x *BrokenAssumption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokenAssumption.ProtoReflect.Descriptor instead.
 func (*BrokenAssumption) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{33}
+	return file_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *BrokenAssumption) GetName() string {
@@ -2848,7 +3191,7 @@ type ChangeLinkRequest struct {
 
 func (x *ChangeLinkRequest) Reset() {
 	*x = ChangeLinkRequest{}
-	mi := &file_api_proto_msgTypes[34]
+	mi := &file_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +3203,7 @@ func (x *ChangeLinkRequest) String() string {
 func (*ChangeLinkRequest) ProtoMessage() {}
 
 func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[34]
+	mi := &file_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +3216,7 @@ func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkRequest.ProtoReflect.Descriptor instead.
 func (*ChangeLinkRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{34}
+	return file_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ChangeLinkRequest) GetLink() string {
@@ -2918,7 +3261,7 @@ type ChangeLinkResponse struct {
 
 func (x *ChangeLinkResponse) Reset() {
 	*x = ChangeLinkResponse{}
-	mi := &file_api_proto_msgTypes[35]
+	mi := &file_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2930,7 +3273,7 @@ func (x *ChangeLinkResponse) String() string {
 func (*ChangeLinkResponse) ProtoMessage() {}
 
 func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[35]
+	mi := &file_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3286,7 @@ func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkResponse.ProtoReflect.Descriptor instead.
 func (*ChangeLinkResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{35}
+	return file_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ChangeLinkResponse) GetLink() string {
@@ -3004,7 +3347,7 @@ type CallsRequest struct {
 
 func (x *CallsRequest) Reset() {
 	*x = CallsRequest{}
-	mi := &file_api_proto_msgTypes[36]
+	mi := &file_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3016,7 +3359,7 @@ func (x *CallsRequest) String() string {
 func (*CallsRequest) ProtoMessage() {}
 
 func (x *CallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[36]
+	mi := &file_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3029,7 +3372,7 @@ func (x *CallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRequest.ProtoReflect.Descriptor instead.
 func (*CallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{36}
+	return file_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CallsRequest) GetRead() *Read {
@@ -3100,7 +3443,7 @@ type CallsResponse struct {
 
 func (x *CallsResponse) Reset() {
 	*x = CallsResponse{}
-	mi := &file_api_proto_msgTypes[37]
+	mi := &file_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3455,7 @@ func (x *CallsResponse) String() string {
 func (*CallsResponse) ProtoMessage() {}
 
 func (x *CallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[37]
+	mi := &file_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3468,7 @@ func (x *CallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsResponse.ProtoReflect.Descriptor instead.
 func (*CallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{37}
+	return file_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CallsResponse) GetApplied() *Applied {
@@ -3180,7 +3523,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_api_proto_msgTypes[38]
+	mi := &file_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3535,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[38]
+	mi := &file_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3548,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{38}
+	return file_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CallInfo) GetId() uint64 {
@@ -3330,7 +3673,7 @@ type VariableInfo struct {
 
 func (x *VariableInfo) Reset() {
 	*x = VariableInfo{}
-	mi := &file_api_proto_msgTypes[39]
+	mi := &file_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +3685,7 @@ func (x *VariableInfo) String() string {
 func (*VariableInfo) ProtoMessage() {}
 
 func (x *VariableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[39]
+	mi := &file_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3698,7 @@ func (x *VariableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VariableInfo.ProtoReflect.Descriptor instead.
 func (*VariableInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{39}
+	return file_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *VariableInfo) GetName() string {
@@ -3382,7 +3725,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_api_proto_msgTypes[40]
+	mi := &file_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3394,7 +3737,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[40]
+	mi := &file_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3407,7 +3750,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{40}
+	return file_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CallName) GetLink() string {
@@ -3435,7 +3778,7 @@ type PartyInfo struct {
 
 func (x *PartyInfo) Reset() {
 	*x = PartyInfo{}
-	mi := &file_api_proto_msgTypes[41]
+	mi := &file_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3447,7 +3790,7 @@ func (x *PartyInfo) String() string {
 func (*PartyInfo) ProtoMessage() {}
 
 func (x *PartyInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[41]
+	mi := &file_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,7 +3803,7 @@ func (x *PartyInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartyInfo.ProtoReflect.Descriptor instead.
 func (*PartyInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{41}
+	return file_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PartyInfo) GetDevice() string {
@@ -3500,7 +3843,7 @@ type DevicesRequest struct {
 
 func (x *DevicesRequest) Reset() {
 	*x = DevicesRequest{}
-	mi := &file_api_proto_msgTypes[42]
+	mi := &file_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3512,7 +3855,7 @@ func (x *DevicesRequest) String() string {
 func (*DevicesRequest) ProtoMessage() {}
 
 func (x *DevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[42]
+	mi := &file_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3525,7 +3868,7 @@ func (x *DevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DevicesRequest.ProtoReflect.Descriptor instead.
 func (*DevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{42}
+	return file_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DevicesRequest) GetRead() *Read {
@@ -3588,7 +3931,7 @@ type DevicesResponse struct {
 
 func (x *DevicesResponse) Reset() {
 	*x = DevicesResponse{}
-	mi := &file_api_proto_msgTypes[43]
+	mi := &file_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3600,7 +3943,7 @@ func (x *DevicesResponse) String() string {
 func (*DevicesResponse) ProtoMessage() {}
 
 func (x *DevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[43]
+	mi := &file_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3613,7 +3956,7 @@ func (x *DevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DevicesResponse.ProtoReflect.Descriptor instead.
 func (*DevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{43}
+	return file_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DevicesResponse) GetApplied() *Applied {
@@ -3671,7 +4014,7 @@ type DeviceInfo struct {
 
 func (x *DeviceInfo) Reset() {
 	*x = DeviceInfo{}
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3683,7 +4026,7 @@ func (x *DeviceInfo) String() string {
 func (*DeviceInfo) ProtoMessage() {}
 
 func (x *DeviceInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3696,7 +4039,7 @@ func (x *DeviceInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceInfo.ProtoReflect.Descriptor instead.
 func (*DeviceInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{44}
+	return file_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DeviceInfo) GetSwitch() string {
@@ -3892,7 +4235,7 @@ type SignOnInfo struct {
 
 func (x *SignOnInfo) Reset() {
 	*x = SignOnInfo{}
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3904,7 +4247,7 @@ func (x *SignOnInfo) String() string {
 func (*SignOnInfo) ProtoMessage() {}
 
 func (x *SignOnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3917,7 +4260,7 @@ func (x *SignOnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOnInfo.ProtoReflect.Descriptor instead.
 func (*SignOnInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{45}
+	return file_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SignOnInfo) GetBy() string {
@@ -3954,7 +4297,7 @@ type AgentInfo struct {
 
 func (x *AgentInfo) Reset() {
 	*x = AgentInfo{}
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3966,7 +4309,7 @@ func (x *AgentInfo) String() string {
 func (*AgentInfo) ProtoMessage() {}
 
 func (x *AgentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3979,7 +4322,7 @@ func (x *AgentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentInfo.ProtoReflect.Descriptor instead.
 func (*AgentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{46}
+	return file_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AgentInfo) GetAgent() string {
@@ -4028,7 +4371,7 @@ type ForwardInfo struct {
 
 func (x *ForwardInfo) Reset() {
 	*x = ForwardInfo{}
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4040,7 +4383,7 @@ func (x *ForwardInfo) String() string {
 func (*ForwardInfo) ProtoMessage() {}
 
 func (x *ForwardInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4053,7 +4396,7 @@ func (x *ForwardInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardInfo.ProtoReflect.Descriptor instead.
 func (*ForwardInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{47}
+	return file_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ForwardInfo) GetType() string {
@@ -4094,7 +4437,7 @@ type PutDevicesRequest struct {
 
 func (x *PutDevicesRequest) Reset() {
 	*x = PutDevicesRequest{}
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4106,7 +4449,7 @@ func (x *PutDevicesRequest) String() string {
 func (*PutDevicesRequest) ProtoMessage() {}
 
 func (x *PutDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4119,7 +4462,7 @@ func (x *PutDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevicesRequest.ProtoReflect.Descriptor instead.
 func (*PutDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{48}
+	return file_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PutDevicesRequest) GetSwitch() string {
@@ -4160,7 +4503,7 @@ type PlannedDevices struct {
 
 func (x *PlannedDevices) Reset() {
 	*x = PlannedDevices{}
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4172,7 +4515,7 @@ func (x *PlannedDevices) String() string {
 func (*PlannedDevices) ProtoMessage() {}
 
 func (x *PlannedDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4185,7 +4528,7 @@ func (x *PlannedDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedDevices.ProtoReflect.Descriptor instead.
 func (*PlannedDevices) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{49}
+	return file_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PlannedDevices) GetSwitch() string {
@@ -4215,7 +4558,7 @@ type PutDevicesResponse struct {
 
 func (x *PutDevicesResponse) Reset() {
 	*x = PutDevicesResponse{}
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4227,7 +4570,7 @@ func (x *PutDevicesResponse) String() string {
 func (*PutDevicesResponse) ProtoMessage() {}
 
 func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4240,7 +4583,7 @@ func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevicesResponse.ProtoReflect.Descriptor instead.
 func (*PutDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{50}
+	return file_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PutDevicesResponse) GetResults() []*DeviceResult {
@@ -4290,7 +4633,7 @@ type DeviceResult struct {
 
 func (x *DeviceResult) Reset() {
 	*x = DeviceResult{}
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4302,7 +4645,7 @@ func (x *DeviceResult) String() string {
 func (*DeviceResult) ProtoMessage() {}
 
 func (x *DeviceResult) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4315,7 +4658,7 @@ func (x *DeviceResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceResult.ProtoReflect.Descriptor instead.
 func (*DeviceResult) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{51}
+	return file_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DeviceResult) GetId() string {
@@ -4358,7 +4701,7 @@ type DeleteDevicesRequest struct {
 
 func (x *DeleteDevicesRequest) Reset() {
 	*x = DeleteDevicesRequest{}
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4370,7 +4713,7 @@ func (x *DeleteDevicesRequest) String() string {
 func (*DeleteDevicesRequest) ProtoMessage() {}
 
 func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4383,7 +4726,7 @@ func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{52}
+	return file_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DeleteDevicesRequest) GetSwitch() string {
@@ -4417,7 +4760,7 @@ type DeleteDevicesResponse struct {
 
 func (x *DeleteDevicesResponse) Reset() {
 	*x = DeleteDevicesResponse{}
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4429,7 +4772,7 @@ func (x *DeleteDevicesResponse) String() string {
 func (*DeleteDevicesResponse) ProtoMessage() {}
 
 func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4442,7 +4785,7 @@ func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{53}
+	return file_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DeleteDevicesResponse) GetResults() []*DeviceResult {
@@ -4475,7 +4818,7 @@ type ApplyRequest struct {
 
 func (x *ApplyRequest) Reset() {
 	*x = ApplyRequest{}
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4487,7 +4830,7 @@ func (x *ApplyRequest) String() string {
 func (*ApplyRequest) ProtoMessage() {}
 
 func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4500,7 +4843,7 @@ func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{54}
+	return file_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ApplyRequest) GetName() string {
@@ -4545,7 +4888,7 @@ type ApplyResponse struct {
 
 func (x *ApplyResponse) Reset() {
 	*x = ApplyResponse{}
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4557,7 +4900,7 @@ func (x *ApplyResponse) String() string {
 func (*ApplyResponse) ProtoMessage() {}
 
 func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4570,7 +4913,7 @@ func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{55}
+	return file_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ApplyResponse) GetApplied() *Applied {
@@ -4626,7 +4969,7 @@ type SetupChange struct {
 
 func (x *SetupChange) Reset() {
 	*x = SetupChange{}
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4638,7 +4981,7 @@ func (x *SetupChange) String() string {
 func (*SetupChange) ProtoMessage() {}
 
 func (x *SetupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4651,7 +4994,7 @@ func (x *SetupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupChange.ProtoReflect.Descriptor instead.
 func (*SetupChange) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{56}
+	return file_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SetupChange) GetAction() string {
@@ -4684,7 +5027,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4696,7 +5039,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4709,7 +5052,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{57}
+	return file_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ExportRequest) GetRead() *Read {
@@ -4729,7 +5072,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4741,7 +5084,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4754,7 +5097,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{58}
+	return file_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ExportResponse) GetApplied() *Applied {
@@ -4780,7 +5123,7 @@ type ListClientsRequest struct {
 
 func (x *ListClientsRequest) Reset() {
 	*x = ListClientsRequest{}
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4792,7 +5135,7 @@ func (x *ListClientsRequest) String() string {
 func (*ListClientsRequest) ProtoMessage() {}
 
 func (x *ListClientsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4805,7 +5148,7 @@ func (x *ListClientsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClientsRequest.ProtoReflect.Descriptor instead.
 func (*ListClientsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{59}
+	return file_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListClientsRequest) GetLocal() bool {
@@ -4826,7 +5169,7 @@ type ListClientsResponse struct {
 
 func (x *ListClientsResponse) Reset() {
 	*x = ListClientsResponse{}
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4838,7 +5181,7 @@ func (x *ListClientsResponse) String() string {
 func (*ListClientsResponse) ProtoMessage() {}
 
 func (x *ListClientsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4851,7 +5194,7 @@ func (x *ListClientsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClientsResponse.ProtoReflect.Descriptor instead.
 func (*ListClientsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{60}
+	return file_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ListClientsResponse) GetApplied() *Applied {
@@ -4896,7 +5239,7 @@ type ClientInfo struct {
 
 func (x *ClientInfo) Reset() {
 	*x = ClientInfo{}
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4908,7 +5251,7 @@ func (x *ClientInfo) String() string {
 func (*ClientInfo) ProtoMessage() {}
 
 func (x *ClientInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4921,7 +5264,7 @@ func (x *ClientInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientInfo.ProtoReflect.Descriptor instead.
 func (*ClientInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{61}
+	return file_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ClientInfo) GetName() string {
@@ -5018,7 +5361,7 @@ type RemoveClientRequest struct {
 
 func (x *RemoveClientRequest) Reset() {
 	*x = RemoveClientRequest{}
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5030,7 +5373,7 @@ func (x *RemoveClientRequest) String() string {
 func (*RemoveClientRequest) ProtoMessage() {}
 
 func (x *RemoveClientRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5043,7 +5386,7 @@ func (x *RemoveClientRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClientRequest.ProtoReflect.Descriptor instead.
 func (*RemoveClientRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{62}
+	return file_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RemoveClientRequest) GetName() string {
@@ -5071,7 +5414,7 @@ type RemoveClientResponse struct {
 
 func (x *RemoveClientResponse) Reset() {
 	*x = RemoveClientResponse{}
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5083,7 +5426,7 @@ func (x *RemoveClientResponse) String() string {
 func (*RemoveClientResponse) ProtoMessage() {}
 
 func (x *RemoveClientResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5096,7 +5439,7 @@ func (x *RemoveClientResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClientResponse.ProtoReflect.Descriptor instead.
 func (*RemoveClientResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{63}
+	return file_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RemoveClientResponse) GetName() string {
@@ -5130,7 +5473,7 @@ type SessionsRequest struct {
 
 func (x *SessionsRequest) Reset() {
 	*x = SessionsRequest{}
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5142,7 +5485,7 @@ func (x *SessionsRequest) String() string {
 func (*SessionsRequest) ProtoMessage() {}
 
 func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5155,7 +5498,7 @@ func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
 func (*SessionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{64}
+	return file_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SessionsRequest) GetRead() *Read {
@@ -5182,7 +5525,7 @@ type SessionsResponse struct {
 
 func (x *SessionsResponse) Reset() {
 	*x = SessionsResponse{}
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5194,7 +5537,7 @@ func (x *SessionsResponse) String() string {
 func (*SessionsResponse) ProtoMessage() {}
 
 func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5207,7 +5550,7 @@ func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsResponse.ProtoReflect.Descriptor instead.
 func (*SessionsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{65}
+	return file_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SessionsResponse) GetApplied() *Applied {
@@ -5225,30 +5568,31 @@ func (x *SessionsResponse) GetSessions() []*SessionInfo {
 }
 
 type SessionInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
-	Identity      string                 `protobuf:"bytes,3,opt,name=identity,proto3" json:"identity,omitempty"`
-	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
-	Edition       uint32                 `protobuf:"varint,5,opt,name=edition,proto3" json:"edition,omitempty"`
-	Explicit      bool                   `protobuf:"varint,6,opt,name=explicit,proto3" json:"explicit,omitempty"`
-	Node          string                 `protobuf:"bytes,7,opt,name=node,proto3" json:"node,omitempty"`
-	Peer          string                 `protobuf:"bytes,8,opt,name=peer,proto3" json:"peer,omitempty"`
-	Attached      bool                   `protobuf:"varint,9,opt,name=attached,proto3" json:"attached,omitempty"`
-	Delivered     string                 `protobuf:"bytes,10,opt,name=delivered,proto3" json:"delivered,omitempty"`
-	Behind        uint64                 `protobuf:"varint,11,opt,name=behind,proto3" json:"behind,omitempty"`
-	Resumed       uint64                 `protobuf:"varint,12,opt,name=resumed,proto3" json:"resumed,omitempty"`
-	Monitors      uint32                 `protobuf:"varint,13,opt,name=monitors,proto3" json:"monitors,omitempty"`
-	OpenedMs      int64                  `protobuf:"varint,14,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`
-	EndsMs        int64                  `protobuf:"varint,15,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
-	Seat          string                 `protobuf:"bytes,16,opt,name=seat,proto3" json:"seat,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Id              uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Switch          string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
+	Identity        string                 `protobuf:"bytes,3,opt,name=identity,proto3" json:"identity,omitempty"`
+	Name            string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	Edition         uint32                 `protobuf:"varint,5,opt,name=edition,proto3" json:"edition,omitempty"`
+	Explicit        bool                   `protobuf:"varint,6,opt,name=explicit,proto3" json:"explicit,omitempty"`
+	Node            string                 `protobuf:"bytes,7,opt,name=node,proto3" json:"node,omitempty"`
+	Peer            string                 `protobuf:"bytes,8,opt,name=peer,proto3" json:"peer,omitempty"`
+	Attached        bool                   `protobuf:"varint,9,opt,name=attached,proto3" json:"attached,omitempty"`
+	Delivered       string                 `protobuf:"bytes,10,opt,name=delivered,proto3" json:"delivered,omitempty"`
+	Behind          uint64                 `protobuf:"varint,11,opt,name=behind,proto3" json:"behind,omitempty"`
+	Resumed         uint64                 `protobuf:"varint,12,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	Monitors        uint32                 `protobuf:"varint,13,opt,name=monitors,proto3" json:"monitors,omitempty"`
+	OpenedMs        int64                  `protobuf:"varint,14,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`
+	EndsMs          int64                  `protobuf:"varint,15,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
+	Seat            string                 `protobuf:"bytes,16,opt,name=seat,proto3" json:"seat,omitempty"`
+	NodeUnreachable bool                   `protobuf:"varint,17,opt,name=node_unreachable,json=nodeUnreachable,proto3" json:"node_unreachable,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SessionInfo) Reset() {
 	*x = SessionInfo{}
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5260,7 +5604,7 @@ func (x *SessionInfo) String() string {
 func (*SessionInfo) ProtoMessage() {}
 
 func (x *SessionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5273,7 +5617,7 @@ func (x *SessionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionInfo.ProtoReflect.Descriptor instead.
 func (*SessionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{66}
+	return file_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SessionInfo) GetId() uint64 {
@@ -5388,6 +5732,13 @@ func (x *SessionInfo) GetSeat() string {
 	return ""
 }
 
+func (x *SessionInfo) GetNodeUnreachable() bool {
+	if x != nil {
+		return x.NodeUnreachable
+	}
+	return false
+}
+
 type SitesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Read          *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`
@@ -5397,7 +5748,7 @@ type SitesRequest struct {
 
 func (x *SitesRequest) Reset() {
 	*x = SitesRequest{}
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5409,7 +5760,7 @@ func (x *SitesRequest) String() string {
 func (*SitesRequest) ProtoMessage() {}
 
 func (x *SitesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5422,7 +5773,7 @@ func (x *SitesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesRequest.ProtoReflect.Descriptor instead.
 func (*SitesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{67}
+	return file_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SitesRequest) GetRead() *Read {
@@ -5433,16 +5784,18 @@ func (x *SitesRequest) GetRead() *Read {
 }
 
 type SitesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Applied       *Applied               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`
-	Sites         []*SiteInfo            `protobuf:"bytes,2,rep,name=sites,proto3" json:"sites,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Applied          *Applied               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`
+	Sites            []*SiteInfo            `protobuf:"bytes,2,rep,name=sites,proto3" json:"sites,omitempty"`
+	DnsWithoutSite   uint32                 `protobuf:"varint,3,opt,name=dns_without_site,json=dnsWithoutSite,proto3" json:"dns_without_site,omitempty"`
+	CallsWithoutSite uint32                 `protobuf:"varint,4,opt,name=calls_without_site,json=callsWithoutSite,proto3" json:"calls_without_site,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SitesResponse) Reset() {
 	*x = SitesResponse{}
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5454,7 +5807,7 @@ func (x *SitesResponse) String() string {
 func (*SitesResponse) ProtoMessage() {}
 
 func (x *SitesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5467,7 +5820,7 @@ func (x *SitesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesResponse.ProtoReflect.Descriptor instead.
 func (*SitesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{68}
+	return file_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SitesResponse) GetApplied() *Applied {
@@ -5484,6 +5837,20 @@ func (x *SitesResponse) GetSites() []*SiteInfo {
 	return nil
 }
 
+func (x *SitesResponse) GetDnsWithoutSite() uint32 {
+	if x != nil {
+		return x.DnsWithoutSite
+	}
+	return 0
+}
+
+func (x *SitesResponse) GetCallsWithoutSite() uint32 {
+	if x != nil {
+		return x.CallsWithoutSite
+	}
+	return 0
+}
+
 type SiteInfo struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -5493,13 +5860,14 @@ type SiteInfo struct {
 	Dns           uint32                 `protobuf:"varint,5,opt,name=dns,proto3" json:"dns,omitempty"`                                         // that are there now
 	OutOfService  uint32                 `protobuf:"varint,6,opt,name=out_of_service,json=outOfService,proto3" json:"out_of_service,omitempty"` // of these
 	Calls         uint32                 `protobuf:"varint,7,opt,name=calls,proto3" json:"calls,omitempty"`                                     // with a part there
+	Links         []string               `protobuf:"bytes,8,rep,name=links,proto3" json:"links,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SiteInfo) Reset() {
 	*x = SiteInfo{}
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5511,7 +5879,7 @@ func (x *SiteInfo) String() string {
 func (*SiteInfo) ProtoMessage() {}
 
 func (x *SiteInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5524,7 +5892,7 @@ func (x *SiteInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SiteInfo.ProtoReflect.Descriptor instead.
 func (*SiteInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{69}
+	return file_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SiteInfo) GetName() string {
@@ -5576,6 +5944,13 @@ func (x *SiteInfo) GetCalls() uint32 {
 	return 0
 }
 
+func (x *SiteInfo) GetLinks() []string {
+	if x != nil {
+		return x.Links
+	}
+	return nil
+}
+
 type MonitorsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Read          *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`
@@ -5590,7 +5965,7 @@ type MonitorsRequest struct {
 
 func (x *MonitorsRequest) Reset() {
 	*x = MonitorsRequest{}
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5602,7 +5977,7 @@ func (x *MonitorsRequest) String() string {
 func (*MonitorsRequest) ProtoMessage() {}
 
 func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5615,7 +5990,7 @@ func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsRequest.ProtoReflect.Descriptor instead.
 func (*MonitorsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{70}
+	return file_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *MonitorsRequest) GetRead() *Read {
@@ -5671,7 +6046,7 @@ type MonitorsResponse struct {
 
 func (x *MonitorsResponse) Reset() {
 	*x = MonitorsResponse{}
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5683,7 +6058,7 @@ func (x *MonitorsResponse) String() string {
 func (*MonitorsResponse) ProtoMessage() {}
 
 func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5696,7 +6071,7 @@ func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsResponse.ProtoReflect.Descriptor instead.
 func (*MonitorsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{71}
+	return file_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *MonitorsResponse) GetApplied() *Applied {
@@ -5739,7 +6114,7 @@ type MonitorInfo struct {
 
 func (x *MonitorInfo) Reset() {
 	*x = MonitorInfo{}
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5751,7 +6126,7 @@ func (x *MonitorInfo) String() string {
 func (*MonitorInfo) ProtoMessage() {}
 
 func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5764,7 +6139,7 @@ func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorInfo.ProtoReflect.Descriptor instead.
 func (*MonitorInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{72}
+	return file_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *MonitorInfo) GetXref() uint64 {
@@ -5853,7 +6228,7 @@ type IntentsRequest struct {
 
 func (x *IntentsRequest) Reset() {
 	*x = IntentsRequest{}
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5865,7 +6240,7 @@ func (x *IntentsRequest) String() string {
 func (*IntentsRequest) ProtoMessage() {}
 
 func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5878,7 +6253,7 @@ func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsRequest.ProtoReflect.Descriptor instead.
 func (*IntentsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{73}
+	return file_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *IntentsRequest) GetRead() *Read {
@@ -5898,7 +6273,7 @@ type IntentsResponse struct {
 
 func (x *IntentsResponse) Reset() {
 	*x = IntentsResponse{}
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5910,7 +6285,7 @@ func (x *IntentsResponse) String() string {
 func (*IntentsResponse) ProtoMessage() {}
 
 func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5923,7 +6298,7 @@ func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsResponse.ProtoReflect.Descriptor instead.
 func (*IntentsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{74}
+	return file_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *IntentsResponse) GetApplied() *Applied {
@@ -5957,7 +6332,7 @@ type IntentInfo struct {
 
 func (x *IntentInfo) Reset() {
 	*x = IntentInfo{}
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5969,7 +6344,7 @@ func (x *IntentInfo) String() string {
 func (*IntentInfo) ProtoMessage() {}
 
 func (x *IntentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5982,7 +6357,7 @@ func (x *IntentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentInfo.ProtoReflect.Descriptor instead.
 func (*IntentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{75}
+	return file_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *IntentInfo) GetId() uint64 {
@@ -6063,7 +6438,7 @@ type ResyncRequest struct {
 
 func (x *ResyncRequest) Reset() {
 	*x = ResyncRequest{}
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6075,7 +6450,7 @@ func (x *ResyncRequest) String() string {
 func (*ResyncRequest) ProtoMessage() {}
 
 func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6088,7 +6463,7 @@ func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncRequest.ProtoReflect.Descriptor instead.
 func (*ResyncRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{76}
+	return file_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ResyncRequest) GetSwitch() string {
@@ -6129,7 +6504,7 @@ type ResyncProgress struct {
 
 func (x *ResyncProgress) Reset() {
 	*x = ResyncProgress{}
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6141,7 +6516,7 @@ func (x *ResyncProgress) String() string {
 func (*ResyncProgress) ProtoMessage() {}
 
 func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6154,7 +6529,7 @@ func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncProgress.ProtoReflect.Descriptor instead.
 func (*ResyncProgress) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{77}
+	return file_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ResyncProgress) GetSwitch() string {
@@ -6237,7 +6612,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6249,7 +6624,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6262,7 +6637,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{78}
+	return file_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *WatchRequest) GetSwitch() string {
@@ -6354,7 +6729,7 @@ type WatchEvent struct {
 
 func (x *WatchEvent) Reset() {
 	*x = WatchEvent{}
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6366,7 +6741,7 @@ func (x *WatchEvent) String() string {
 func (*WatchEvent) ProtoMessage() {}
 
 func (x *WatchEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6379,7 +6754,7 @@ func (x *WatchEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvent.ProtoReflect.Descriptor instead.
 func (*WatchEvent) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{79}
+	return file_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *WatchEvent) GetPosition() string {
@@ -6525,7 +6900,7 @@ type EventParty struct {
 
 func (x *EventParty) Reset() {
 	*x = EventParty{}
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6537,7 +6912,7 @@ func (x *EventParty) String() string {
 func (*EventParty) ProtoMessage() {}
 
 func (x *EventParty) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6550,7 +6925,7 @@ func (x *EventParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventParty.ProtoReflect.Descriptor instead.
 func (*EventParty) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{80}
+	return file_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *EventParty) GetDevice() string {
@@ -6579,7 +6954,7 @@ type ActionsRequest struct {
 
 func (x *ActionsRequest) Reset() {
 	*x = ActionsRequest{}
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6591,7 +6966,7 @@ func (x *ActionsRequest) String() string {
 func (*ActionsRequest) ProtoMessage() {}
 
 func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6604,7 +6979,7 @@ func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionsRequest.ProtoReflect.Descriptor instead.
 func (*ActionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{81}
+	return file_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ActionsRequest) GetAfter() uint64 {
@@ -6643,7 +7018,7 @@ type ActionInfo struct {
 
 func (x *ActionInfo) Reset() {
 	*x = ActionInfo{}
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6655,7 +7030,7 @@ func (x *ActionInfo) String() string {
 func (*ActionInfo) ProtoMessage() {}
 
 func (x *ActionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6668,7 +7043,7 @@ func (x *ActionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionInfo.ProtoReflect.Descriptor instead.
 func (*ActionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{82}
+	return file_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ActionInfo) GetId() uint64 {
@@ -6730,7 +7105,7 @@ type TokensRequest struct {
 
 func (x *TokensRequest) Reset() {
 	*x = TokensRequest{}
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6742,7 +7117,7 @@ func (x *TokensRequest) String() string {
 func (*TokensRequest) ProtoMessage() {}
 
 func (x *TokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6755,7 +7130,7 @@ func (x *TokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensRequest.ProtoReflect.Descriptor instead.
 func (*TokensRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{83}
+	return file_api_proto_rawDescGZIP(), []int{86}
 }
 
 type TokensResponse struct {
@@ -6768,7 +7143,7 @@ type TokensResponse struct {
 
 func (x *TokensResponse) Reset() {
 	*x = TokensResponse{}
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6780,7 +7155,7 @@ func (x *TokensResponse) String() string {
 func (*TokensResponse) ProtoMessage() {}
 
 func (x *TokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6793,7 +7168,7 @@ func (x *TokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensResponse.ProtoReflect.Descriptor instead.
 func (*TokensResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{84}
+	return file_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *TokensResponse) GetApplied() *Applied {
@@ -6823,7 +7198,7 @@ type TokenInfo struct {
 
 func (x *TokenInfo) Reset() {
 	*x = TokenInfo{}
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6835,7 +7210,7 @@ func (x *TokenInfo) String() string {
 func (*TokenInfo) ProtoMessage() {}
 
 func (x *TokenInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6848,7 +7223,7 @@ func (x *TokenInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenInfo.ProtoReflect.Descriptor instead.
 func (*TokenInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{85}
+	return file_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *TokenInfo) GetName() string {
@@ -6897,7 +7272,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6909,7 +7284,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6922,7 +7297,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{86}
+	return file_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -6956,7 +7331,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6968,7 +7343,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6981,7 +7356,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{87}
+	return file_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -7008,7 +7383,7 @@ type RenewTokenRequest struct {
 
 func (x *RenewTokenRequest) Reset() {
 	*x = RenewTokenRequest{}
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7020,7 +7395,7 @@ func (x *RenewTokenRequest) String() string {
 func (*RenewTokenRequest) ProtoMessage() {}
 
 func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7033,7 +7408,7 @@ func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewTokenRequest.ProtoReflect.Descriptor instead.
 func (*RenewTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{88}
+	return file_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *RenewTokenRequest) GetName() string {
@@ -7060,7 +7435,7 @@ type RenewTokenResponse struct {
 
 func (x *RenewTokenResponse) Reset() {
 	*x = RenewTokenResponse{}
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7072,7 +7447,7 @@ func (x *RenewTokenResponse) String() string {
 func (*RenewTokenResponse) ProtoMessage() {}
 
 func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7085,7 +7460,7 @@ func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewTokenResponse.ProtoReflect.Descriptor instead.
 func (*RenewTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{89}
+	return file_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RenewTokenResponse) GetInfo() *TokenInfo {
@@ -7111,7 +7486,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7123,7 +7498,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7136,7 +7511,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{90}
+	return file_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -7155,7 +7530,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7167,7 +7542,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7180,7 +7555,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{91}
+	return file_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RevokeTokenResponse) GetName() string {
@@ -7215,7 +7590,7 @@ type TraceRequest struct {
 
 func (x *TraceRequest) Reset() {
 	*x = TraceRequest{}
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7227,7 +7602,7 @@ func (x *TraceRequest) String() string {
 func (*TraceRequest) ProtoMessage() {}
 
 func (x *TraceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7240,7 +7615,7 @@ func (x *TraceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRequest.ProtoReflect.Descriptor instead.
 func (*TraceRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{92}
+	return file_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *TraceRequest) GetSwitch() string {
@@ -7346,7 +7721,7 @@ type TraceResponse struct {
 
 func (x *TraceResponse) Reset() {
 	*x = TraceResponse{}
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7358,7 +7733,7 @@ func (x *TraceResponse) String() string {
 func (*TraceResponse) ProtoMessage() {}
 
 func (x *TraceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7371,7 +7746,7 @@ func (x *TraceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceResponse.ProtoReflect.Descriptor instead.
 func (*TraceResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{93}
+	return file_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *TraceResponse) GetNodes() []*TraceNode {
@@ -7406,7 +7781,7 @@ type TraceNode struct {
 
 func (x *TraceNode) Reset() {
 	*x = TraceNode{}
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7418,7 +7793,7 @@ func (x *TraceNode) String() string {
 func (*TraceNode) ProtoMessage() {}
 
 func (x *TraceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7431,7 +7806,7 @@ func (x *TraceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceNode.ProtoReflect.Descriptor instead.
 func (*TraceNode) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{94}
+	return file_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *TraceNode) GetNode() string {
@@ -7479,7 +7854,7 @@ type TraceMessage struct {
 
 func (x *TraceMessage) Reset() {
 	*x = TraceMessage{}
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7491,7 +7866,7 @@ func (x *TraceMessage) String() string {
 func (*TraceMessage) ProtoMessage() {}
 
 func (x *TraceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7504,7 +7879,7 @@ func (x *TraceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceMessage.ProtoReflect.Descriptor instead.
 func (*TraceMessage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{95}
+	return file_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *TraceMessage) GetTimeMs() int64 {
@@ -7629,7 +8004,7 @@ type TraceField struct {
 
 func (x *TraceField) Reset() {
 	*x = TraceField{}
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7641,7 +8016,7 @@ func (x *TraceField) String() string {
 func (*TraceField) ProtoMessage() {}
 
 func (x *TraceField) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7654,7 +8029,7 @@ func (x *TraceField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceField.ProtoReflect.Descriptor instead.
 func (*TraceField) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{96}
+	return file_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *TraceField) GetName() string {
@@ -7689,7 +8064,7 @@ type CallHistoryRequest struct {
 
 func (x *CallHistoryRequest) Reset() {
 	*x = CallHistoryRequest{}
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7701,7 +8076,7 @@ func (x *CallHistoryRequest) String() string {
 func (*CallHistoryRequest) ProtoMessage() {}
 
 func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7714,7 +8089,7 @@ func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryRequest.ProtoReflect.Descriptor instead.
 func (*CallHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{97}
+	return file_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *CallHistoryRequest) GetRead() *Read {
@@ -7798,7 +8173,7 @@ type CallHistoryResponse struct {
 
 func (x *CallHistoryResponse) Reset() {
 	*x = CallHistoryResponse{}
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7810,7 +8185,7 @@ func (x *CallHistoryResponse) String() string {
 func (*CallHistoryResponse) ProtoMessage() {}
 
 func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7823,7 +8198,7 @@ func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryResponse.ProtoReflect.Descriptor instead.
 func (*CallHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{98}
+	return file_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *CallHistoryResponse) GetApplied() *Applied {
@@ -7908,7 +8283,7 @@ type HistoryCoverage struct {
 
 func (x *HistoryCoverage) Reset() {
 	*x = HistoryCoverage{}
-	mi := &file_api_proto_msgTypes[99]
+	mi := &file_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7920,7 +8295,7 @@ func (x *HistoryCoverage) String() string {
 func (*HistoryCoverage) ProtoMessage() {}
 
 func (x *HistoryCoverage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[99]
+	mi := &file_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7933,7 +8308,7 @@ func (x *HistoryCoverage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryCoverage.ProtoReflect.Descriptor instead.
 func (*HistoryCoverage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{99}
+	return file_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *HistoryCoverage) GetCountedFromMs() int64 {
@@ -7969,7 +8344,7 @@ type HistoryGap struct {
 
 func (x *HistoryGap) Reset() {
 	*x = HistoryGap{}
-	mi := &file_api_proto_msgTypes[100]
+	mi := &file_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7981,7 +8356,7 @@ func (x *HistoryGap) String() string {
 func (*HistoryGap) ProtoMessage() {}
 
 func (x *HistoryGap) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[100]
+	mi := &file_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7994,7 +8369,7 @@ func (x *HistoryGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryGap.ProtoReflect.Descriptor instead.
 func (*HistoryGap) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{100}
+	return file_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *HistoryGap) GetSwitch() string {
@@ -8056,7 +8431,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_api_proto_msgTypes[101]
+	mi := &file_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8068,7 +8443,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[101]
+	mi := &file_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8081,7 +8456,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{101}
+	return file_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *EndedCall) GetId() uint64 {
@@ -8258,7 +8633,7 @@ type EraseCallsRequest struct {
 
 func (x *EraseCallsRequest) Reset() {
 	*x = EraseCallsRequest{}
-	mi := &file_api_proto_msgTypes[102]
+	mi := &file_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8270,7 +8645,7 @@ func (x *EraseCallsRequest) String() string {
 func (*EraseCallsRequest) ProtoMessage() {}
 
 func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[102]
+	mi := &file_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8283,7 +8658,7 @@ func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsRequest.ProtoReflect.Descriptor instead.
 func (*EraseCallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{102}
+	return file_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *EraseCallsRequest) GetNumber() string {
@@ -8326,7 +8701,7 @@ type EraseCallsResponse struct {
 
 func (x *EraseCallsResponse) Reset() {
 	*x = EraseCallsResponse{}
-	mi := &file_api_proto_msgTypes[103]
+	mi := &file_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8338,7 +8713,7 @@ func (x *EraseCallsResponse) String() string {
 func (*EraseCallsResponse) ProtoMessage() {}
 
 func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[103]
+	mi := &file_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8351,7 +8726,7 @@ func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsResponse.ProtoReflect.Descriptor instead.
 func (*EraseCallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{103}
+	return file_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *EraseCallsResponse) GetCalls() uint32 {
@@ -8391,7 +8766,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_api_proto_msgTypes[104]
+	mi := &file_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8403,7 +8778,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[104]
+	mi := &file_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8416,7 +8791,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{104}
+	return file_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -8439,7 +8814,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_api_proto_msgTypes[105]
+	mi := &file_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8451,7 +8826,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[105]
+	mi := &file_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8464,7 +8839,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{105}
+	return file_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *BackupPart) GetHeader() *BackupHeader {
@@ -8502,7 +8877,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_api_proto_msgTypes[106]
+	mi := &file_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8514,7 +8889,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[106]
+	mi := &file_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8527,7 +8902,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{106}
+	return file_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *BackupHeader) GetLevel() uint32 {
@@ -8587,7 +8962,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_api_proto_msgTypes[107]
+	mi := &file_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8599,7 +8974,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[107]
+	mi := &file_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8612,7 +8987,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{107}
+	return file_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *RestoreRequest) GetLevel() uint32 {
@@ -8667,7 +9042,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_api_proto_msgTypes[108]
+	mi := &file_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8679,7 +9054,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[108]
+	mi := &file_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8692,7 +9067,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{108}
+	return file_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RestoreResponse) GetCalls() uint32 {
@@ -8720,7 +9095,7 @@ type RestoredToken struct {
 
 func (x *RestoredToken) Reset() {
 	*x = RestoredToken{}
-	mi := &file_api_proto_msgTypes[109]
+	mi := &file_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8732,7 +9107,7 @@ func (x *RestoredToken) String() string {
 func (*RestoredToken) ProtoMessage() {}
 
 func (x *RestoredToken) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[109]
+	mi := &file_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8745,7 +9120,7 @@ func (x *RestoredToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoredToken.ProtoReflect.Descriptor instead.
 func (*RestoredToken) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{109}
+	return file_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RestoredToken) GetName() string {
@@ -8782,7 +9157,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[110]
+	mi := &file_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8794,7 +9169,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[110]
+	mi := &file_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8807,7 +9182,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{110}
+	return file_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -8847,7 +9222,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[111]
+	mi := &file_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8859,7 +9234,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[111]
+	mi := &file_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8872,7 +9247,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{111}
+	return file_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -8895,7 +9270,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[112]
+	mi := &file_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8907,7 +9282,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[112]
+	mi := &file_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8920,7 +9295,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{112}
+	return file_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -8969,7 +9344,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[113]
+	mi := &file_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8981,7 +9356,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[113]
+	mi := &file_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8994,7 +9369,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{113}
+	return file_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -9023,7 +9398,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[114]
+	mi := &file_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9035,7 +9410,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[114]
+	mi := &file_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9048,7 +9423,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{114}
+	return file_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -9088,7 +9463,7 @@ type ReloadRequest struct {
 
 func (x *ReloadRequest) Reset() {
 	*x = ReloadRequest{}
-	mi := &file_api_proto_msgTypes[115]
+	mi := &file_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9100,7 +9475,7 @@ func (x *ReloadRequest) String() string {
 func (*ReloadRequest) ProtoMessage() {}
 
 func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[115]
+	mi := &file_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9113,7 +9488,7 @@ func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadRequest.ProtoReflect.Descriptor instead.
 func (*ReloadRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{115}
+	return file_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ReloadRequest) GetFile() string {
@@ -9135,7 +9510,7 @@ type ReloadResponse struct {
 
 func (x *ReloadResponse) Reset() {
 	*x = ReloadResponse{}
-	mi := &file_api_proto_msgTypes[116]
+	mi := &file_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9147,7 +9522,7 @@ func (x *ReloadResponse) String() string {
 func (*ReloadResponse) ProtoMessage() {}
 
 func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[116]
+	mi := &file_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9160,7 +9535,7 @@ func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadResponse.ProtoReflect.Descriptor instead.
 func (*ReloadResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{116}
+	return file_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ReloadResponse) GetErrors() []string {
@@ -9202,7 +9577,7 @@ type DiscoverRequest struct {
 
 func (x *DiscoverRequest) Reset() {
 	*x = DiscoverRequest{}
-	mi := &file_api_proto_msgTypes[117]
+	mi := &file_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9214,7 +9589,7 @@ func (x *DiscoverRequest) String() string {
 func (*DiscoverRequest) ProtoMessage() {}
 
 func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[117]
+	mi := &file_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9227,7 +9602,7 @@ func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoverRequest.ProtoReflect.Descriptor instead.
 func (*DiscoverRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{117}
+	return file_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *DiscoverRequest) GetRead() *Read {
@@ -9262,7 +9637,7 @@ type DiscoverResponse struct {
 
 func (x *DiscoverResponse) Reset() {
 	*x = DiscoverResponse{}
-	mi := &file_api_proto_msgTypes[118]
+	mi := &file_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9274,7 +9649,7 @@ func (x *DiscoverResponse) String() string {
 func (*DiscoverResponse) ProtoMessage() {}
 
 func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[118]
+	mi := &file_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9287,7 +9662,7 @@ func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoverResponse.ProtoReflect.Descriptor instead.
 func (*DiscoverResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{118}
+	return file_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *DiscoverResponse) GetSwitch() string {
@@ -9323,7 +9698,7 @@ type DiscoveredDevice struct {
 
 func (x *DiscoveredDevice) Reset() {
 	*x = DiscoveredDevice{}
-	mi := &file_api_proto_msgTypes[119]
+	mi := &file_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9335,7 +9710,7 @@ func (x *DiscoveredDevice) String() string {
 func (*DiscoveredDevice) ProtoMessage() {}
 
 func (x *DiscoveredDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[119]
+	mi := &file_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9348,7 +9723,7 @@ func (x *DiscoveredDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoveredDevice.ProtoReflect.Descriptor instead.
 func (*DiscoveredDevice) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{119}
+	return file_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *DiscoveredDevice) GetId() string {
@@ -9402,7 +9777,7 @@ const file_api_proto_rawDesc = "" +
 	"\x06island\x18\t \x01(\bR\x06island\";\n" +
 	"\rStatusRequest\x12\x14\n" +
 	"\x05local\x18\x01 \x01(\bR\x05local\x12\x14\n" +
-	"\x05probe\x18\x02 \x01(\bR\x05probe\"\xe3\x05\n" +
+	"\x05probe\x18\x02 \x01(\bR\x05probe\"\x9c\x06\n" +
 	"\x0eStatusResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12%\n" +
@@ -9425,11 +9800,28 @@ const file_api_proto_rawDesc = "" +
 	"\vedge_health\x18\x1e \x01(\tR\n" +
 	"edgeHealth\x125\n" +
 	"\bsurvival\x18\x1f \x01(\v2\x19.holdline.api.v1.SurvivalR\bsurvival\x12\x18\n" +
-	"\astreams\x18( \x01(\x04R\astreams\"i\n" +
+	"\astreams\x18( \x01(\x04R\astreams\x127\n" +
+	"\aclients\x18) \x03(\v2\x1d.holdline.api.v1.ClientStatusR\aclients\"\xb6\x01\n" +
+	"\fClientStatus\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"configured\x18\x02 \x01(\bR\n" +
+	"configured\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\x12\x1a\n" +
+	"\blistener\x18\x06 \x01(\tR\blistener\x12\x18\n" +
+	"\aproxied\x18\a \x01(\bR\aproxied\"s\n" +
+	"\fListenerInfo\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1a\n" +
+	"\bswitches\x18\x03 \x03(\tR\bswitches\x12\x1f\n" +
+	"\vleader_only\x18\x04 \x01(\bR\n" +
+	"leaderOnly\"i\n" +
 	"\bSurvival\x12\x1a\n" +
 	"\bsurvives\x18\x01 \x01(\bR\bsurvives\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12-\n" +
-	"\x06losses\x18\x03 \x03(\v2\x15.holdline.api.v1.LossR\x06losses\"\xb0\x01\n" +
+	"\x06losses\x18\x03 \x03(\v2\x15.holdline.api.v1.LossR\x06losses\"\x87\x02\n" +
 	"\x04Loss\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -9437,10 +9829,14 @@ const file_api_proto_rawDesc = "" +
 	"\x06quorum\x18\x04 \x01(\bR\x06quorum\x12\x1a\n" +
 	"\bswitches\x18\x05 \x03(\tR\bswitches\x12\x18\n" +
 	"\adevices\x18\x06 \x01(\x04R\adevices\x12\x16\n" +
-	"\x06remedy\x18\a \x01(\tR\x06remedy\"3\n" +
+	"\x06remedy\x18\a \x01(\tR\x06remedy\x12\x18\n" +
+	"\aclients\x18\b \x03(\tR\aclients\x12#\n" +
+	"\rwithout_login\x18\t \x03(\tR\fwithoutLogin\x12\x16\n" +
+	"\x06effect\x18\n" +
+	" \x01(\tR\x06effect\"3\n" +
 	"\aCounter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value\"\xe8\x05\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value\"\xce\x06\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x18\n" +
@@ -9471,11 +9867,13 @@ const file_api_proto_rawDesc = "" +
 	"\tplacement\x18) \x01(\tR\tplacement\x12%\n" +
 	"\x0epreferred_site\x18* \x01(\tR\rpreferredSite\x12\x12\n" +
 	"\x04edge\x182 \x01(\bR\x04edge\x12\x15\n" +
-	"\x06lag_ms\x183 \x01(\x03R\x05lagMs\"K\n" +
+	"\x06lag_ms\x183 \x01(\x03R\x05lagMs\x12;\n" +
+	"\tlisteners\x184 \x03(\v2\x1d.holdline.api.v1.ListenerInfoR\tlisteners\x12'\n" +
+	"\x0flisteners_known\x185 \x01(\bR\x0elistenersKnown\"K\n" +
 	"\tUnreached\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\x9d\x01\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xb5\x01\n" +
 	"\aFinding\x12\x16\n" +
 	"\x06health\x18\x01 \x01(\tR\x06health\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -9483,7 +9881,8 @@ const file_api_proto_rawDesc = "" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x16\n" +
 	"\x06object\x18\x05 \x01(\tR\x06object\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x12\n" +
-	"\x04edge\x18\x14 \x01(\bR\x04edge\"\xe1\x03\n" +
+	"\x04edge\x18\x14 \x01(\bR\x04edge\x12\x16\n" +
+	"\x06client\x18\x15 \x01(\bR\x06client\"\xe1\x03\n" +
 	"\fSwitchStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x12\x16\n" +
@@ -9552,20 +9951,32 @@ const file_api_proto_rawDesc = "" +
 	"\x13DrainMemberResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x18\n" +
-	"\aalready\x18\x03 \x01(\bR\aalready\"'\n" +
+	"\aalready\x18\x03 \x01(\bR\aalready\"A\n" +
 	"\x0fFailoverRequest\x12\x14\n" +
-	"\x05local\x18\x01 \x01(\bR\x05local\"\xa3\x01\n" +
+	"\x05local\x18\x01 \x01(\bR\x05local\x12\x18\n" +
+	"\ahistory\x18\x02 \x01(\bR\ahistory\"\xdc\x01\n" +
 	"\x10FailoverResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x129\n" +
 	"\bfailover\x18\x02 \x01(\v2\x1d.holdline.api.v1.FailoverInfoR\bfailover\x12 \n" +
-	"\vunreachable\x18\x03 \x03(\tR\vunreachable\"\xcc\x01\n" +
+	"\vunreachable\x18\x03 \x03(\tR\vunreachable\x127\n" +
+	"\ahistory\x18\x04 \x03(\v2\x1d.holdline.api.v1.PastFailoverR\ahistory\"\xcc\x01\n" +
 	"\fFailoverInfo\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x19\n" +
 	"\bbegan_ms\x18\x04 \x01(\x03R\abeganMs\x123\n" +
 	"\x05steps\x18\x05 \x03(\v2\x1d.holdline.api.v1.FailoverStepR\x05steps\x120\n" +
-	"\x04gaps\x18\x06 \x03(\v2\x1c.holdline.api.v1.FailoverGapR\x04gaps\"?\n" +
+	"\x04gaps\x18\x06 \x03(\v2\x1c.holdline.api.v1.FailoverGapR\x04gaps\"\xf0\x01\n" +
+	"\fPastFailover\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x19\n" +
+	"\bbegan_ms\x18\x04 \x01(\x03R\abeganMs\x12\x1a\n" +
+	"\bprevious\x18\x05 \x01(\tR\bprevious\x12\x19\n" +
+	"\bpause_us\x18\x06 \x01(\x03R\apauseUs\x120\n" +
+	"\x04gaps\x18\a \x03(\v2\x1c.holdline.api.v1.FailoverGapR\x04gaps\x12 \n" +
+	"\fpassed_on_us\x18\b \x01(\x03R\n" +
+	"passedOnUs\"?\n" +
 	"\vFailoverGap\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x18\n" +
 	"\adevices\x18\x02 \x01(\x04R\adevices\"U\n" +
@@ -9589,7 +10000,7 @@ const file_api_proto_rawDesc = "" +
 	"\x05local\x18\x01 \x01(\bR\x05local\"t\n" +
 	"\rLinksResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12/\n" +
-	"\x05links\x18\x02 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"\xd7\x05\n" +
+	"\x05links\x18\x02 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"\xf8\x05\n" +
 	"\bLinkInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x12\n" +
@@ -9620,7 +10031,9 @@ const file_api_proto_rawDesc = "" +
 	"\x12broken_assumptions\x18\x17 \x03(\v2!.holdline.api.v1.BrokenAssumptionR\x11brokenAssumptions\x12\x1d\n" +
 	"\n" +
 	"covers_all\x18\x18 \x01(\bR\tcoversAll\x12\x12\n" +
-	"\x04site\x18\x19 \x01(\tR\x04site\"N\n" +
+	"\x04site\x18\x19 \x01(\tR\x04site\x12\x1f\n" +
+	"\vlogin_error\x18\x1a \x01(\tR\n" +
+	"loginError\"N\n" +
 	"\x10BrokenAssumption\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -9833,7 +10246,7 @@ const file_api_proto_rawDesc = "" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\"\x80\x01\n" +
 	"\x10SessionsResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x128\n" +
-	"\bsessions\x18\x02 \x03(\v2\x1c.holdline.api.v1.SessionInfoR\bsessions\"\x95\x03\n" +
+	"\bsessions\x18\x02 \x03(\v2\x1c.holdline.api.v1.SessionInfoR\bsessions\"\xc0\x03\n" +
 	"\vSessionInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
@@ -9851,12 +10264,15 @@ const file_api_proto_rawDesc = "" +
 	"\bmonitors\x18\r \x01(\rR\bmonitors\x12\x1b\n" +
 	"\topened_ms\x18\x0e \x01(\x03R\bopenedMs\x12\x17\n" +
 	"\aends_ms\x18\x0f \x01(\x03R\x06endsMs\x12\x12\n" +
-	"\x04seat\x18\x10 \x01(\tR\x04seat\"9\n" +
+	"\x04seat\x18\x10 \x01(\tR\x04seat\x12)\n" +
+	"\x10node_unreachable\x18\x11 \x01(\bR\x0fnodeUnreachable\"9\n" +
 	"\fSitesRequest\x12)\n" +
-	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\"t\n" +
+	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\"\xcc\x01\n" +
 	"\rSitesResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12/\n" +
-	"\x05sites\x18\x02 \x03(\v2\x19.holdline.api.v1.SiteInfoR\x05sites\"\xb7\x01\n" +
+	"\x05sites\x18\x02 \x03(\v2\x19.holdline.api.v1.SiteInfoR\x05sites\x12(\n" +
+	"\x10dns_without_site\x18\x03 \x01(\rR\x0ednsWithoutSite\x12,\n" +
+	"\x12calls_without_site\x18\x04 \x01(\rR\x10callsWithoutSite\"\xcd\x01\n" +
 	"\bSiteInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\tR\x05nodes\x12\x17\n" +
@@ -9864,7 +10280,8 @@ const file_api_proto_rawDesc = "" +
 	"\bswitches\x18\x04 \x03(\tR\bswitches\x12\x10\n" +
 	"\x03dns\x18\x05 \x01(\rR\x03dns\x12$\n" +
 	"\x0eout_of_service\x18\x06 \x01(\rR\foutOfService\x12\x14\n" +
-	"\x05calls\x18\a \x01(\rR\x05calls\"\xb9\x01\n" +
+	"\x05calls\x18\a \x01(\rR\x05calls\x12\x14\n" +
+	"\x05links\x18\b \x03(\tR\x05links\"\xb9\x01\n" +
 	"\x0fMonitorsRequest\x12)\n" +
 	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x16\n" +
@@ -10243,7 +10660,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 120)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 123)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -10251,280 +10668,287 @@ var file_api_proto_goTypes = []any{
 	(*Applied)(nil),                // 3: holdline.api.v1.Applied
 	(*StatusRequest)(nil),          // 4: holdline.api.v1.StatusRequest
 	(*StatusResponse)(nil),         // 5: holdline.api.v1.StatusResponse
-	(*Survival)(nil),               // 6: holdline.api.v1.Survival
-	(*Loss)(nil),                   // 7: holdline.api.v1.Loss
-	(*Counter)(nil),                // 8: holdline.api.v1.Counter
-	(*Member)(nil),                 // 9: holdline.api.v1.Member
-	(*Unreached)(nil),              // 10: holdline.api.v1.Unreached
-	(*Finding)(nil),                // 11: holdline.api.v1.Finding
-	(*SwitchStatus)(nil),           // 12: holdline.api.v1.SwitchStatus
-	(*ServerStatus)(nil),           // 13: holdline.api.v1.ServerStatus
-	(*AlarmsRequest)(nil),          // 14: holdline.api.v1.AlarmsRequest
-	(*AlarmsResponse)(nil),         // 15: holdline.api.v1.AlarmsResponse
-	(*AlarmInfo)(nil),              // 16: holdline.api.v1.AlarmInfo
-	(*TransferLeaderRequest)(nil),  // 17: holdline.api.v1.TransferLeaderRequest
-	(*TransferLeaderResponse)(nil), // 18: holdline.api.v1.TransferLeaderResponse
-	(*RemoveMemberRequest)(nil),    // 19: holdline.api.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),   // 20: holdline.api.v1.RemoveMemberResponse
-	(*DrainMemberRequest)(nil),     // 21: holdline.api.v1.DrainMemberRequest
-	(*DrainMemberResponse)(nil),    // 22: holdline.api.v1.DrainMemberResponse
-	(*FailoverRequest)(nil),        // 23: holdline.api.v1.FailoverRequest
-	(*FailoverResponse)(nil),       // 24: holdline.api.v1.FailoverResponse
-	(*FailoverInfo)(nil),           // 25: holdline.api.v1.FailoverInfo
-	(*FailoverGap)(nil),            // 26: holdline.api.v1.FailoverGap
-	(*FailoverStep)(nil),           // 27: holdline.api.v1.FailoverStep
-	(*RatesRequest)(nil),           // 28: holdline.api.v1.RatesRequest
-	(*RatesResponse)(nil),          // 29: holdline.api.v1.RatesResponse
-	(*SwitchRates)(nil),            // 30: holdline.api.v1.SwitchRates
-	(*LinksRequest)(nil),           // 31: holdline.api.v1.LinksRequest
-	(*LinksResponse)(nil),          // 32: holdline.api.v1.LinksResponse
-	(*LinkInfo)(nil),               // 33: holdline.api.v1.LinkInfo
-	(*BrokenAssumption)(nil),       // 34: holdline.api.v1.BrokenAssumption
-	(*ChangeLinkRequest)(nil),      // 35: holdline.api.v1.ChangeLinkRequest
-	(*ChangeLinkResponse)(nil),     // 36: holdline.api.v1.ChangeLinkResponse
-	(*CallsRequest)(nil),           // 37: holdline.api.v1.CallsRequest
-	(*CallsResponse)(nil),          // 38: holdline.api.v1.CallsResponse
-	(*CallInfo)(nil),               // 39: holdline.api.v1.CallInfo
-	(*VariableInfo)(nil),           // 40: holdline.api.v1.VariableInfo
-	(*CallName)(nil),               // 41: holdline.api.v1.CallName
-	(*PartyInfo)(nil),              // 42: holdline.api.v1.PartyInfo
-	(*DevicesRequest)(nil),         // 43: holdline.api.v1.DevicesRequest
-	(*DevicesResponse)(nil),        // 44: holdline.api.v1.DevicesResponse
-	(*DeviceInfo)(nil),             // 45: holdline.api.v1.DeviceInfo
-	(*SignOnInfo)(nil),             // 46: holdline.api.v1.SignOnInfo
-	(*AgentInfo)(nil),              // 47: holdline.api.v1.AgentInfo
-	(*ForwardInfo)(nil),            // 48: holdline.api.v1.ForwardInfo
-	(*PutDevicesRequest)(nil),      // 49: holdline.api.v1.PutDevicesRequest
-	(*PlannedDevices)(nil),         // 50: holdline.api.v1.PlannedDevices
-	(*PutDevicesResponse)(nil),     // 51: holdline.api.v1.PutDevicesResponse
-	(*DeviceResult)(nil),           // 52: holdline.api.v1.DeviceResult
-	(*DeleteDevicesRequest)(nil),   // 53: holdline.api.v1.DeleteDevicesRequest
-	(*DeleteDevicesResponse)(nil),  // 54: holdline.api.v1.DeleteDevicesResponse
-	(*ApplyRequest)(nil),           // 55: holdline.api.v1.ApplyRequest
-	(*ApplyResponse)(nil),          // 56: holdline.api.v1.ApplyResponse
-	(*SetupChange)(nil),            // 57: holdline.api.v1.SetupChange
-	(*ExportRequest)(nil),          // 58: holdline.api.v1.ExportRequest
-	(*ExportResponse)(nil),         // 59: holdline.api.v1.ExportResponse
-	(*ListClientsRequest)(nil),     // 60: holdline.api.v1.ListClientsRequest
-	(*ListClientsResponse)(nil),    // 61: holdline.api.v1.ListClientsResponse
-	(*ClientInfo)(nil),             // 62: holdline.api.v1.ClientInfo
-	(*RemoveClientRequest)(nil),    // 63: holdline.api.v1.RemoveClientRequest
-	(*RemoveClientResponse)(nil),   // 64: holdline.api.v1.RemoveClientResponse
-	(*SessionsRequest)(nil),        // 65: holdline.api.v1.SessionsRequest
-	(*SessionsResponse)(nil),       // 66: holdline.api.v1.SessionsResponse
-	(*SessionInfo)(nil),            // 67: holdline.api.v1.SessionInfo
-	(*SitesRequest)(nil),           // 68: holdline.api.v1.SitesRequest
-	(*SitesResponse)(nil),          // 69: holdline.api.v1.SitesResponse
-	(*SiteInfo)(nil),               // 70: holdline.api.v1.SiteInfo
-	(*MonitorsRequest)(nil),        // 71: holdline.api.v1.MonitorsRequest
-	(*MonitorsResponse)(nil),       // 72: holdline.api.v1.MonitorsResponse
-	(*MonitorInfo)(nil),            // 73: holdline.api.v1.MonitorInfo
-	(*IntentsRequest)(nil),         // 74: holdline.api.v1.IntentsRequest
-	(*IntentsResponse)(nil),        // 75: holdline.api.v1.IntentsResponse
-	(*IntentInfo)(nil),             // 76: holdline.api.v1.IntentInfo
-	(*ResyncRequest)(nil),          // 77: holdline.api.v1.ResyncRequest
-	(*ResyncProgress)(nil),         // 78: holdline.api.v1.ResyncProgress
-	(*WatchRequest)(nil),           // 79: holdline.api.v1.WatchRequest
-	(*WatchEvent)(nil),             // 80: holdline.api.v1.WatchEvent
-	(*EventParty)(nil),             // 81: holdline.api.v1.EventParty
-	(*ActionsRequest)(nil),         // 82: holdline.api.v1.ActionsRequest
-	(*ActionInfo)(nil),             // 83: holdline.api.v1.ActionInfo
-	(*TokensRequest)(nil),          // 84: holdline.api.v1.TokensRequest
-	(*TokensResponse)(nil),         // 85: holdline.api.v1.TokensResponse
-	(*TokenInfo)(nil),              // 86: holdline.api.v1.TokenInfo
-	(*CreateTokenRequest)(nil),     // 87: holdline.api.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),    // 88: holdline.api.v1.CreateTokenResponse
-	(*RenewTokenRequest)(nil),      // 89: holdline.api.v1.RenewTokenRequest
-	(*RenewTokenResponse)(nil),     // 90: holdline.api.v1.RenewTokenResponse
-	(*RevokeTokenRequest)(nil),     // 91: holdline.api.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),    // 92: holdline.api.v1.RevokeTokenResponse
-	(*TraceRequest)(nil),           // 93: holdline.api.v1.TraceRequest
-	(*TraceResponse)(nil),          // 94: holdline.api.v1.TraceResponse
-	(*TraceNode)(nil),              // 95: holdline.api.v1.TraceNode
-	(*TraceMessage)(nil),           // 96: holdline.api.v1.TraceMessage
-	(*TraceField)(nil),             // 97: holdline.api.v1.TraceField
-	(*CallHistoryRequest)(nil),     // 98: holdline.api.v1.CallHistoryRequest
-	(*CallHistoryResponse)(nil),    // 99: holdline.api.v1.CallHistoryResponse
-	(*HistoryCoverage)(nil),        // 100: holdline.api.v1.HistoryCoverage
-	(*HistoryGap)(nil),             // 101: holdline.api.v1.HistoryGap
-	(*EndedCall)(nil),              // 102: holdline.api.v1.EndedCall
-	(*EraseCallsRequest)(nil),      // 103: holdline.api.v1.EraseCallsRequest
-	(*EraseCallsResponse)(nil),     // 104: holdline.api.v1.EraseCallsResponse
-	(*BackupRequest)(nil),          // 105: holdline.api.v1.BackupRequest
-	(*BackupPart)(nil),             // 106: holdline.api.v1.BackupPart
-	(*BackupHeader)(nil),           // 107: holdline.api.v1.BackupHeader
-	(*RestoreRequest)(nil),         // 108: holdline.api.v1.RestoreRequest
-	(*RestoreResponse)(nil),        // 109: holdline.api.v1.RestoreResponse
-	(*RestoredToken)(nil),          // 110: holdline.api.v1.RestoredToken
-	(*LogLevelRequest)(nil),        // 111: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 112: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 113: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 114: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 115: holdline.api.v1.DebugFile
-	(*ReloadRequest)(nil),          // 116: holdline.api.v1.ReloadRequest
-	(*ReloadResponse)(nil),         // 117: holdline.api.v1.ReloadResponse
-	(*DiscoverRequest)(nil),        // 118: holdline.api.v1.DiscoverRequest
-	(*DiscoverResponse)(nil),       // 119: holdline.api.v1.DiscoverResponse
-	(*DiscoveredDevice)(nil),       // 120: holdline.api.v1.DiscoveredDevice
+	(*ClientStatus)(nil),           // 6: holdline.api.v1.ClientStatus
+	(*ListenerInfo)(nil),           // 7: holdline.api.v1.ListenerInfo
+	(*Survival)(nil),               // 8: holdline.api.v1.Survival
+	(*Loss)(nil),                   // 9: holdline.api.v1.Loss
+	(*Counter)(nil),                // 10: holdline.api.v1.Counter
+	(*Member)(nil),                 // 11: holdline.api.v1.Member
+	(*Unreached)(nil),              // 12: holdline.api.v1.Unreached
+	(*Finding)(nil),                // 13: holdline.api.v1.Finding
+	(*SwitchStatus)(nil),           // 14: holdline.api.v1.SwitchStatus
+	(*ServerStatus)(nil),           // 15: holdline.api.v1.ServerStatus
+	(*AlarmsRequest)(nil),          // 16: holdline.api.v1.AlarmsRequest
+	(*AlarmsResponse)(nil),         // 17: holdline.api.v1.AlarmsResponse
+	(*AlarmInfo)(nil),              // 18: holdline.api.v1.AlarmInfo
+	(*TransferLeaderRequest)(nil),  // 19: holdline.api.v1.TransferLeaderRequest
+	(*TransferLeaderResponse)(nil), // 20: holdline.api.v1.TransferLeaderResponse
+	(*RemoveMemberRequest)(nil),    // 21: holdline.api.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),   // 22: holdline.api.v1.RemoveMemberResponse
+	(*DrainMemberRequest)(nil),     // 23: holdline.api.v1.DrainMemberRequest
+	(*DrainMemberResponse)(nil),    // 24: holdline.api.v1.DrainMemberResponse
+	(*FailoverRequest)(nil),        // 25: holdline.api.v1.FailoverRequest
+	(*FailoverResponse)(nil),       // 26: holdline.api.v1.FailoverResponse
+	(*FailoverInfo)(nil),           // 27: holdline.api.v1.FailoverInfo
+	(*PastFailover)(nil),           // 28: holdline.api.v1.PastFailover
+	(*FailoverGap)(nil),            // 29: holdline.api.v1.FailoverGap
+	(*FailoverStep)(nil),           // 30: holdline.api.v1.FailoverStep
+	(*RatesRequest)(nil),           // 31: holdline.api.v1.RatesRequest
+	(*RatesResponse)(nil),          // 32: holdline.api.v1.RatesResponse
+	(*SwitchRates)(nil),            // 33: holdline.api.v1.SwitchRates
+	(*LinksRequest)(nil),           // 34: holdline.api.v1.LinksRequest
+	(*LinksResponse)(nil),          // 35: holdline.api.v1.LinksResponse
+	(*LinkInfo)(nil),               // 36: holdline.api.v1.LinkInfo
+	(*BrokenAssumption)(nil),       // 37: holdline.api.v1.BrokenAssumption
+	(*ChangeLinkRequest)(nil),      // 38: holdline.api.v1.ChangeLinkRequest
+	(*ChangeLinkResponse)(nil),     // 39: holdline.api.v1.ChangeLinkResponse
+	(*CallsRequest)(nil),           // 40: holdline.api.v1.CallsRequest
+	(*CallsResponse)(nil),          // 41: holdline.api.v1.CallsResponse
+	(*CallInfo)(nil),               // 42: holdline.api.v1.CallInfo
+	(*VariableInfo)(nil),           // 43: holdline.api.v1.VariableInfo
+	(*CallName)(nil),               // 44: holdline.api.v1.CallName
+	(*PartyInfo)(nil),              // 45: holdline.api.v1.PartyInfo
+	(*DevicesRequest)(nil),         // 46: holdline.api.v1.DevicesRequest
+	(*DevicesResponse)(nil),        // 47: holdline.api.v1.DevicesResponse
+	(*DeviceInfo)(nil),             // 48: holdline.api.v1.DeviceInfo
+	(*SignOnInfo)(nil),             // 49: holdline.api.v1.SignOnInfo
+	(*AgentInfo)(nil),              // 50: holdline.api.v1.AgentInfo
+	(*ForwardInfo)(nil),            // 51: holdline.api.v1.ForwardInfo
+	(*PutDevicesRequest)(nil),      // 52: holdline.api.v1.PutDevicesRequest
+	(*PlannedDevices)(nil),         // 53: holdline.api.v1.PlannedDevices
+	(*PutDevicesResponse)(nil),     // 54: holdline.api.v1.PutDevicesResponse
+	(*DeviceResult)(nil),           // 55: holdline.api.v1.DeviceResult
+	(*DeleteDevicesRequest)(nil),   // 56: holdline.api.v1.DeleteDevicesRequest
+	(*DeleteDevicesResponse)(nil),  // 57: holdline.api.v1.DeleteDevicesResponse
+	(*ApplyRequest)(nil),           // 58: holdline.api.v1.ApplyRequest
+	(*ApplyResponse)(nil),          // 59: holdline.api.v1.ApplyResponse
+	(*SetupChange)(nil),            // 60: holdline.api.v1.SetupChange
+	(*ExportRequest)(nil),          // 61: holdline.api.v1.ExportRequest
+	(*ExportResponse)(nil),         // 62: holdline.api.v1.ExportResponse
+	(*ListClientsRequest)(nil),     // 63: holdline.api.v1.ListClientsRequest
+	(*ListClientsResponse)(nil),    // 64: holdline.api.v1.ListClientsResponse
+	(*ClientInfo)(nil),             // 65: holdline.api.v1.ClientInfo
+	(*RemoveClientRequest)(nil),    // 66: holdline.api.v1.RemoveClientRequest
+	(*RemoveClientResponse)(nil),   // 67: holdline.api.v1.RemoveClientResponse
+	(*SessionsRequest)(nil),        // 68: holdline.api.v1.SessionsRequest
+	(*SessionsResponse)(nil),       // 69: holdline.api.v1.SessionsResponse
+	(*SessionInfo)(nil),            // 70: holdline.api.v1.SessionInfo
+	(*SitesRequest)(nil),           // 71: holdline.api.v1.SitesRequest
+	(*SitesResponse)(nil),          // 72: holdline.api.v1.SitesResponse
+	(*SiteInfo)(nil),               // 73: holdline.api.v1.SiteInfo
+	(*MonitorsRequest)(nil),        // 74: holdline.api.v1.MonitorsRequest
+	(*MonitorsResponse)(nil),       // 75: holdline.api.v1.MonitorsResponse
+	(*MonitorInfo)(nil),            // 76: holdline.api.v1.MonitorInfo
+	(*IntentsRequest)(nil),         // 77: holdline.api.v1.IntentsRequest
+	(*IntentsResponse)(nil),        // 78: holdline.api.v1.IntentsResponse
+	(*IntentInfo)(nil),             // 79: holdline.api.v1.IntentInfo
+	(*ResyncRequest)(nil),          // 80: holdline.api.v1.ResyncRequest
+	(*ResyncProgress)(nil),         // 81: holdline.api.v1.ResyncProgress
+	(*WatchRequest)(nil),           // 82: holdline.api.v1.WatchRequest
+	(*WatchEvent)(nil),             // 83: holdline.api.v1.WatchEvent
+	(*EventParty)(nil),             // 84: holdline.api.v1.EventParty
+	(*ActionsRequest)(nil),         // 85: holdline.api.v1.ActionsRequest
+	(*ActionInfo)(nil),             // 86: holdline.api.v1.ActionInfo
+	(*TokensRequest)(nil),          // 87: holdline.api.v1.TokensRequest
+	(*TokensResponse)(nil),         // 88: holdline.api.v1.TokensResponse
+	(*TokenInfo)(nil),              // 89: holdline.api.v1.TokenInfo
+	(*CreateTokenRequest)(nil),     // 90: holdline.api.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),    // 91: holdline.api.v1.CreateTokenResponse
+	(*RenewTokenRequest)(nil),      // 92: holdline.api.v1.RenewTokenRequest
+	(*RenewTokenResponse)(nil),     // 93: holdline.api.v1.RenewTokenResponse
+	(*RevokeTokenRequest)(nil),     // 94: holdline.api.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),    // 95: holdline.api.v1.RevokeTokenResponse
+	(*TraceRequest)(nil),           // 96: holdline.api.v1.TraceRequest
+	(*TraceResponse)(nil),          // 97: holdline.api.v1.TraceResponse
+	(*TraceNode)(nil),              // 98: holdline.api.v1.TraceNode
+	(*TraceMessage)(nil),           // 99: holdline.api.v1.TraceMessage
+	(*TraceField)(nil),             // 100: holdline.api.v1.TraceField
+	(*CallHistoryRequest)(nil),     // 101: holdline.api.v1.CallHistoryRequest
+	(*CallHistoryResponse)(nil),    // 102: holdline.api.v1.CallHistoryResponse
+	(*HistoryCoverage)(nil),        // 103: holdline.api.v1.HistoryCoverage
+	(*HistoryGap)(nil),             // 104: holdline.api.v1.HistoryGap
+	(*EndedCall)(nil),              // 105: holdline.api.v1.EndedCall
+	(*EraseCallsRequest)(nil),      // 106: holdline.api.v1.EraseCallsRequest
+	(*EraseCallsResponse)(nil),     // 107: holdline.api.v1.EraseCallsResponse
+	(*BackupRequest)(nil),          // 108: holdline.api.v1.BackupRequest
+	(*BackupPart)(nil),             // 109: holdline.api.v1.BackupPart
+	(*BackupHeader)(nil),           // 110: holdline.api.v1.BackupHeader
+	(*RestoreRequest)(nil),         // 111: holdline.api.v1.RestoreRequest
+	(*RestoreResponse)(nil),        // 112: holdline.api.v1.RestoreResponse
+	(*RestoredToken)(nil),          // 113: holdline.api.v1.RestoredToken
+	(*LogLevelRequest)(nil),        // 114: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 115: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 116: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 117: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 118: holdline.api.v1.DebugFile
+	(*ReloadRequest)(nil),          // 119: holdline.api.v1.ReloadRequest
+	(*ReloadResponse)(nil),         // 120: holdline.api.v1.ReloadResponse
+	(*DiscoverRequest)(nil),        // 121: holdline.api.v1.DiscoverRequest
+	(*DiscoverResponse)(nil),       // 122: holdline.api.v1.DiscoverResponse
+	(*DiscoveredDevice)(nil),       // 123: holdline.api.v1.DiscoveredDevice
 }
 var file_api_proto_depIdxs = []int32{
 	3,   // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
-	9,   // 1: holdline.api.v1.StatusResponse.members:type_name -> holdline.api.v1.Member
-	12,  // 2: holdline.api.v1.StatusResponse.switches:type_name -> holdline.api.v1.SwitchStatus
-	8,   // 3: holdline.api.v1.StatusResponse.counters:type_name -> holdline.api.v1.Counter
-	11,  // 4: holdline.api.v1.StatusResponse.findings:type_name -> holdline.api.v1.Finding
-	33,  // 5: holdline.api.v1.StatusResponse.links:type_name -> holdline.api.v1.LinkInfo
-	6,   // 6: holdline.api.v1.StatusResponse.survival:type_name -> holdline.api.v1.Survival
-	7,   // 7: holdline.api.v1.Survival.losses:type_name -> holdline.api.v1.Loss
-	10,  // 8: holdline.api.v1.Member.unreached:type_name -> holdline.api.v1.Unreached
-	11,  // 9: holdline.api.v1.Member.findings:type_name -> holdline.api.v1.Finding
-	13,  // 10: holdline.api.v1.SwitchStatus.servers:type_name -> holdline.api.v1.ServerStatus
-	3,   // 11: holdline.api.v1.AlarmsResponse.applied:type_name -> holdline.api.v1.Applied
-	16,  // 12: holdline.api.v1.AlarmsResponse.alarms:type_name -> holdline.api.v1.AlarmInfo
-	3,   // 13: holdline.api.v1.FailoverResponse.applied:type_name -> holdline.api.v1.Applied
-	25,  // 14: holdline.api.v1.FailoverResponse.failover:type_name -> holdline.api.v1.FailoverInfo
-	27,  // 15: holdline.api.v1.FailoverInfo.steps:type_name -> holdline.api.v1.FailoverStep
-	26,  // 16: holdline.api.v1.FailoverInfo.gaps:type_name -> holdline.api.v1.FailoverGap
-	3,   // 17: holdline.api.v1.RatesResponse.applied:type_name -> holdline.api.v1.Applied
-	30,  // 18: holdline.api.v1.RatesResponse.switches:type_name -> holdline.api.v1.SwitchRates
-	3,   // 19: holdline.api.v1.LinksResponse.applied:type_name -> holdline.api.v1.Applied
-	33,  // 20: holdline.api.v1.LinksResponse.links:type_name -> holdline.api.v1.LinkInfo
-	34,  // 21: holdline.api.v1.LinkInfo.broken_assumptions:type_name -> holdline.api.v1.BrokenAssumption
-	0,   // 22: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
-	2,   // 23: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 24: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
-	39,  // 25: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
-	41,  // 26: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
-	42,  // 27: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
-	40,  // 28: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
-	2,   // 29: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 30: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
-	45,  // 31: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
-	47,  // 32: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
-	48,  // 33: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
-	46,  // 34: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
-	45,  // 35: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
-	50,  // 36: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
-	52,  // 37: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	52,  // 38: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	3,   // 39: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
-	57,  // 40: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
-	2,   // 41: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 42: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
-	3,   // 43: holdline.api.v1.ListClientsResponse.applied:type_name -> holdline.api.v1.Applied
-	62,  // 44: holdline.api.v1.ListClientsResponse.clients:type_name -> holdline.api.v1.ClientInfo
-	86,  // 45: holdline.api.v1.ClientInfo.tokens:type_name -> holdline.api.v1.TokenInfo
-	2,   // 46: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 47: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
-	67,  // 48: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
-	2,   // 49: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 50: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
-	70,  // 51: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
-	2,   // 52: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 53: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
-	73,  // 54: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
-	2,   // 55: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 56: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
-	76,  // 57: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
-	81,  // 58: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
-	3,   // 59: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
-	86,  // 60: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
-	86,  // 61: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	86,  // 62: holdline.api.v1.RenewTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	95,  // 63: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
-	96,  // 64: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
-	97,  // 65: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
-	2,   // 66: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 67: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
-	102, // 68: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
-	80,  // 69: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
-	100, // 70: holdline.api.v1.CallHistoryResponse.coverage:type_name -> holdline.api.v1.HistoryCoverage
-	101, // 71: holdline.api.v1.HistoryCoverage.gaps:type_name -> holdline.api.v1.HistoryGap
-	41,  // 72: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	107, // 73: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
-	110, // 74: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
-	113, // 75: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	2,   // 76: holdline.api.v1.DiscoverRequest.read:type_name -> holdline.api.v1.Read
-	120, // 77: holdline.api.v1.DiscoverResponse.devices:type_name -> holdline.api.v1.DiscoveredDevice
-	4,   // 78: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	14,  // 79: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	17,  // 80: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	19,  // 81: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	21,  // 82: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	23,  // 83: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	28,  // 84: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	31,  // 85: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	35,  // 86: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	37,  // 87: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	43,  // 88: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	49,  // 89: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	53,  // 90: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	65,  // 91: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	68,  // 92: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	71,  // 93: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	74,  // 94: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	55,  // 95: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	58,  // 96: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	77,  // 97: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	79,  // 98: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	82,  // 99: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	84,  // 100: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	87,  // 101: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	91,  // 102: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	93,  // 103: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	98,  // 104: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	111, // 105: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	114, // 106: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	103, // 107: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
-	60,  // 108: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
-	63,  // 109: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
-	89,  // 110: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
-	105, // 111: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
-	108, // 112: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
-	116, // 113: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
-	118, // 114: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
-	5,   // 115: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	15,  // 116: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	18,  // 117: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	20,  // 118: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	22,  // 119: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	24,  // 120: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	29,  // 121: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	32,  // 122: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	36,  // 123: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	38,  // 124: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	44,  // 125: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	51,  // 126: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	54,  // 127: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	66,  // 128: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	69,  // 129: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	72,  // 130: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	75,  // 131: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	56,  // 132: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	59,  // 133: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	78,  // 134: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	80,  // 135: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	83,  // 136: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	85,  // 137: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	88,  // 138: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	92,  // 139: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	94,  // 140: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	99,  // 141: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	112, // 142: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	115, // 143: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	104, // 144: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	61,  // 145: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
-	64,  // 146: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
-	90,  // 147: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
-	106, // 148: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
-	109, // 149: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
-	117, // 150: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
-	119, // 151: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
-	115, // [115:152] is the sub-list for method output_type
-	78,  // [78:115] is the sub-list for method input_type
-	78,  // [78:78] is the sub-list for extension type_name
-	78,  // [78:78] is the sub-list for extension extendee
-	0,   // [0:78] is the sub-list for field type_name
+	11,  // 1: holdline.api.v1.StatusResponse.members:type_name -> holdline.api.v1.Member
+	14,  // 2: holdline.api.v1.StatusResponse.switches:type_name -> holdline.api.v1.SwitchStatus
+	10,  // 3: holdline.api.v1.StatusResponse.counters:type_name -> holdline.api.v1.Counter
+	13,  // 4: holdline.api.v1.StatusResponse.findings:type_name -> holdline.api.v1.Finding
+	36,  // 5: holdline.api.v1.StatusResponse.links:type_name -> holdline.api.v1.LinkInfo
+	8,   // 6: holdline.api.v1.StatusResponse.survival:type_name -> holdline.api.v1.Survival
+	6,   // 7: holdline.api.v1.StatusResponse.clients:type_name -> holdline.api.v1.ClientStatus
+	9,   // 8: holdline.api.v1.Survival.losses:type_name -> holdline.api.v1.Loss
+	12,  // 9: holdline.api.v1.Member.unreached:type_name -> holdline.api.v1.Unreached
+	13,  // 10: holdline.api.v1.Member.findings:type_name -> holdline.api.v1.Finding
+	7,   // 11: holdline.api.v1.Member.listeners:type_name -> holdline.api.v1.ListenerInfo
+	15,  // 12: holdline.api.v1.SwitchStatus.servers:type_name -> holdline.api.v1.ServerStatus
+	3,   // 13: holdline.api.v1.AlarmsResponse.applied:type_name -> holdline.api.v1.Applied
+	18,  // 14: holdline.api.v1.AlarmsResponse.alarms:type_name -> holdline.api.v1.AlarmInfo
+	3,   // 15: holdline.api.v1.FailoverResponse.applied:type_name -> holdline.api.v1.Applied
+	27,  // 16: holdline.api.v1.FailoverResponse.failover:type_name -> holdline.api.v1.FailoverInfo
+	28,  // 17: holdline.api.v1.FailoverResponse.history:type_name -> holdline.api.v1.PastFailover
+	30,  // 18: holdline.api.v1.FailoverInfo.steps:type_name -> holdline.api.v1.FailoverStep
+	29,  // 19: holdline.api.v1.FailoverInfo.gaps:type_name -> holdline.api.v1.FailoverGap
+	29,  // 20: holdline.api.v1.PastFailover.gaps:type_name -> holdline.api.v1.FailoverGap
+	3,   // 21: holdline.api.v1.RatesResponse.applied:type_name -> holdline.api.v1.Applied
+	33,  // 22: holdline.api.v1.RatesResponse.switches:type_name -> holdline.api.v1.SwitchRates
+	3,   // 23: holdline.api.v1.LinksResponse.applied:type_name -> holdline.api.v1.Applied
+	36,  // 24: holdline.api.v1.LinksResponse.links:type_name -> holdline.api.v1.LinkInfo
+	37,  // 25: holdline.api.v1.LinkInfo.broken_assumptions:type_name -> holdline.api.v1.BrokenAssumption
+	0,   // 26: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
+	2,   // 27: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 28: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
+	42,  // 29: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
+	44,  // 30: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
+	45,  // 31: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
+	43,  // 32: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
+	2,   // 33: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 34: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
+	48,  // 35: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
+	50,  // 36: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
+	51,  // 37: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
+	49,  // 38: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
+	48,  // 39: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
+	53,  // 40: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
+	55,  // 41: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	55,  // 42: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	3,   // 43: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
+	60,  // 44: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
+	2,   // 45: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 46: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
+	3,   // 47: holdline.api.v1.ListClientsResponse.applied:type_name -> holdline.api.v1.Applied
+	65,  // 48: holdline.api.v1.ListClientsResponse.clients:type_name -> holdline.api.v1.ClientInfo
+	89,  // 49: holdline.api.v1.ClientInfo.tokens:type_name -> holdline.api.v1.TokenInfo
+	2,   // 50: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 51: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
+	70,  // 52: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
+	2,   // 53: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 54: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
+	73,  // 55: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
+	2,   // 56: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 57: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
+	76,  // 58: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
+	2,   // 59: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 60: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
+	79,  // 61: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
+	84,  // 62: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
+	3,   // 63: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
+	89,  // 64: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
+	89,  // 65: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	89,  // 66: holdline.api.v1.RenewTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	98,  // 67: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
+	99,  // 68: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
+	100, // 69: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
+	2,   // 70: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
+	3,   // 71: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
+	105, // 72: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
+	83,  // 73: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
+	103, // 74: holdline.api.v1.CallHistoryResponse.coverage:type_name -> holdline.api.v1.HistoryCoverage
+	104, // 75: holdline.api.v1.HistoryCoverage.gaps:type_name -> holdline.api.v1.HistoryGap
+	44,  // 76: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
+	110, // 77: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
+	113, // 78: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
+	116, // 79: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	2,   // 80: holdline.api.v1.DiscoverRequest.read:type_name -> holdline.api.v1.Read
+	123, // 81: holdline.api.v1.DiscoverResponse.devices:type_name -> holdline.api.v1.DiscoveredDevice
+	4,   // 82: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	16,  // 83: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	19,  // 84: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	21,  // 85: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	23,  // 86: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	25,  // 87: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	31,  // 88: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	34,  // 89: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	38,  // 90: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	40,  // 91: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	46,  // 92: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	52,  // 93: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	56,  // 94: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	68,  // 95: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	71,  // 96: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	74,  // 97: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	77,  // 98: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	58,  // 99: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	61,  // 100: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	80,  // 101: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	82,  // 102: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	85,  // 103: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	87,  // 104: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	90,  // 105: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	94,  // 106: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	96,  // 107: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	101, // 108: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	114, // 109: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	117, // 110: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	106, // 111: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
+	63,  // 112: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
+	66,  // 113: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
+	92,  // 114: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
+	108, // 115: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
+	111, // 116: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
+	119, // 117: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
+	121, // 118: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
+	5,   // 119: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	17,  // 120: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	20,  // 121: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	22,  // 122: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	24,  // 123: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	26,  // 124: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	32,  // 125: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	35,  // 126: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	39,  // 127: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	41,  // 128: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	47,  // 129: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	54,  // 130: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	57,  // 131: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	69,  // 132: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	72,  // 133: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	75,  // 134: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	78,  // 135: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	59,  // 136: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	62,  // 137: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	81,  // 138: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	83,  // 139: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	86,  // 140: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	88,  // 141: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	91,  // 142: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	95,  // 143: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	97,  // 144: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	102, // 145: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	115, // 146: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	118, // 147: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	107, // 148: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	64,  // 149: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
+	67,  // 150: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
+	93,  // 151: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
+	109, // 152: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
+	112, // 153: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
+	120, // 154: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
+	122, // 155: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
+	119, // [119:156] is the sub-list for method output_type
+	82,  // [82:119] is the sub-list for method input_type
+	82,  // [82:82] is the sub-list for extension type_name
+	82,  // [82:82] is the sub-list for extension extendee
+	0,   // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -10538,7 +10962,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   120,
+			NumMessages:   123,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

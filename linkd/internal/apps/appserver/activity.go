@@ -32,7 +32,7 @@ func (s *Server) listedAs(q *request) activity.Client {
 // a number. A failure of the node or the switch, or a call that has ended, is no rejection of the client.
 func (s *Server) noteOutcome(q *request, p *problem) {
 	if p == nil || p.Status >= http.StatusInternalServerError || p.Status == http.StatusNotFound {
-		s.d.Activity.Served(s.listedAs(q), q.RemoteAddr)
+		s.d.Activity.Served(s.listedAs(q), q.RemoteAddr, s.o.Name)
 		return
 	}
 	s.d.Activity.Rejected(s.listedAs(q), q.RemoteAddr, fmt.Sprintf("%s %s: %d %s", q.Method, q.Pattern, p.Status, p.Code))

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	"github.com/holdline/holdline/linkd/replica"
 	"google.golang.org/protobuf/proto"
@@ -87,7 +88,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		preamble.write(fmt.Appendf(nil, ": %s\n\n", p.Detail))
 		return
 	}
-	closed := s.d.Activity.Open(s.listedAs(q), r.RemoteAddr, func() uint64 { return s.lagOf(parts) })
+	closed := s.d.Activity.Open(s.listedAs(q), activity.Origin{Peer: r.RemoteAddr, Listener: s.o.Name}, func() uint64 { return s.lagOf(parts) })
 	defer closed()
 	preamble.flush()
 	var others sync.WaitGroup

@@ -29,5 +29,5 @@ func (s *sender) noteOutcome(failure error) {
 		s.d.Activity.Rejected(who, host, failure.Error())
 		return
 	}
-	s.d.Activity.Served(who, host)
+	s.d.Activity.Served(who, host, "")
 }
