@@ -62,7 +62,9 @@ func (b *Book) Accept(name string, level hclog.Level, text string, args ...any) 
 	}
 	l := Line{Time: time.Now(), Level: level, Name: name, Text: text}
 	for i := 0; i+1 < len(args); i += 2 {
-		l.Pairs = append(l.Pairs, pair(args[i], args[i+1]))
+		if _, repeated := args[i+1].(durationText); !repeated {
+			l.Pairs = append(l.Pairs, pair(args[i], args[i+1]))
+		}
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()

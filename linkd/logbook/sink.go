@@ -18,11 +18,14 @@ type Logger struct {
 	sink *sink
 }
 
-// NewLogger is hclog.NewInterceptLogger with a buffered o.Output.
+// NewLogger is hclog.NewInterceptLogger with a buffered o.Output. In JSON, each duration is also written as text.
 func NewLogger(o hclog.LoggerOptions) *Logger {
 	s := &sink{to: o.Output}
 	o.Output = s
 	l := &Logger{hclog.NewInterceptLogger(&o), s}
+	if o.JSONFormat {
+		l.InterceptLogger = readableDurations{l.InterceptLogger}
+	}
 	s.resumed = func(lines uint64) { l.Warn("node log output was blocked: lines were dropped", "lines", lines) }
 	return l
 }
