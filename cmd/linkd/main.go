@@ -24,7 +24,7 @@ var errUsage = errors.New("usage")
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	program := app()
-	err := program.RunContext(ctx, cmdline.FlagsFirst(program, os.Args))
+	err := program.RunContext(ctx, cmdline.FlagsFirst(program, cmdline.HelpAsFlag(program, os.Args)))
 	stop()
 	if err == nil {
 		return

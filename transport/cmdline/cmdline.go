@@ -27,6 +27,37 @@ func FlagsFirst(app *cli.App, args []string) []string {
 	return args
 }
 
+// HelpAsFlag turns the word help, in the place of a command, into the flag: "help dn set" and "dn help set"
+// become "dn set --help". Other flags and arguments after it are dropped, so that the command never runs.
+func HelpAsFlag(app *cli.App, args []string) []string {
+	command := &cli.Command{Flags: app.Flags, Subcommands: app.Commands}
+	for i := 1; i < len(args) && args[i] != "--"; i++ {
+		switch word := args[i]; {
+		case takesValue(command, word):
+			i++
+		case isFlag(word):
+		case command.Command(word) != nil:
+			command = command.Command(word)
+		case word == "help" && len(command.Subcommands) > 0:
+			return slices.Concat(args[:i], topic(command, args[i+1:]), []string{"--help"})
+		default:
+			return args
+		}
+	}
+	return args
+}
+
+// topic returns the leading words that name subcommands. It includes an unknown one, which is to be reported.
+func topic(command *cli.Command, words []string) []string {
+	for i, word := range words {
+		if command == nil || len(command.Subcommands) == 0 || isFlag(word) {
+			return words[:i]
+		}
+		command = command.Command(word)
+	}
+	return words
+}
+
 // reorder sorts the words from a command's first argument on.
 func reorder(command *cli.Command, words []string) []string {
 	var flags, arguments []string
