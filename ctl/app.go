@@ -27,6 +27,7 @@ func Run(ctx context.Context, std Std, args []string) int {
 func RunOn(ctx context.Context, dialer api.Dialer, std Std, args []string) int {
 	app := newApp(std)
 	app.Metadata = map[string]any{dialerKey: dialer}
+	args = cmdline.HelpAsFlag(app, args)
 	return exit(ctx, std.Err, app.RunContext(ctx, cmdline.FlagsFirst(app, args)))
 }
 
@@ -46,11 +47,13 @@ func newApp(std Std) *cli.App {
 		EnableBashCompletion:  false, // see completion.go
 		Flags:                 globalFlags(true),
 		Commands: slices.Concat(
-			group("Cluster", membersCommand(), resyncCommand(), statusCommand(), alarmsCommand(), leaderCommand(), failoverCommand(), linksCommand(), sitesCommand()),
-			group("Configuration", dnCommand(), applyCommand(), exportCommand(), clientCommand(), tokenCommand(), secretCommand(), completionCommand()),
+			group("Cluster", noun(membersCommand()), resyncCommand(), statusCommand(), noun(alarmsCommand()), leaderCommand(), failoverCommand(),
+				noun(linksCommand()), noun(sitesCommand())),
+			group("Configuration", noun(switchCommand()), noun(dnCommand()), applyCommand(), exportCommand(), noun(clientCommand()), noun(tokenCommand()), secretCommand()),
+			group("This program", loginCommand(), logoutCommand(), completionCommand(), versionCommand()),
 			group("Records", backupCommand(), restoreCommand(), archiveCommand()),
-			group("Live state", callsCommand(), sessionsCommand(), monitorsCommand(), intentsCommand(), watchCommand()),
-			group("Troubleshooting", traceCommand(), logCommand(), debugCommand(), auditCommand()),
+			group("Live state", noun(callsCommand()), noun(sessionsCommand()), noun(monitorsCommand()), noun(intentsCommand()), watchCommand()),
+			group("Troubleshooting", traceCommand(), logCommand(), debugCommand(), noun(auditCommand())),
 		),
 	}
 	guard(app)

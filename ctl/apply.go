@@ -21,8 +21,8 @@ func applyCommand() *cli.Command {
 			"omits are left unchanged, as are the DNs of a switch for which it lists none.\n\n" +
 			examples("linkctl apply --dry-run pbx.hcl", "linkctl apply pbx.hcl", "linkctl apply --yes pbx.hcl"),
 		Flags: []cli.Flag{
-			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the changes without making them"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "yes", Usage: "skip the confirmation"},
+			dryRunFlag(),
+			yesFlag(),
 		},
 		Action: do(apply),
 	}

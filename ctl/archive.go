@@ -22,7 +22,7 @@ func archiveCommand() *cli.Command {
 			&cli.UintFlag{Name: "backlog", EnvVars: []string{"LINKCTL_BACKLOG"}, Value: 250_000, Usage: "unread `CALLS` that the cluster keeps of each switch, 1000 to 1000000"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "once", Usage: "exit when the archive is up to date, or at the first failure"},
 		},
-		Action: do(runArchive),
+		Action: doWith(givenAccess, runArchive), // a saved operator's token must not go to the URLs
 	}
 }
 

@@ -3,9 +3,9 @@ package ctl
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/urfave/cli/v2"
 	"github.com/zclconf/go-cty/cty"
@@ -13,27 +13,45 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
+// clientLists are the lists of a client block that have a flag of the same name.
+var clientLists = []string{"addresses", "may", "dns", "switches", "groups", "destinations"}
+
 func clientCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "client",
-		Usage: "list, authorise and remove CTI clients and applications",
+		Usage: "list, authorise, change and remove CTI clients and applications",
 		Subcommands: []*cli.Command{clientListCommand(), {
 			Name: "add", Usage: "authorise a client by its address, a new token or both", ArgsUsage: "NAME",
-			Description: "Adds a client block to the cluster, and leaves the others unchanged. Lists are separated by commas.\n" +
-				"To change a client, use linkctl export and linkctl apply.\n\n" +
+			Description: "Adds a client block to the cluster, and leaves the others unchanged. Lists are separated by commas.\n\n" +
 				examples("linkctl client add --addresses 10.0.1.11,10.0.1.12 tserver", "TOKEN=$(linkctl client add --token --may monitor crm)"),
-			Flags: []cli.Flag{
-				&cli.StringSliceFlag{Name: "addresses", Usage: "IP `ADDRESSES` or prefixes from which it connects"},
+			Flags: append(clientFlags(),
 				&cli.BoolFlag{DisableDefaultText: true, Name: "token", Usage: "create a token for an app_listener, and print it once"},
 				&cli.UintFlag{Name: "days", Value: 90, Usage: "days until the token expires"},
-				&cli.StringSliceFlag{Name: "may", Usage: "its `RIGHTS`: monitor, control, route, record, listen, delegate, archive (default: the first three)"},
-				&cli.StringSliceFlag{Name: "dns", Usage: "`NUMBERS` to which the rights apply, such as 1000-1099 (default: all)"},
-				&cli.StringSliceFlag{Name: "switches", Usage: "`NAMES` of the switches that it may use, or * (default: any, on a listener of one)"},
-				&cli.StringSliceFlag{Name: "groups", Usage: "`QUEUES` that it may join (default: those in --dns, or else all)"},
-				&cli.StringSliceFlag{Name: "destinations", Usage: "`NUMBERS` to which it may send calls (default: all)"},
-			},
+			),
 			Action: do(addClient),
+		}, {
+			Name: "set", Usage: "change a client's addresses or rights", ArgsUsage: "NAME",
+			Description: "Each flag replaces that setting. The other settings and the client's tokens are left unchanged.\n" +
+				"Removing the right archive deletes that archive's backlog, and needs confirmation.\n\n" +
+				examples("linkctl client set primary --addresses 10.1.0.12", "linkctl client set crm --may monitor --clear dns"),
+			Flags: append(clientFlags(),
+				&cli.StringSliceFlag{Name: "clear", Usage: "`LISTS` that return to their default, such as dns,groups"},
+				dryRunFlag(), yesFlag(),
+			),
+			Action: do(setClient),
 		}, clientRemoveCommand()},
+	}
+}
+
+func clientFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringSliceFlag{Name: "addresses", Usage: "IP `ADDRESSES` or prefixes from which it connects"},
+		&cli.StringSliceFlag{Name: "may", Usage: "its `RIGHTS`: monitor, control, route, record, listen, delegate, archive (default: the first three)"},
+		&cli.StringSliceFlag{Name: "dns", Usage: "`NUMBERS` to which the rights apply, such as 1000-1099 (default: all)"},
+		&cli.StringSliceFlag{Name: "switches", Usage: "`NAMES` of the switches that it may use, or * (default: any, on a listener of one)"},
+		&cli.StringSliceFlag{Name: "groups", Usage: "`QUEUES` that it may join (default: those in --dns, or else all)"},
+		&cli.StringSliceFlag{Name: "destinations", Usage: "`NUMBERS` to which it may send calls (default: all)"},
+		&cli.BoolFlag{DisableDefaultText: true, Name: "optional", Usage: "raise no alarm while it is absent; --optional=false restores the alarm"},
 	}
 }
 
@@ -42,15 +60,21 @@ func addClient(ctx context.Context, c *cmd) error {
 	if !c.IsSet("addresses") && !c.Bool("token") {
 		return usagef("a client is recognised by --addresses, --token or both: specify one")
 	}
-	export, err := c.api.Export(ctx, &apipb.ExportRequest{Read: c.read()})
+	block := hclwrite.NewBlock("client", []string{name})
+	if err := c.putClientFlags(block.Body()); err != nil {
+		return err
+	}
+	if c.Bool("token") {
+		block.Body().SetAttributeValue("tokens", cty.ListVal([]cty.Value{cty.StringVal(name)}))
+	}
+	e, err := c.plan(ctx, func(export *hclwrite.Body) (string, error) { return putClient(export, name, block), nil })
 	if err != nil {
 		return err
 	}
-	text, err := withClient(export.Text, clientBlock(c, name))
-	if err != nil {
-		return err
+	if e.modifies() {
+		return fmt.Errorf("client %s exists with other settings: choose another name, or change it with linkctl client set", name)
 	}
-	added, err := applyAddition(ctx, c, name, text)
+	added, err := c.commit(ctx, e)
 	if err != nil {
 		return err
 	}
@@ -75,67 +99,72 @@ func addClient(ctx context.Context, c *cmd) error {
 	}})
 }
 
-func clientBlock(c *cmd, name string) *hclwrite.Block {
-	block := hclwrite.NewBlock("client", []string{name})
-	for _, setting := range []string{"addresses", "may", "dns", "switches", "groups", "destinations"} {
-		var items []cty.Value
-		for _, item := range c.StringSlice(setting) {
-			items = append(items, cty.StringVal(item))
+func setClient(ctx context.Context, c *cmd) error {
+	name, cleared := c.Args().First(), c.StringSlice("clear")
+	if len(cleared) == 0 && !slices.ContainsFunc(flagNames(clientFlags()), c.IsSet) {
+		return usagef("specify a setting to change, such as --addresses 10.1.0.12")
+	}
+	for _, setting := range cleared {
+		if !slices.Contains(clientLists, setting) {
+			return usagef("--clear %q: use any of %s", setting, strings.Join(clientLists, ", "))
 		}
-		if items != nil {
-			block.Body().SetAttributeValue(setting, cty.ListVal(items))
-		}
-	}
-	if c.Bool("token") {
-		block.Body().SetAttributeValue("tokens", cty.ListVal([]cty.Value{cty.StringVal(name)}))
-	}
-	return block
-}
-
-// withClient returns the client blocks of an export, with one more or in place of its namesake.
-func withClient(export string, client *hclwrite.Block) (string, error) {
-	all, diags := hclwrite.ParseConfig([]byte(export), "export", hcl.InitialPos)
-	if diags.HasErrors() {
-		return "", fmt.Errorf("read the cluster's configuration: %w", diags)
-	}
-	clients := hclwrite.NewEmptyFile()
-	clients.Body().AppendBlock(client)
-	for _, block := range all.Body().Blocks() {
-		if block.Type() == "client" && block.Labels()[0] != client.Labels()[0] {
-			clients.Body().AppendBlock(block)
+		if c.IsSet(setting) {
+			return usagef("--%s and --clear %[1]s are mutually exclusive", setting)
 		}
 	}
-	return string(clients.Bytes()), nil
-}
-
-// applyAddition applies client blocks only if that adds the named client and changes nothing else.
-func applyAddition(ctx context.Context, c *cmd, name, text string) (added bool, err error) {
-	const file = "client"
-	q := &apipb.ApplyRequest{Name: file, Text: text, DryRun: true}
-	r, err := c.api.Apply(ctx, q)
+	e, err := c.plan(ctx, func(export *hclwrite.Body) (string, error) {
+		block := export.FirstMatchingBlock("client", []string{name})
+		if block == nil {
+			return "", fmt.Errorf("unknown client %q: see linkctl client list, or use linkctl client add", name)
+		}
+		for _, setting := range cleared {
+			block.Body().RemoveAttribute(setting)
+		}
+		if err := c.putClientFlags(block.Body()); err != nil {
+			return "", err
+		}
+		return putClient(export, name, block), nil
+	})
 	if err != nil {
-		return false, err
+		return err
 	}
-	withoutPosition := func(message string) string { // the user has not seen the text
-		_, problem, _ := strings.Cut(message, ": ")
-		return problem
-	}
-	if len(r.Errors) > 0 {
-		return false, usageError{strings.Join(each(r.Errors, withoutPosition), "; ")}
-	}
-	c.warn(each(r.Warnings, func(w string) string { return "linkctl: " + withoutPosition(w) }))
-	for _, change := range r.Changes {
-		switch {
-		case change.What != fmt.Sprintf("client %q", name):
-			return false, statusError{exitFailed, "nothing was changed, because the cluster's clients have just changed: try again"}
-		case change.Action != "add":
-			return false, statusError{exitFailed, fmt.Sprintf("client %s exists with other settings: choose another name, or change it with linkctl export and linkctl apply", name)}
+	if e.deletesData() {
+		if err := c.confirmEdit("client set", e, "Change this client?"); err != nil {
+			return err
 		}
 	}
-	if len(r.Changes) == 0 {
-		return false, nil
+	return c.commitAndShow(ctx, e)
+}
+
+// putClientFlags writes the given flags into a client block. An empty value is left for the node to reject:
+// clearing a list widens the client's rights, which an unset shell variable must not do.
+func (c *cmd) putClientFlags(client *hclwrite.Body) error {
+	if err := checkNoIPAddress(c.StringSlice("dns")...); err != nil {
+		return fmt.Errorf("--dns: %w", err)
 	}
-	q.DryRun, q.MadeFor = false, r.MadeFor
-	_, err = c.api.Apply(ctx, q)
-	return err == nil, err
+	for _, setting := range clientLists {
+		if items := c.StringSlice(setting); len(items) > 0 {
+			client.SetAttributeValue(setting, cty.ListVal(each(items, cty.StringVal)))
+		}
+	}
+	if c.Bool("optional") {
+		client.SetAttributeValue("optional", cty.True)
+	} else if c.IsSet("optional") {
+		client.RemoveAttribute("optional")
+	}
+	return nil
+}
+
+// putClient reduces an export to its client blocks, with one more or in place of its namesake. It returns
+// that block's title.
+func putClient(export *hclwrite.Body, name string, client *hclwrite.Block) string {
+	others := slices.DeleteFunc(blocksOf(export, "client"), func(b *hclwrite.Block) bool { return b.Labels()[0] == name })
+	for _, block := range export.Blocks() {
+		export.RemoveBlock(block)
+	}
+	export.AppendBlock(client)
+	for _, block := range others {
+		export.AppendBlock(block)
+	}
+	return fmt.Sprintf("client %q", name)
 }

@@ -15,8 +15,8 @@ func clientRemoveCommand() *cli.Command {
 			"Other clients stay connected.\n\n" +
 			examples("linkctl client remove --dry-run crm", "linkctl client remove --yes crm"),
 		Flags: []cli.Flag{
-			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the changes without making them"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "yes", Usage: "skip the confirmation"},
+			dryRunFlag(),
+			yesFlag(),
 		},
 		Action: do(removeClient),
 	}

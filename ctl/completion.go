@@ -13,10 +13,12 @@ func completionCommand() *cli.Command {
 		Name:      "completion",
 		Usage:     "print a shell completion script",
 		ArgsUsage: "bash|zsh|fish",
-		Description: "Examples:\n" +
+		Description: "The script completes commands and flags, and requests the names of nodes, switches, links, sites,\n" +
+			"clients, tokens and DNs from the cluster.\n\nExamples:\n" +
 			"  linkctl completion bash > /etc/bash_completion.d/linkctl\n" +
 			"  source <(linkctl completion zsh)\n" +
 			"  linkctl completion fish > ~/.config/fish/completions/linkctl.fish",
+		Subcommands: []*cli.Command{namesCommand()},
 		Action: func(c *cli.Context) error {
 			var err error
 			switch shell := c.Args().First(); shell {
@@ -34,28 +36,47 @@ func completionCommand() *cli.Command {
 	}
 }
 
-// completionScript knows the whole command tree, so that completing runs nothing
-// and evaluates nothing that was typed.
+// accessFlags are passed from the typed line to the request for names.
+var accessFlags = []string{"--endpoints", "--token-file", "--cacert", "--cert", "--key"}
+
+// namesRequest follows the program and its access flags. Its timeout leaves a node time to give up on another.
+const namesRequest = "--json=false --timeout 3s completion names"
+
+// completionScript knows the whole command tree. It runs linkctl only to list names, and evaluates nothing
+// that was typed.
 func completionScript(app *cli.App) string {
 	t := treeOf(app)
-	var cases []string
+	var words, kinds []string
 	for _, p := range t.paths {
-		cases = append(cases, fmt.Sprintf("    %q) words=%q ;;", p, t.words[p]))
+		words = append(words, fmt.Sprintf("    %q) words=%q ;;", p, t.words[p]))
+	}
+	for _, kind := range nameKinds() {
+		kinds = append(kinds, fmt.Sprintf("    %s) kind=%s ;;", quoted(nameUses[kind], "|"), kind))
 	}
 	return `_linkctl() {
-  local cur=${COMP_WORDS[COMP_CWORD]} path="" words="" word skip="" i
+  local cur=${COMP_WORDS[COMP_CWORD]} at="" flag="" kind="" words="" word i
+  local -a access=()
   for ((i = 1; i < COMP_CWORD; i++)); do
     word=${COMP_WORDS[i]}
-    if [[ -n $skip ]]; then skip=""; continue; fi
-    case $word in ` + strings.Join(t.valued, "|") + `) skip=1; continue ;; esac
-    case "$path $word" in ` + quoted(t.paths[1:], "|") + `) path="$path $word" ;; esac
+    # bash splits words at : and =
+    while [[ ${COMP_WORDS[i+1]-} == :* ]]; do word+=${COMP_WORDS[i+1]}${COMP_WORDS[i+2]-}; ((i += 2)); done
+    if [[ $word == "=" ]]; then continue; fi
+    if [[ $word == --*=* ]]; then flag=${word%%"="*} word=${word#*"="}; fi
+    case $flag in ` + strings.Join(accessFlags, "|") + `) access+=("$flag" "${word/#\~/$HOME}") ;; esac
+    if [[ -n $flag ]]; then flag=""; continue; fi
+    case $word in ` + strings.Join(t.valued, "|") + `) flag=$word; continue ;; esac
+    case "$at $word" in ` + quoted(t.paths[1:], "|") + `) at="$at $word" ;; esac
   done
-  COMPREPLY=()
-  if [[ -n $skip ]]; then return; fi # a flag's value: files
-  case $path in
-` + strings.Join(cases, "\n") + `
+  case ${flag:-$at} in
+` + strings.Join(words, "\n") + `
   esac
-  COMPREPLY=($(compgen -W "$words" -- "$cur"))
+  case ${flag:-$at} in
+` + strings.Join(kinds, "\n") + `
+  esac
+  if [[ -n $kind && $cur != -* ]]; then
+    words=$("${COMP_WORDS[0]}" "${access[@]}" ` + namesRequest + ` "$kind" 2>/dev/null)
+  fi
+  COMPREPLY=($(compgen -W "$words" -- "$cur")) # none: the shell offers files
 }
 complete -o default -F _linkctl linkctl
 `
@@ -64,27 +85,37 @@ complete -o default -F _linkctl linkctl
 // fishScript does the same for fish.
 func fishScript(app *cli.App) string {
 	t := treeOf(app)
-	var cases []string
+	var words, kinds []string
 	for _, p := range t.paths {
-		cases = append(cases, fmt.Sprintf("    case %q\n      string split ' ' %q", p, t.words[p]))
+		words = append(words, fmt.Sprintf("    case %q\n      string split -- ' ' %q", p, t.words[p]))
+	}
+	for _, kind := range nameKinds() {
+		kinds = append(kinds, fmt.Sprintf("  contains -- $at %s; and set kind %s", quoted(nameUses[kind], " "), kind))
 	}
 	return `function __linkctl
-  set -l path ""
-  set -l skip no
-  for word in (commandline -opc)[2..]
-    if test $skip = yes
-      set skip no
+  set -l typed (commandline -opc)
+  set -l at ""
+  set -l flag ""
+  set -l kind ""
+  set -l access
+  for word in (string split --max 1 -- = $typed)[2..]
+    if test -n "$flag"
+      contains -- $flag ` + strings.Join(accessFlags, " ") + `; and set -a access $flag $word
+      set flag ""
     else if contains -- $word ` + strings.Join(t.valued, " ") + `
-      set skip yes
-    else if contains -- "$path $word" ` + quoted(t.paths[1:], " ") + `
-      set path "$path $word"
+      set flag $word
+    else if contains -- "$at $word" ` + quoted(t.paths[1:], " ") + `
+      set at "$at $word"
     end
   end
-  if test $skip = yes # a flag's value: files
+  test -n "$flag"; and set at $flag
+` + strings.Join(kinds, "\n") + `
+  if test -n "$kind"; and not string match -q -- '-*' (commandline -ct)
+    type -q $typed[1]; and $typed[1] $access ` + namesRequest + ` $kind 2>/dev/null
     return
   end
-  switch $path
-` + strings.Join(cases, "\n") + `
+  switch "$at"
+` + strings.Join(words, "\n") + `
   end
 end
 complete -c linkctl -a '(__linkctl)'

@@ -4,7 +4,17 @@ import (
 	"bufio"
 	"fmt"
 	"strings"
+
+	"github.com/urfave/cli/v2"
 )
+
+func dryRunFlag() cli.Flag {
+	return &cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the changes without making them"}
+}
+
+func yesFlag() cli.Flag {
+	return &cli.BoolFlag{DisableDefaultText: true, Name: "yes", Usage: "skip the confirmation"}
+}
 
 // confirm shows a change and asks for its confirmation, unless --yes is given. It cannot ask if the command's
 // file is standard input.

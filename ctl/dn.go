@@ -14,7 +14,7 @@ func dnCommand() *cli.Command {
 	onSwitch := func(usage string) cli.Flag { return &cli.StringFlag{Name: "switch", Usage: usage} }
 	return &cli.Command{
 		Name:  "dn",
-		Usage: "manage DNs (devices)",
+		Usage: "list and manage DNs (devices)",
 		Subcommands: []*cli.Command{
 			{
 				Name:        "list",
@@ -39,6 +39,7 @@ func dnCommand() *cli.Command {
 			dnImportCommand(),
 			dnExportCommand(),
 			dnDiscoverCommand(),
+			dnAddCommand(),
 			dnSetCommand(),
 			{
 				Name:      "delete",

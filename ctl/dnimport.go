@@ -30,7 +30,7 @@ func dnImportCommand() *cli.Command {
 			&cli.StringFlag{Name: "switch", Usage: "default switch for rows that name none; optional if the cluster has one switch"},
 			&cli.StringFlag{Name: "delimiter", DefaultText: "detected", Usage: "the `character` that separates columns, or tab"},
 			&cli.GenericFlag{Name: "column", Value: columnFlag{}, Usage: "read a column from another title, as `NAME=TITLE`; NAME= ignores the column; may be repeated"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the changes without making them"},
+			dryRunFlag(),
 		},
 		Action: do(dnImport),
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// importView is the result of dn import and dn set.
+// importView is the result of dn import, dn add and dn set.
 type importView struct {
 	DryRun    bool           `json:"dry_run"`
 	File      string         `json:"file"`

@@ -21,7 +21,7 @@ func dnSetCommand() *cli.Command {
 			examples("linkctl dn set 2001 service_from=register", "linkctl dn set --switch pbx1 9000 'further_routes=2001|2002'"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "switch", Usage: "the switch that the DN belongs to"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the changes without making them"},
+			dryRunFlag(),
 		},
 		Action: do(dnSet),
 	}
@@ -43,6 +43,14 @@ func dnSet(ctx context.Context, c *cmd) error {
 	}
 	d := r.Devices[0] // the node ignores the fields that are not configuration
 	d.Provisioned = true
+	if err := applySettings(d, settings); err != nil {
+		return err
+	}
+	return c.storeDNs(ctx, id, []row{{1, d}}, "the device was not changed")
+}
+
+// applySettings changes a device by arguments of the form SETTING=VALUE.
+func applySettings(d *apipb.DeviceInfo, settings []string) error {
 	for _, s := range settings {
 		name, value, ok := strings.Cut(s, "=")
 		if !ok || !slices.Contains(columns[2:], name) {
@@ -52,16 +60,21 @@ func dnSet(ctx context.Context, c *cmd) error {
 			return usageError{err.Error()}
 		}
 	}
-	v := newImportView(c, id, 1)
-	if err := c.importRows(ctx, v, []row{{1, d}}); err != nil {
-		return fmt.Errorf("change device %s: %w", id, err)
+	return nil
+}
+
+// storeDNs imports rows from the command line, and prints the result. source stands for the file's name.
+func (c *cmd) storeDNs(ctx context.Context, source string, rows []row, refusal string) error {
+	v := newImportView(c, source, len(rows))
+	if err := c.importRows(ctx, v, rows); err != nil {
+		return fmt.Errorf("store %s: %w", plural(len(rows), "DN"), err)
 	}
 	c.warn(v.Warnings)
 	if err := c.out.show(v); err != nil {
 		return err
 	}
 	if v.Refused > 0 {
-		return statusError{exitFailed, "the device was not changed"}
+		return statusError{exitFailed, refusal}
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func TestGuideMatchesTheCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name := range leaves(newApp(Std{})) {
-		if !strings.Contains(string(page), "linkctl "+name) {
+		if !strings.Contains(string(page), "linkctl "+strings.TrimSuffix(name, " list")) { // a noun alone lists too
 			t.Errorf("docs/guides/linkctl.md does not name linkctl %s", name)
 		}
 	}

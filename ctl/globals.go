@@ -2,16 +2,13 @@ package ctl
 
 import (
 	"context"
-	"fmt"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/textfile"
 )
 
 const (
@@ -29,7 +26,7 @@ func globalFlags(root bool) []cli.Flag {
 		env = func(string) []string { return nil }
 	}
 	return []cli.Flag{
-		&cli.StringFlag{Name: "endpoints", Category: category, EnvVars: env("ENDPOINTS"), DefaultText: "the local node",
+		&cli.StringFlag{Name: "endpoints", Category: category, EnvVars: env("ENDPOINTS"), DefaultText: "those of linkctl login, or the local node",
 			Usage: "nodes to try in order, `a,b,c`: host:port (default port " + api.DefaultPort + ") or the path of a local socket"},
 		&cli.PathFlag{Name: "token-file", Category: category, EnvVars: env("TOKEN_FILE"), Usage: "read the API token from `file` instead of LINKCTL_TOKEN"},
 		&cli.BoolFlag{DisableDefaultText: true, Name: "json", Category: category, EnvVars: env("JSON"), Usage: "print JSON (docs/reference/cli-json.md)"},
@@ -66,33 +63,33 @@ type cmd struct {
 	api   *api.Client
 	stale bool
 
+	access    access
 	apiConfig api.ClientConfig
 }
 
 // do makes a command's action of run.
 func do(run func(context.Context, *cmd) error) cli.ActionFunc {
+	return doWith(givenOrSavedAccess, run)
+}
+
+// doWith is do with another source of the endpoints and credentials.
+func doWith(source func(*cli.Context) (access, error), run func(context.Context, *cmd) error) cli.ActionFunc {
 	return func(c *cli.Context) error {
-		text := func(flag string) string { return holder(c, flag).String(flag) }
 		yes := func(flag string) bool { return holder(c, flag).Bool(flag) }
 
 		timeout := holder(c, "timeout").Duration("timeout")
 		if timeout <= 0 {
 			return usagef("--timeout %s: use a positive duration, such as 10s", timeout)
 		}
-		conf, err := api.ClientTLS(text("cacert"), text("cert"), text("key"))
+		a, err := source(c)
 		if err != nil {
 			return usageError{err.Error()}
 		}
-		token, err := tokenOf(text("token-file"))
+		config, err := a.clientConfig()
 		if err != nil {
 			return usageError{err.Error()}
 		}
-		config := api.ClientConfig{
-			Endpoints: strings.Split(or(text("endpoints"), api.Here()), ","),
-			TLS:       conf,
-			Token:     token,
-			Timeout:   timeout,
-		}
+		config.Timeout = timeout
 		config.Dialer, _ = c.App.Metadata[dialerKey].(api.Dialer)
 		client, err := api.NewClient(config)
 		if err != nil {
@@ -106,31 +103,12 @@ func do(run func(context.Context, *cmd) error) cli.ActionFunc {
 			api:     client,
 			stale:   yes("stale"),
 
+			access:    a,
 			apiConfig: config,
 		}
 		defer func() { one.api.Close() }() // readText may replace it
 		return run(c.Context, one)
 	}
-}
-
-// tokenOf reads the token to show, if there is one.
-func tokenOf(file string) (api.Token, error) {
-	text := os.Getenv("LINKCTL_TOKEN")
-	if file != "" {
-		data, err := textfile.Read(file)
-		if err != nil {
-			return api.Token{}, fmt.Errorf("read the token: %w", err)
-		}
-		token, err := api.ParseToken(string(data))
-		if err != nil {
-			return token, fmt.Errorf("%s: %w", file, err)
-		}
-		return token, nil
-	}
-	if text == "" {
-		return api.Token{}, nil
-	}
-	return api.ParseToken(text)
 }
 
 // read says whether the leader has to answer.

@@ -11,8 +11,9 @@ import (
 
 func leaderCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "leader",
-		Usage: "show or transfer leadership",
+		Name:   "leader",
+		Usage:  "show or transfer leadership",
+		Action: do(leaderShow),
 		Subcommands: []*cli.Command{
 			{
 				Name:        "show",
@@ -21,15 +22,16 @@ func leaderCommand() *cli.Command {
 				Action:      do(leaderShow),
 			},
 			{
-				Name:  "transfer",
-				Usage: "transfer leadership (planned switchover)",
+				Name:      "transfer",
+				Usage:     "transfer leadership (planned switchover)",
+				ArgsUsage: "[ID]",
 				Description: "The old leader reads its links until the new leader has taken them over, so no event is lost. A\n" +
 					"follower that is unfit to lead is refused (exit status 6). Naming the current leader succeeds.\n\n" +
 					"While the new leader's standby is starting its monitors, the command waits and prints the progress.\n" +
 					"It exits with 6 after 5 minutes, or after --timeout if that is given.\n\n" +
-					examples("linkctl leader transfer", "linkctl leader transfer --to n2"),
+					examples("linkctl leader transfer", "linkctl leader transfer n2"),
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "to", Usage: "`ID` of the new leader (default: the best follower)"},
+					&cli.StringFlag{Name: "to", Usage: "`ID` of the new leader, in place of the argument (default: the best follower)"},
 					&cli.BoolFlag{Name: "force", DisableDefaultText: true, Usage: "do not wait for a starting standby; the devices that it lacks can lose events"},
 				},
 				Action: do(leaderTransfer),
@@ -61,9 +63,13 @@ func leaderShow(ctx context.Context, c *cmd) error {
 }
 
 func leaderTransfer(ctx context.Context, c *cmd) error {
+	to := or(c.String("to"), c.Args().First())
+	if c.Args().Present() && to != c.Args().First() {
+		return usagef("name the new leader once: got %q and --to %s", c.Args().First(), to)
+	}
 	var r *apipb.TransferLeaderResponse
 	err := c.awaitStandby(func(progressMS uint32) (err error) {
-		r, err = c.api.TransferLeader(ctx, &apipb.TransferLeaderRequest{To: c.String("to"), Force: c.Bool("force"), ProgressMs: progressMS})
+		r, err = c.api.TransferLeader(ctx, &apipb.TransferLeaderRequest{To: to, Force: c.Bool("force"), ProgressMs: progressMS})
 		return err
 	})
 	if err != nil {

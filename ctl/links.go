@@ -29,7 +29,9 @@ func linksCommand() *cli.Command {
 					"until it fails or the leader changes; automatic failback does not replace it."),
 			changeLink(apipb.ChangeLinkRequest_RESTART, "restart", "restarted", "close and reopen a link",
 				"Acts on the leader unless --node is given. If the link is active, a spare or another node takes over."),
+			addLinkCommand(),
 			moveLinkCommand(),
+			removeLinkCommand(),
 		},
 	}
 }

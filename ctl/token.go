@@ -12,7 +12,7 @@ import (
 func tokenCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "token",
-		Usage: "manage API tokens for remote access",
+		Usage: "list and manage API tokens for remote access",
 		Subcommands: []*cli.Command{
 			{
 				Name: "create", Usage: "create a token and print it once", ArgsUsage: "NAME",
