@@ -10,19 +10,24 @@ func editCommand() *cli.Command {
 	var described linkd.InitOptions
 	return &cli.Command{
 		Name:  "edit",
-		Usage: "add a listener or a switch, or change a password or a peer's address",
-		Description: "Changes this node's files and reloads them, without disconnecting clients. Run it on each node's host.\n" +
-			"Keeps the file's comments, and saves the previous text as FILE.old.\n\nExamples:\n" +
+		Usage: "change this node's listeners, switches, passwords or peers",
+		Description: "Changes this node's files and reloads them. Clients of unchanged listeners stay connected.\n" +
+			"Run it on each node's host. It keeps the file's comments, and saves the previous text as FILE.old.\n\nExamples:\n" +
 			"  linkd edit --add-listener app\n" +
 			"  linkd edit --add-switch branch --asterisk 10.2.0.6 --password-file ami.secret --probe --add-listener app --port 8490\n" +
 			"  linkd edit --set-password pbx\n  linkd edit --move-peer n2=10.0.0.9",
 		Flags: append([]cli.Flag{
 			serviceConfigFlag(&o.File),
-			&cli.StringFlag{Name: "add-listener", Usage: "add a listener for `PROTOCOL`: csta, cisco or app", Destination: &o.Listener},
+			&cli.StringFlag{Name: "add-listener", Usage: "add a listener for `PROTOCOL`: csta, cisco, app, ivr or sip", Destination: &o.Listener},
 			&cli.StringFlag{Name: "switch", Usage: "`NAME` of the listener's switch, if there are several", Destination: &o.Switch},
-			&cli.IntFlag{Name: "port", Usage: "the listener's `PORT`", DefaultText: "1040, 42027 or 8480", Destination: &o.Port},
+			&cli.IntFlag{Name: "port", Usage: "the listener's `PORT`", DefaultText: "1040, 42027, 8480, 7700 or 5060", Destination: &o.Port},
+			listFlag(&o.PBXs, "pbxs", "`IPS` or prefixes of the PBXs that a SIP listener trusts (default: --registrar, or the switch's links)"),
+			textFlag(&o.Registrar, "registrar", "`IP:PORT` of the PBX to which a SIP listener proxies registrations"),
+			listFlag(&o.Proxy, "add-proxy", "accept HAProxy at these `IPS` on the CSTA and Cisco listeners, whose clients reconnect"),
 			&cli.StringFlag{Name: "move-peer", Usage: "give another node a new address: `ID=HOST[:PORT]`", Destination: &o.Peer},
 			textFlag(&o.Password, "set-password", "replace this node's password for `SWITCH`; CSTA also needs --user or --login-file"),
+			&cli.BoolFlag{Name: "yes", Usage: "skip the confirmation of --remove-switch, or of a password that the switch rejects", DisableDefaultText: true, Destination: &o.Yes},
+			textFlag(&o.RemoveSwitch, "remove-switch", "remove the listeners and webhooks of switch `NAME`, and its block if the cluster no longer has it"),
 			textFlag(&o.AddSwitch, "add-switch", "add switch `NAME` to this node, and to the cluster unless it has it; the following flags describe it"),
 		}, switchFlags(&described)...),
 		Before:       exactly(0, "no argument"),

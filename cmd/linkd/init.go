@@ -14,9 +14,12 @@ func initCommand() *cli.Command {
 		Usage: "generate the cluster secret and each node's configuration file",
 		Description: "At a terminal it prompts for settings that the flags omit. It prints the next steps, and overwrites no file.\n" +
 			"The default is one node on this host. Lists are separated by commas.\n" +
-			"Write a host or a link as SITE=HOST to name its site.\n\nExamples:\n" +
+			"Write a host or a link as SITE=HOST to name its site.\n" +
+			"Give each T-Server's host an edge if it runs Linux and may hold the cluster secret and call data.\n" +
+			"Otherwise use --haproxy.\n\nExamples:\n" +
 			"  linkd init --asterisk 127.0.0.1 --user admin --password-file ami.secret --probe\n" +
-			"  linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040 --dns 1000-1999 --clients 10.0.1.11\n" +
+			"  linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040 --dns 1000-1999 --edges 10.0.1.11\n" +
+			"  linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040 --clients 10.0.1.11 --haproxy 10.0.1.9\n" +
 			"  linkd init --hosts east=10.1.0.1,west=10.2.0.1,north=10.3.0.1 --csta east=10.1.0.5:1040,west=10.2.0.5:1040\n" +
 			"  linkd init --hosts east=10.1.0.1,west=10.2.0.1 --witness north=10.3.0.1 --asterisk 10.1.0.5\n" +
 			"  linkd init --from /etc/holdline/linkd.hcl --edges 10.0.1.12 --listeners csta,app\n" +
@@ -26,14 +29,15 @@ func initCommand() *cli.Command {
 			listFlag(&o.Witness, "witness", "for two sites: run a node that only votes on this `HOST` at a third site"),
 			&cli.IntFlag{Name: "nodes", Usage: "run `N` voting nodes on this host", DefaultText: "1", Destination: &o.Nodes},
 			listFlag(&o.Edges, "edges", "run one edge node (non-voting, serves local clients) on each of these `HOSTS`"),
+			listFlag(&o.HAProxy, "haproxy", "for clients that cannot have an edge: configure HAProxy on the hosts with these `IPS`"),
 			textFlag(&o.From, "from", "add nodes to the cluster of the node that runs with this `FILE`"),
 			textFlag(&o.Replace, "replace", "with --from: write the files for a voter's new host, given as `ID[=HOST]`"),
 			textFlag(&o.Site, "site", "`NAME` of the site of the new nodes that name none"),
 			textFlag(&o.Switch, "switch", "with --from: `NAME` of the switch for --listeners, if there are several"),
 			textFlag(&o.Dir, "dir", "write to `DIR` (default: ./holdline; for root and nodes on this host /etc/holdline)"),
 		}, switchFlags(&o), []cli.Flag{
-			listFlag(&o.Clients, "clients", "`[NAME=]IP` or prefix of each CTI client (default: the edges)"),
-			listFlag(&o.Listeners, "listeners", "the clients' `PROTOCOLS`: csta (default), cisco, app"),
+			listFlag(&o.Clients, "clients", "`[NAME=]IP` or prefix of each CTI client (default: the edges and proxies)"),
+			listFlag(&o.Listeners, "listeners", "the clients' `PROTOCOLS`: csta (default), cisco, app, ivr"),
 		}),
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
@@ -62,7 +66,7 @@ func switchFlags(o *linkd.InitOptions) []cli.Flag {
 		textFlag(&o.Standby, "standby", "`MODE` of the standby links: hot, warm or cold"),
 		listFlag(&o.Context, "context", "dialplan `CONTEXT` for phones; on Asterisk it selects a tenant"),
 		textFlag(&o.Domain, "domain", "SIP `DOMAIN` of a FreeSWITCH tenant, or that of BroadWorks user IDs (default: that of --user)"),
-		listFlag(&o.DNs, "dns", "`NUMBERS` of phones, such as 1000-1099,2000"),
+		listFlag(&o.DNs, "dns", "directory `NUMBERS` of phones, such as 1000-1099,2000"),
 		listFlag(&o.Queues, "queues", "`NUMBERS` of ACD queues"),
 	}
 }

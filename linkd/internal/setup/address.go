@@ -35,6 +35,14 @@ func parseAddress(text string) (host string, port int, err error) {
 
 func joinAddress(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
 
+// bracketed encloses an IPv6 address, so that its last group is not taken for a port or a path.
+func bracketed(host string) string {
+	if strings.Contains(host, ":") {
+		return "[" + host + "]"
+	}
+	return host
+}
+
 // splitAddress splits an address of a checked configuration.
 func splitAddress(address string) (host string, port int) {
 	host, digits, _ := net.SplitHostPort(address)
@@ -46,6 +54,12 @@ func isNetwork(text string) bool {
 	_, notAddress := netip.ParseAddr(text)
 	_, notPrefix := netip.ParsePrefix(text)
 	return notAddress == nil || notPrefix == nil
+}
+
+// isIPAddress reports whether text is an IP address, with or without a port or a prefix length.
+func isIPAddress(text string) bool {
+	_, err := netip.ParseAddrPort(text)
+	return err == nil || isNetwork(strings.Trim(text, "[]"))
 }
 
 func isLoopback(host string) bool {

@@ -56,13 +56,7 @@ func (d *draft) printNext(ctx context.Context) {
 	if len(d.listeners) > 0 {
 		d.printf("\n")
 	}
-	for _, kind := range d.listeners {
-		var addresses []string
-		for _, n := range l.serving() {
-			addresses = append(addresses, joinAddress(d.sys.hostFor(ctx, n.host, d.clients), kind.Port+n.shift))
-		}
-		d.printf("%s connect to %s.\n", kind.Purpose, strings.Join(addresses, ", "))
-	}
+	d.printConnections(ctx)
 	if d.hasAppClient() {
 		d.printf("Create the applications' token%s:\n  %s token create --role application %s\n", l.where(), linkctl, appClient)
 	}
@@ -89,6 +83,7 @@ func (r *run) printStart(l *layout) {
 		}
 	}
 	if !l.inPlace {
+		r.printProxyStart(l)
 		r.printf("Afterwards delete the files written here, because they contain the secret.\n")
 		return
 	}
@@ -131,11 +126,13 @@ func (r *run) install(n *node) string {
 	if r.sys.isLocal(n.host) {
 		return place(n.dir) + " && " + start
 	}
-	staged, host := "holdline-"+n.id, n.host
-	if strings.Contains(host, ":") {
-		host = "[" + host + "]"
-	}
-	return shell("scp", "-rp", n.dir, host+":"+staged) + " && " + shell("ssh", "-t", n.host, place(staged)+" && rm -r "+staged+" && "+start)
+	staged := "holdline-" + n.id
+	return copyAndRun(n.dir, n.host, staged, place(staged)+" && rm -r "+staged+" && "+start)
+}
+
+// copyAndRun copies a file or directory to another host under the name staged, and runs a command there.
+func copyAndRun(path, host, staged, command string) string {
+	return shell("scp", "-rp", path, bracketed(host)+":"+staged) + " && " + shell("ssh", "-t", host, command)
 }
 
 // linkctl is the command that reaches the node with a socket.

@@ -200,6 +200,11 @@ func set(body *hclwrite.Body, name, text string) {
 	body.SetAttributeRaw(name, hclwrite.Tokens{{Type: hclsyntax.TokenIdent, Bytes: []byte(config.Quote(text))}})
 }
 
+// setList is set for a list of texts.
+func setList(body *hclwrite.Body, name string, texts []string) {
+	body.SetAttributeRaw(name, hclwrite.Tokens{{Type: hclsyntax.TokenIdent, Bytes: []byte(quoteAll(texts))}})
+}
+
 // setWithComment is set that puts a comment above a new setting.
 func setWithComment(body *hclwrite.Body, name, text, comment string) {
 	if body.GetAttribute(name) == nil {

@@ -211,6 +211,9 @@ func (d *draft) askKind(ctx context.Context, q question, kind string) error {
 	q.accept = func(text string) error {
 		d.ranges, d.dns = slices.Clone(ranges), slices.Clone(dns)
 		for _, item := range list(text) {
+			if isIPAddress(item) {
+				return invalid("%s is an IP address, but DNs are directory numbers, such as 1000-1099", item)
+			}
 			if from, to, ok := strings.Cut(item, "-"); ok && isNumeric(from) && isNumeric(to) {
 				d.ranges = append(d.ranges, config.Range{From: from, To: to, Kind: kind})
 			} else {
@@ -224,22 +227,22 @@ func (d *draft) askKind(ctx context.Context, q question, kind string) error {
 }
 
 func (d *draft) askClients(ctx context.Context) error {
-	var edges []string // they hold the cluster secret, so their hosts are trusted already
+	trusted := slices.Clone(d.layout.proxies) // a proxy can claim any address, and an edge holds the cluster secret
 	for _, n := range d.layout.nodes[len(d.layout.voters()):] {
 		for _, ip := range d.sys.addresses(ctx, n.host) {
-			edges = append(edges, ip.String())
+			trusted = append(trusted, ip.String())
 		}
 	}
-	slices.Sort(edges)
+	slices.Sort(trusted)
 	if err := d.ask(ctx, question{
-		flag: "clients", given: d.Clients, prompt: "IP addresses of CTI clients, if any", fallback: strings.Join(slices.Compact(edges), ","), accept: d.setClients,
+		flag: "clients", given: d.Clients, prompt: "IP addresses of CTI clients, if any", fallback: strings.Join(slices.Compact(trusted), ","), accept: d.setClients,
 	}); err != nil {
 		return err
 	}
 	if len(d.clients) == 0 && d.Listeners == "" {
 		return nil
 	}
-	return d.ask(ctx, question{flag: "listeners", given: d.Listeners, prompt: "Client protocols: any of csta, cisco and app (JSON)", fallback: csta, accept: func(text string) (err error) {
+	return d.ask(ctx, question{flag: "listeners", given: d.Listeners, prompt: "Client protocols: any of csta, cisco, ivr and app (JSON)", fallback: csta, accept: func(text string) (err error) {
 		d.listeners, err = parseListeners(text)
 		return err
 	}})
@@ -275,10 +278,13 @@ func addAddress(all []clients.Known, name, address string) []clients.Known {
 	return all
 }
 
+func (d *draft) hasListener(kind string) bool {
+	return slices.ContainsFunc(d.listeners, func(l listener) bool { return l.Kind == kind })
+}
+
 // hasAppClient reports whether the files get a client for applications, which need a token to control calls.
 func (d *draft) hasAppClient() bool {
-	return slices.ContainsFunc(d.listeners, func(l listener) bool { return l.Kind == app }) &&
-		!slices.ContainsFunc(d.clients, func(k clients.Known) bool { return k.Name == appClient })
+	return d.hasListener(app) && !slices.ContainsFunc(d.clients, func(k clients.Known) bool { return k.Name == appClient })
 }
 
 // examine obtains the DNs and the switch's settings, from the switch if the user permits it.

@@ -26,21 +26,29 @@ type Changes struct {
 	Switch   string // of that listener; empty: the file's only one
 	Port     int    // of that listener; 0: the kind's usual one
 	Peer     string // ID=HOST[:PORT], another node's new address
+	Proxy    string // IP addresses of proxies that the CSTA and Cisco listeners are to accept
 
-	AddSwitch string // name of the switch to add, which Seed describes
-	Password  string // name of the switch whose password is replaced with Seed's
+	PBXs      string // that a SIP listener trusts; empty: Registrar, or else the hosts of the switch's links
+	Registrar string // IP:PORT to which a SIP listener proxies registrations
+
+	RemoveSwitch string // name of the switch to remove
+	AddSwitch    string // name of the switch to add, which Seed describes
+	Password     string // name of the switch whose password is replaced with Seed's
+	Yes          bool   // skips confirmations
 	Seed
 }
 
 func (o Changes) check() error {
-	tasks := slices.DeleteFunc([]string{cmp.Or(o.AddSwitch, o.Listener), o.Password, o.Peer}, func(flag string) bool { return flag == "" })
+	tasks := without([]string{cmp.Or(o.AddSwitch, o.Listener), o.RemoveSwitch, o.Password, o.Peer, o.Proxy}, "")
 	unused := o.Seed
 	if o.Password != "" {
 		unused.User, unused.PasswordFile, unused.LoginFile = "", "", ""
 	}
 	switch {
 	case len(tasks) != 1:
-		return invalid("specify either --add-listener, --add-switch, --set-password or --move-peer")
+		return invalid("specify either --add-listener, --add-proxy, --add-switch, --remove-switch, --set-password or --move-peer")
+	case o.Listener != sip && o.PBXs+o.Registrar != "":
+		return invalid("--pbxs and --registrar apply only with --add-listener sip")
 	case o.Listener == "" && (o.Switch != "" || o.Port != 0):
 		return invalid("--switch and --port apply only with --add-listener")
 	case o.AddSwitch == "" && !reflect.ValueOf(unused).IsZero():
@@ -85,6 +93,8 @@ func Edit(ctx context.Context, o Changes, sys *System) (err error) {
 		return invalid("an edge opens no links: run this on the voters, and give the edge a listener with --add-listener and --switch")
 	case o.AddSwitch != "":
 		err = e.addSwitch(ctx)
+	case o.RemoveSwitch != "":
+		err = e.removeSwitch(ctx)
 	case o.Password != "":
 		err = e.setPassword(ctx)
 	default:
@@ -120,17 +130,34 @@ func (e *editor) open() (err error) {
 	return err
 }
 
-// editText moves a peer or adds a listener.
+// editText moves a peer, or adds a proxy or a listener.
 func (e *editor) editText(ctx context.Context) (err error) {
-	if e.changes.Peer != "" {
+	switch {
+	case e.changes.Peer != "":
 		e.text, err = movePeer(e.text, e.file, e.changes.Peer)
-	} else {
-		err = e.addListener(e.changes.Switch)
+	case e.changes.Proxy != "":
+		err = e.addProxy()
+	default:
+		err = e.addListener(ctx, e.changes.Switch)
 	}
 	if err != nil {
 		return err
 	}
 	return e.commit(ctx)
+}
+
+func (e *editor) isInteractive() bool { return e.sys.Terminal != nil && !e.changes.Yes }
+
+// proceed returns errCancelled if the user at a terminal declines.
+func (e *editor) proceed(ctx context.Context, prompt string) error {
+	if !e.isInteractive() {
+		return nil
+	}
+	yes, err := e.confirm(ctx, prompt, "n")
+	if err != nil || yes {
+		return err
+	}
+	return errCancelled
 }
 
 // commit writes the files, and has the node reload them.
@@ -182,28 +209,6 @@ func (e *editor) changedFiles() ([]file, error) {
 	return append(e.credentials, file{e.path + ".old", previous}, file{e.path, text}), err
 }
 
-// addListener adds the listener that the flags request, if any.
-func (e *editor) addListener(sw string) error {
-	if e.changes.Listener == "" {
-		return nil
-	}
-	kinds, err := parseListeners(e.changes.Listener)
-	if err != nil || len(kinds) != 1 {
-		return cmp.Or(err, invalid("--add-listener takes one of csta, cisco and app"))
-	}
-	// Nodes that share a host differ by one in each port.
-	own, ownPort := splitAddress(e.file.Node.RaftAdvertise)
-	l := kinds[0]
-	for _, p := range e.file.Cluster.Peers {
-		if host, port := splitAddress(p.Address); host == own && port < ownPort {
-			l.Port++
-		}
-	}
-	l.Port = cmp.Or(e.changes.Port, l.Port)
-	e.text, err = addListener(e.text, l, sw)
-	return err
-}
-
 // parsePeer reads ID[=HOST[:PORT]] for another node than c's. What is omitted stays as it is in c.
 func parsePeer(text string, c *config.Config) (config.Peer, error) {
 	id, address, moved := strings.Cut(text, "=")
@@ -239,19 +244,4 @@ func movePeer(text []byte, c *config.Config, flag string) ([]byte, error) {
 	cluster := parsed.Body().FirstMatchingBlock("cluster", nil).Body()
 	set(cluster.FirstMatchingBlock("peer", []string{peer.ID}).Body(), "address", peer.Address)
 	return parsed.Bytes(), nil
-}
-
-func (e *editor) printListeners(ctx context.Context) {
-	kind := e.changes.Listener
-	own, _ := splitAddress(e.file.Node.RaftAdvertise)
-	for _, l := range listenersOf(e.file) {
-		if l.kind == kind {
-			e.printf("Listener %s is at %s.\n", l.Name, l.addressOn(e.sys.hostFor(ctx, own, nil), 0))
-		}
-	}
-	identity := "--addresses IP"
-	if kind == app {
-		identity = "--token"
-	}
-	e.printf("Authorise each new client once, on any node:\n  %s client add %s NAME\n", e.linkctl(e.file.Node.APISocket), identity)
 }

@@ -53,7 +53,7 @@ func (e *editor) addSwitch(ctx context.Context) error {
 	if err := e.putCredentials(sw, contents); err != nil {
 		return err
 	}
-	if err := e.addListener(name); err != nil {
+	if err := e.addListener(ctx, name); err != nil {
 		return err
 	}
 	if err := e.commit(ctx); err != nil {
@@ -140,81 +140,6 @@ func (e *editor) planAddition(ctx context.Context, cluster *config.Shared, sw *c
 	}
 	q.DryRun, q.MadeFor = false, r.MadeFor
 	return q, nil
-}
-
-// setPassword replaces this node's password or CSTA login for a switch.
-func (e *editor) setPassword(ctx context.Context) error {
-	name := e.changes.Password
-	switches := e.file.Switches
-	cluster, clusterErr := clusterConfig(ctx, e.node)
-	if clusterErr == nil {
-		switches = cluster.Switches
-	}
-	sw := findSwitch(switches, name)
-	if sw == nil {
-		return invalid("there is no switch %q: linkctl status lists the switches", name)
-	}
-	setting, content, err := e.readCredential(ctx, sw)
-	if err != nil {
-		return err
-	}
-	if err := e.putCredentials(sw, map[string][]byte{setting: content}); err != nil {
-		return err
-	}
-	if err := e.commit(ctx); err != nil {
-		return err
-	}
-	if clusterErr == nil {
-		e.tryLogin(ctx, sw)
-	}
-	return nil
-}
-
-// readCredential returns the new content of a switch's credential, and the setting that names its file.
-func (e *editor) readCredential(ctx context.Context, sw *config.Switch) (setting string, content []byte, err error) {
-	d := &draft{run: e.run, name: sw.Name, protocol: string(sw.Protocol), links: []string{sw.Links[0].Address}, needsPassword: true}
-	if d.protocol != csta {
-		if d.User+d.LoginFile != "" {
-			return "", nil, invalid("--user and --login-file apply only to a CSTA switch: change another's user with linkctl apply")
-		}
-		err = d.obtainPassword(ctx)
-		return "password_file", []byte(d.credential() + "\n"), err
-	}
-	if d.User+d.LoginFile == "" {
-		return "", nil, invalid("a CSTA login includes its user: specify --user or --login-file")
-	}
-	d.Profile = profileOf(sw)
-	if err := d.askLogin(ctx); err != nil {
-		return "", nil, err
-	}
-	if d.LoginFile == "" {
-		return "login_file", []byte(d.credential() + "\n"), nil
-	}
-	own := *sw.CSTA()
-	own.LoginFile = d.LoginFile
-	if _, err := own.CheckFiles(); err != nil {
-		return "", nil, invalid("%v", err)
-	}
-	content, err = os.ReadFile(d.LoginFile)
-	return "login_file", content, err
-}
-
-// tryLogin finds a mistyped password now, because an open link does not log in again until it is lost.
-func (e *editor) tryLogin(ctx context.Context, sw *config.Switch) {
-	if products[string(sw.Protocol)].lists == "" || e.file.IsWitness() || sw.Island != "" {
-		e.printf("Open links use it at their next login. To try it now:\n  %s links restart --node %s %s\n", e.linkctl(e.file.Node.APISocket), e.file.Node.ID, sw.Links[0].Name)
-		return
-	}
-	r, err := e.node.Discover(ctx, &apipb.DiscoverRequest{Switch: sw.Name})
-	if err != nil {
-		e.printf("Warning: the password is stored, but a test of it failed: %s\n", reasonOf(err))
-		e.printf("If it is mistyped, repeat this command now: with a wrong one, this node cannot reopen its links.\n")
-		return
-	}
-	e.printf("Switch %s accepts the password.\n", sw.Name)
-	for _, warning := range r.Warnings {
-		e.printf("Warning: %s\n", warning)
-	}
 }
 
 // putCredentials stores the contents of a switch's files, by setting, and names them in the node's file.

@@ -14,7 +14,7 @@ import (
 	"github.com/holdline/holdline/transport/textfile"
 )
 
-// extension adds voters or edges to the cluster of an existing node, or replaces one of its hosts.
+// extension adds voters, edges or proxies to the cluster of an existing node, or replaces one of its hosts.
 type extension struct {
 	*run
 	from    *config.Config
@@ -27,7 +27,7 @@ type extension struct {
 func (r *run) extend(ctx context.Context) (err error) {
 	seed := r.Seed
 	if seed.Clients, seed.Listeners = "", ""; !reflect.ValueOf(seed).IsZero() {
-		return invalid("--from takes the switch from the cluster: specify only --hosts, --witness, --nodes, --edges, --replace, --site, --listeners, --switch, --clients and --dir")
+		return invalid("--from takes the switch from the cluster: specify only --hosts, --witness, --nodes, --edges, --haproxy, --replace, --site, --listeners, --switch, --clients and --dir")
 	}
 	e := &extension{run: r, clients: parseClients(r.Clients, nameByAddress)}
 	if e.from, err = config.Check(r.From); err != nil {
@@ -47,6 +47,9 @@ func (r *run) extend(ctx context.Context) (err error) {
 	r.Site = cmp.Or(r.Site, e.siteOf(replaced))
 	if e.layout, err = newLayout(r.Options, r.sys, e.from); err != nil {
 		return err
+	}
+	if e.HAProxy != "" {
+		return e.addProxies(ctx)
 	}
 	l := e.layout
 	for _, sw := range e.from.Switches {
@@ -83,6 +86,11 @@ func nameByAddress(_ int, address string) string {
 
 func (e *extension) checkOptions() error {
 	switch c := e.from; {
+	case e.HAProxy != "" && e.Options != (Options{From: e.From, HAProxy: e.HAProxy, Dir: e.Dir, Seed: Seed{Clients: e.Clients}}):
+		return invalid("with --from, --haproxy can be combined only with --clients and --dir: make other changes first")
+	case e.HAProxy != "" && c.IsEdge():
+		return invalid("%s is an edge's file, whose ports may differ from the voters': use a voter's", e.From)
+	case e.HAProxy != "": // a proxy needs no secret or certificate
 	case c.TLS != nil:
 		return invalid("%s authenticates nodes with certificates, which linkd init cannot issue: copy and edit the file (docs/guides/operations.md)", e.From)
 	case c.Cluster.SecretFile == "":
@@ -186,6 +194,13 @@ func (e *extension) printClients(ctx context.Context, listeners []placed) {
 			}
 		}
 	}
+	e.printAuthorisation()
+	if slices.ContainsFunc(listeners, func(l placed) bool { return l.kind == app }) {
+		e.printf("  %s client add --token NAME # for each application that controls calls\n", e.linkctl(e.from.Node.APISocket))
+	}
+}
+
+func (e *extension) printAuthorisation() {
 	linkctl := e.linkctl(e.from.Node.APISocket)
 	e.printf("\nAuthorise the clients that the cluster does not know yet:\n")
 	for _, k := range e.clients {
@@ -193,8 +208,5 @@ func (e *extension) printClients(ctx context.Context, listeners []placed) {
 	}
 	if len(e.clients) == 0 {
 		e.printf("  %s client add --addresses IP NAME\n", linkctl)
-	}
-	if slices.ContainsFunc(listeners, func(l placed) bool { return l.kind == app }) {
-		e.printf("  %s client add --token NAME # for each application that controls calls\n", linkctl)
 	}
 }

@@ -57,6 +57,8 @@ func (n *node) socket() string  { return filepath.Join(n.dataDir, "linkd.sock") 
 type layout struct {
 	dir   string
 	nodes []*node // voters first
+	// proxies are the IP addresses of the hosts that run HAProxy. None of them runs a node.
+	proxies []string
 	// existing is the running node that gets more peers, if any.
 	existing *node
 	// replaced is the voter that gets a new host, if any.
@@ -96,6 +98,7 @@ func (r *run) askLayout(ctx context.Context) (l *layout, err error) {
 				return err
 			}})
 		}
+		r.Options = o
 		return l, err
 	}
 	return newLayout(o, r.sys, nil)
@@ -127,11 +130,18 @@ func newLayout(o Options, sys *System, from *config.Config) (*layout, error) {
 	if err := l.assignDirs(o, sys); err != nil {
 		return nil, err
 	}
+	if err := l.setProxies(o.HAProxy); err != nil {
+		return nil, err
+	}
 	return l, l.assignSites(o, from)
 }
 
 func (l *layout) has(id string) bool {
 	return slices.ContainsFunc(l.nodes, func(n *node) bool { return n.id == id })
+}
+
+func (l *layout) hasNodeOn(host string) bool {
+	return slices.ContainsFunc(l.nodes, func(n *node) bool { return n.host == host })
 }
 
 func (l *layout) voters() []*node {
@@ -162,8 +172,8 @@ func (l *layout) addVoters(o Options, from *config.Config) error {
 		return invalid("a cluster must have 1, 3, 5 or 7 voters, not 2: add a third host, or a --witness at a third site")
 	case len(hosts) > 0 && o.Nodes != 0 && o.Nodes != len(hosts):
 		return invalid("--hosts names %d hosts, and --nodes is %d: specify only one of them", len(hosts), o.Nodes)
-	case from != nil && count == 0 && o.Edges == "":
-		return invalid("--from needs --hosts or --nodes to add voters, --edges, or --replace; to add a listener or a client, use linkd edit or linkctl client add")
+	case from != nil && count == 0 && o.Edges+o.HAProxy == "":
+		return invalid("--from needs --hosts or --nodes to add voters, --edges, --haproxy or --replace; to add a listener or a client, use linkd edit or linkctl client add")
 	case from != nil && count == 0:
 		return l.keepVoters(from, o)
 	case count != 0 && !slices.Contains([]int{1, 3, 5, 7}, count):

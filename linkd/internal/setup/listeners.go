@@ -13,7 +13,13 @@ import (
 )
 
 const (
-	app = "app"
+	app   = "app"
+	cisco = "cisco"
+	ivr   = "ivr"
+	sip   = "sip"
+
+	kindNames = "csta, cisco, app, ivr and sip"
+
 	// appClient names the client and the token that a new cluster's app_listener gets.
 	appClient = "app"
 )
@@ -22,16 +28,35 @@ const (
 type listener struct {
 	Kind, Purpose string
 	Port          int
+	settings      string // further lines of the block
 }
 
-var listenerKinds = []listener{{csta, "T-Servers and other CSTA clients", 1040}, {"cisco", "Cisco GED-188 clients", 42027}, {app, "Applications that use the JSON API", 8480}}
+var listenerKinds = []listener{
+	{csta, "T-Servers and other CSTA clients", 1040,
+		"  serve = \"any\" # followers serve clients too\n  # encoding = \"ber\" # for clients that use ASN.1 instead of XML\n"},
+	{cisco, "Cisco GED-188 clients", 42027, ""},
+	{app, "Applications that use the JSON API", 8480, ""},
+	{ivr, "IVRs and load balancers", 7700, ""},
+	{sip, "PBXs and phones that send SIP registrations", 5060, ""},
+}
 
-// parseListeners reads a list of kinds, and drops repeated ones.
-func parseListeners(text string) (all []listener, err error) {
+// hasSessions reports whether the listener's clients stay on one connection until it fails.
+func (l listener) hasSessions() bool { return l.Kind == csta || l.Kind == cisco }
+
+// parseListeners is parseKinds for linkd init, which has no flags for a SIP listener's PBXs.
+func parseListeners(text string) ([]listener, error) {
+	if slices.Contains(list(text), sip) {
+		return nil, invalid("add a SIP listener afterwards, with linkd edit --add-listener sip")
+	}
+	return parseKinds(text)
+}
+
+// parseKinds reads a list of kinds, and drops repeated ones.
+func parseKinds(text string) (all []listener, err error) {
 	for _, kind := range list(text) {
 		i := slices.IndexFunc(listenerKinds, func(l listener) bool { return l.Kind == kind })
 		if i < 0 {
-			return nil, invalid("%q is not one of csta, cisco and app", kind)
+			return nil, invalid("%q is not one of %s", kind, kindNames)
 		}
 		if !slices.Contains(all, listenerKinds[i]) {
 			all = append(all, listenerKinds[i])
@@ -42,11 +67,7 @@ func parseListeners(text string) (all []listener, err error) {
 
 // Block is the listener's text in a configuration file.
 func (l listener) Block(name, sw string) string {
-	extra := ""
-	if l.Kind == csta {
-		extra = "  serve = \"any\" # followers serve clients too\n  # encoding = \"ber\" # for clients that use ASN.1 instead of XML\n"
-	}
-	return fmt.Sprintf("# %s connect here.\n%s_listener %s {\n  address = \":%d\"\n  switch = %s\n%s}\n", l.Purpose, l.Kind, config.Quote(name), l.Port, config.Quote(sw), extra)
+	return fmt.Sprintf("# %s connect here.\n%s_listener %s {\n  address = \":%d\"\n  switch = %s\n%s}\n", l.Purpose, l.Kind, config.Quote(name), l.Port, config.Quote(sw), l.settings)
 }
 
 // placed is a listener that a file has.
@@ -74,7 +95,16 @@ func listenersOf(c *config.Config) (all []placed) {
 		all = append(all, placed{app, l.Place})
 	}
 	for _, l := range c.IVRs {
-		all = append(all, placed{"ivr", l.Place})
+		all = append(all, placed{ivr, l.Place})
+	}
+	return all
+}
+
+// allListenersOf includes the SIP listeners.
+func allListenersOf(c *config.Config) []placed {
+	all := listenersOf(c)
+	for _, l := range c.SIP {
+		all = append(all, placed{sip, clients.Place{Name: l.Name, Address: l.Address, Switch: l.Switch}})
 	}
 	return all
 }
@@ -108,7 +138,7 @@ func addListener(text []byte, l listener, sw string) ([]byte, error) {
 		}
 	}
 	name, used := l.Kind, []string{c.Node.RaftListen, c.Node.APIListen, c.Node.HTTPListen}
-	for _, o := range listenersOf(c) {
+	for _, o := range allListenersOf(c) {
 		if o.kind == l.Kind && o.Switch == sw {
 			return text, nil
 		} else if o.Name == l.Kind {

@@ -76,6 +76,10 @@ func findSwitch(all []config.Switch, name string) *config.Switch {
 	return nil
 }
 
+func errNoSwitch(name string) error {
+	return invalid("there is no switch %q: linkctl switch lists the switches", name)
+}
+
 // filePath resolves the flag --config.
 func (s *System) filePath(flag string) (string, error) {
 	return filepath.Abs(cmp.Or(flag, filepath.Join(s.configDir, fileName)))

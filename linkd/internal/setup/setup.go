@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/linkd/config"
@@ -20,6 +21,8 @@ type Options struct {
 	Hosts   string
 	Witness string
 	Edges   string
+	// HAProxy has the IP addresses of the hosts that run HAProxy for clients.
+	HAProxy string
 	// Replace is ID[=HOST[:PORT]] of the voter that gets a new host.
 	Replace string
 	Site    string // of the new nodes that name none
@@ -94,13 +97,13 @@ func (r *run) create(ctx context.Context) error {
 		return err
 	}
 	d := &draft{run: r, layout: l, name: switchName}
-	for _, step := range []func(context.Context) error{d.askSwitch, d.askLogin, d.askClients, d.examine, d.askDomain} {
+	for _, step := range []func(context.Context) error{d.askSwitch, d.askLogin, d.askClients, d.examine, d.askDomain, d.askProtection} {
 		if err := step(ctx); err != nil {
 			return err
 		}
 	}
 	d.printServers()
-	path, _, err := d.check()
+	path, c, err := d.check()
 	if err != nil {
 		return err
 	}
@@ -108,11 +111,18 @@ func (r *run) create(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var extra []file
-	if d.protocol == asterisk {
-		extra = append(extra, file{l.managerConf(), []byte(d.managerSection(ctx, d.secretLine()))})
+	base, err = trustProxies(base, c, d.layout.proxies)
+	if err != nil {
+		return err
 	}
-	if err := r.write(ctx, l, base, extra); err != nil {
+	extra, err := d.layout.proxyFiles(c)
+	if err != nil {
+		return err
+	}
+	if d.protocol == asterisk {
+		extra = append(extra, file{d.layout.managerConf(), []byte(d.managerSection(ctx, d.secretLine()))})
+	}
+	if err := r.write(ctx, d.layout, base, extra); err != nil {
 		return err
 	}
 	d.printUnknownLinkSites()
@@ -125,6 +135,11 @@ func (r *run) printf(format string, args ...any) { fmt.Fprintf(r.sys.Out, format
 // list splits a flag or an answer into its items.
 func list(text string) []string {
 	return strings.Fields(strings.ReplaceAll(text, ",", " "))
+}
+
+// without returns a copy of a list that lacks some items.
+func without(all []string, unwanted ...string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(item string) bool { return slices.Contains(unwanted, item) })
 }
 
 // withoutPositions turns errors in a generated file into errors in the input, since the user has not seen the file.

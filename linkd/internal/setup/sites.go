@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -85,6 +86,21 @@ func (l *layout) votersAt(site string) (count int) {
 		}
 	}
 	return count
+}
+
+// nearestSite guesses the site of an IP address: that of the voter with the longest common prefix. It is
+// empty if no voter has an address of that family.
+func (l *layout) nearestSite(address string) string {
+	ip, _ := netip.ParseAddr(address) // an invalid address has no bits
+	for bits := ip.BitLen(); bits > 0; bits-- {
+		for _, n := range l.voters() {
+			host, _ := netip.ParseAddr(n.host) // a name is in no prefix
+			if netip.PrefixFrom(ip, bits).Contains(host) {
+				return n.site
+			}
+		}
+	}
+	return ""
 }
 
 // siteWarnings reports a cluster across sites whose quorum depends on one of them.

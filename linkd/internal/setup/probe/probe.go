@@ -144,10 +144,9 @@ func (r *Report) first(ctx context.Context, link config.Link) *association {
 		r.settings.Edition = 0
 	}
 	a := r.open(ctx, link)
-	var dial *net.OpError
 	explicitOnly := configured.ProtocolVersion != "" && configured.Encoding != relay.BER
 	refused := func(a *association) bool { return configured.LoginFile != "" && errors.Is(a.err, driver.ErrDenied) }
-	if a.conn != nil || refused(a) || explicitOnly || errors.As(a.err, &dial) && dial.Op == "dial" {
+	if a.conn != nil || refused(a) || explicitOnly || isDialError(a.err) {
 		return a
 	}
 	for _, r.settings = range alternatives(r.settings) {
