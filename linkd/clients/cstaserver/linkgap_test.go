@@ -128,3 +128,27 @@ func TestGapIsReportedWhenAClientStopsItsUnrepairedMonitors(t *testing.T) {
 		c.expect("0009 <MonitorStopResponse/>", "9000 "+status("messagesLost"), "9001 "+statusNormal)
 	})
 }
+
+// The client leaves while the report waits for its second monitor.
+func TestUnreportedGapIsOwedByTheNextConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001")
+		n, m := start(t, cl, Options{}), start(t, cl, Options{})
+		c := n.client(4)
+		n.monitored(c, "1000")
+		n.monitored(c, "1001")
+		c.close()
+		time.Sleep(time.Second)
+		cl.loseEvents("1000")
+		cl.repair("1000")
+		c = n.client(4)
+		c.monitor("0001", "1000")
+		time.Sleep(500 * time.Millisecond)
+		c.close()
+		synctest.Wait()
+		d := m.client(4)
+		d.monitor("0001", "1000")
+		d.monitor("0002", "1001")
+		d.expectLost()
+	})
+}
