@@ -44,13 +44,13 @@ func (b *Backlog) add(octets int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for b.octets.Load() > b.most && len(b.of) > 0 {
-		var greediest *outbox
+		var largest *outbox
 		for o := range b.of {
-			if greediest == nil || o.pending() > greediest.pending() {
-				greediest = o
+			if largest == nil || o.pending() > largest.pending() {
+				largest = o
 			}
 		}
-		b.drop(greediest)
-		close(greediest.greedy)
+		b.drop(largest)
+		close(largest.overflowed)
 	}
 }

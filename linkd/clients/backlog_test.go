@@ -27,7 +27,7 @@ func TestGreediestIsCutOff(t *testing.T) {
 	cut := func() (list []int) {
 		for i, o := range boxes {
 			select {
-			case <-o.greedy:
+			case <-o.overflowed:
 				list = append(list, i)
 			default:
 			}

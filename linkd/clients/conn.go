@@ -72,9 +72,9 @@ type Conn struct {
 	at        fsm.Position // records up to here were judged
 	seq       uint64       // how many there were
 	recountAt uint64       // the feed's total up to which the client is within QueueRecords
-	gap       *gap         // told again before anything new
+	replay    *replay      // told again before anything new
 	due       []func(*fsm.State)
-	held      []heldAnswer
+	held      []heldResponse
 	parking   *parking // nil: it reads the feed itself
 	missed    int      // heartbeats since the client was last heard
 	ended     error    // why the loop has to end
@@ -112,7 +112,7 @@ var (
 	ErrIdle       = errors.New("the client's idle timeout expired")
 	errNoAnswer   = errors.New("heartbeats not answered")
 	ErrSuperseded = errors.New("the session moved to another connection")
-	errWanted     = errors.New("the client was asked to disconnect, and another connection has taken over its session")
+	errYielded    = errors.New("the client was asked to disconnect, and another connection has taken over its session")
 )
 
 func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
@@ -132,8 +132,8 @@ func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
 
 func (c *Conn) evict() { close(c.evicted) }
 
-// stays tells whether the client keeps its place: it has said something, and is served.
-func (c *Conn) stays() bool { return c.spoke.Load() && !c.refused.Load() }
+// established tells whether the client keeps its place: it has said something, and is served.
+func (c *Conn) established() bool { return c.spoke.Load() && !c.refused.Load() }
 
 // run serves the connection until it ends, and leaves nothing behind.
 func (c *Conn) run() {
@@ -148,7 +148,7 @@ func (c *Conn) run() {
 	c.out.all.join(c.out)
 	defer c.out.all.leave(c.out)
 	if c.Unasking {
-		probe(c.nc, c.l.o.Heartbeat, c.l.o.Misses)
+		enableKeepAlive(c.nc, c.l.o.Heartbeat, c.l.o.Misses)
 	}
 	if c.Resets {
 		resetOnDeath(c.nc, true)
@@ -163,7 +163,7 @@ func (c *Conn) run() {
 		resetOnDeath(c.nc, false)
 	}
 	c.Session.release(err)
-	c.farewell(err)
+	c.closeGracefully(err)
 	at, _ := c.out.Delivered()
 	_ = c.nc.Close()
 	c.cancel()
@@ -178,8 +178,8 @@ func (c *Conn) run() {
 	c.Log.Log(level, "connection ended", "client", c.client.Name, "session", c.Session.ID, "reason", err)
 }
 
-// probe has TCP ask a silent client's machine for a sign of life, and end the connection without one.
-func probe(nc net.Conn, every time.Duration, misses int) {
+// enableKeepAlive has TCP ask a silent client's machine for a sign of life, and end the connection without one.
+func enableKeepAlive(nc net.Conn, every time.Duration, misses int) {
 	nc, _ = socketOf(nc)
 	if tcp, ok := nc.(*net.TCPConn); ok {
 		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: every > 0, Idle: every, Interval: every, Count: misses})
@@ -228,8 +228,8 @@ func (c *Conn) loop() error {
 	for {
 		changed, role, pressure := c.l.d.Replica.Changed(), c.l.d.Role.Changed(), c.l.d.Pressure.Changed()
 		seen := c.l.termsOf(c.View())
-		c.pump()
-		c.settle(time.Now())
+		c.readFeed()
+		c.runDuties(time.Now())
 		c.Flush()
 		if c.ended != nil {
 			return c.ended
@@ -244,7 +244,7 @@ func (c *Conn) loop() error {
 			if !ok {
 				return c.readErr
 			}
-			c.pump() // what was committed before is told before the answer
+			c.readFeed() // what was committed before is told before the answer
 			c.Session.alive()
 			if c.probeOverdue() { // the client is alive, but ignores probes
 				c.MakeResponsesOptional()
@@ -260,13 +260,13 @@ func (c *Conn) loop() error {
 				c.Session.alive()
 			}
 		case <-timer.C:
-		case <-c.Session.dead():
+		case <-c.Session.superseded():
 			return fmt.Errorf("%w: %w", ErrSuperseded, c.Session.stream.Err())
 		case <-c.out.ended:
 			return c.writeFailure()
 		case <-c.evicted:
 			return errEvicted
-		case <-c.out.greedy:
+		case <-c.out.overflowed:
 			return c.tooSlow("this node's send buffers are full, and this client uses the largest share")
 		case <-c.ctx.Done():
 			return errShutdown
@@ -309,12 +309,12 @@ func (c *Conn) Task(limit time.Duration, f func(ctx context.Context) func()) {
 	})
 }
 
-// lasting is a Task that is seen through though the connection ends meanwhile: then undo gives
+// sessionTask is a Task that is seen through though the connection ends meanwhile: then undo gives
 // back what it got.
-func (c *Conn) lasting(f func(ctx context.Context) (done, undo func())) {
+func (c *Conn) sessionTask(f func(ctx context.Context) (done, undo func())) {
 	ctx, cancel := c.l.d.Pressure.withTimeout(context.WithoutCancel(c.ctx), openLimit)
 	stays := context.AfterFunc(c.ctx, func() {
-		settling, _ := c.l.d.Pressure.withTimeout(ctx, settleLimit) // ends with ctx at the latest
+		settling, _ := c.l.d.Pressure.withTimeout(ctx, cleanupLimit) // ends with ctx at the latest
 		context.AfterFunc(settling, cancel)
 	})
 	c.l.tasks.Go(func() {
@@ -341,8 +341,8 @@ func (c *Conn) Bad(reason string, err error) {
 	c.l.bad(c.addr, reason, err)
 }
 
-// settle does what is due now.
-func (c *Conn) settle(now time.Time) {
+// runDuties does what is due now.
+func (c *Conn) runDuties(now time.Time) {
 	if c.ended == nil {
 		c.recognise()
 	}
@@ -380,12 +380,12 @@ func (c *Conn) keepAlive(now time.Time) {
 	since := now.Sub(c.born)
 	silent := since - time.Duration(c.heard.Load())
 	switch {
-	case !c.stays() && since < handshakeLimit:
+	case !c.established() && since < handshakeLimit:
 	case !c.spoke.Load():
 		c.Bad("silent", ErrIdle)
 		c.End(ErrIdle)
 	case c.refused.Load():
-		c.turnAway()
+		c.reject()
 	case !c.Session.Expires.IsZero() && !now.Before(c.Session.Expires):
 		c.Session.expire()
 	case c.Idle > 0 && silent >= c.Idle && !c.full.Load():
@@ -406,7 +406,7 @@ func (c *Conn) keepAlive(now time.Time) {
 // nextDeadline is when settle has to look again.
 func (c *Conn) nextDeadline() time.Time {
 	next := c.born.Add(handshakeLimit)
-	if c.stays() {
+	if c.established() {
 		next = time.Now().Add(time.Hour)
 		heard := c.born.Add(time.Duration(c.heard.Load()))
 		if c.probes() {
@@ -420,7 +420,7 @@ func (c *Conn) nextDeadline() time.Time {
 			next = t
 		}
 	}
-	if c.stays() {
+	if c.established() {
 		sooner(c.Session.Expires)
 	}
 	for _, h := range c.held {
@@ -431,7 +431,7 @@ func (c *Conn) nextDeadline() time.Time {
 	sooner(c.Session.requestsDue)
 	sooner(c.probeDue)
 	sooner(c.linkGap.heldUntil)
-	if c.lostOwed != "" && c.gap == nil && c.repairs == 0 {
+	if c.lostOwed != "" && c.replay == nil && c.repairs == 0 {
 		sooner(c.lostTold.Add(lostEvery))
 	}
 	if c.Session.queued() || c.Session.owes && (c.Unasking || c.ignoresProbes()) {
@@ -443,17 +443,17 @@ func (c *Conn) nextDeadline() time.Time {
 	return next
 }
 
-// farewell says why, writes what waits, shuts the connection down and waits
+// closeGracefully says why, writes what waits, shuts the connection down and waits
 // for the client to close, all within a second.
-func (c *Conn) farewell(err error) {
+func (c *Conn) closeGracefully(err error) {
 	if !errors.Is(err, ErrGone) && !errors.Is(err, ErrStopped) {
 		c.dialect.Goodbye(err)
 	}
 	c.Flush()
 	c.out.close()
-	limit := time.Now().Add(farewell)
+	limit := time.Now().Add(closeLimit)
 	_ = c.nc.SetDeadline(limit)
-	timer := time.NewTimer(farewell)
+	timer := time.NewTimer(closeLimit)
 	defer timer.Stop()
 	select {
 	case <-c.out.ended:

@@ -207,9 +207,9 @@ func (c *Conn) isFirstStart(xref uint64, at *fsmpb.Position) bool {
 	return started.GetXref() == xref && !started.GetResumed()
 }
 
-// repairCrossing corrects what a monitor's client may believe from before a crossing. continued
+// correctAfterCrossing corrects what a monitor's client may believe from before a crossing. continued
 // means that the monitor resumes, and that its client has read everything up to from.
-func (c *Conn) repairCrossing(m *Monitor, continued bool, from *fsmpb.Position) {
+func (c *Conn) correctAfterCrossing(m *Monitor, continued bool, from *fsmpb.Position) {
 	sw := c.l.place.Switch
 	believed, had, wasOut, ok := c.l.d.Crossings.of(sw, m.Device)
 	if !ok || m.Device == "" || continued && !c.isFirstStart(m.Xref, from) {
@@ -222,7 +222,7 @@ func (c *Conn) repairCrossing(m *Monitor, continued bool, from *fsmpb.Position) 
 		send := func(r *fsm.Record) {
 			r.Position, r.TimeMs, r.Switch = v.Feed().Last().Proto(), v.TimeMS(), sw
 			r.WallOffsetMs = v.WallMS(r.TimeMs) - r.TimeMs
-			c.hear(r, func(o *Monitor) bool { return o == m })
+			c.sendEvent(r, func(o *Monitor) bool { return o == m })
 		}
 		believed = slices.DeleteFunc(believed, func(id uint64) bool { return slices.Contains(d.GetCalls(), id) })
 		for _, id := range append(believed, d.GetCalls()...) {
@@ -230,7 +230,7 @@ func (c *Conn) repairCrossing(m *Monitor, continued bool, from *fsmpb.Position) 
 				send(&fsm.Record{Kind: &fsmpb.Record_Call{Call: k}})
 			}
 		}
-		// tellService has reported a DN that lacks a sign-on.
+		// sendServiceState has reported a DN that lacks a sign-on.
 		service := &fsmpb.FeatureChange{Type: fsmpb.EventType_BACK_IN_SERVICE, Device: m.Device, Site: v.SiteOf(d), Reconstructed: true}
 		out, signsOn := d.GetService() == fsmpb.ServiceState_SERVICE_OUT, d.GetServiceFrom() != fsmpb.ServiceFrom_FROM_SWITCH
 		if out {

@@ -113,7 +113,7 @@ type rights struct {
 	asks map[string]*fsmpb.ClientCommand
 }
 
-func (r rights) Message(m any) { r.say(r.judge(r.asks[strings.TrimSpace(m.(string))])) }
+func (r rights) Message(m any) { r.say(r.authoriseCommand(r.asks[strings.TrimSpace(m.(string))])) }
 
 // Who may have some DNs only sets nothing on the calls of others, and doesn't hear everything.
 func TestRightsOfCallDataAndEverything(t *testing.T) {

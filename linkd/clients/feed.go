@@ -14,9 +14,9 @@ const (
 	pauseAt = 256 << 10 // octets that wait: the feed waits too, or at half the queue's limit
 )
 
-// pump judges what the feed has, in order, as long as the client takes it. At
+// readFeed judges what the feed has, in order, as long as the client takes it. At
 // the end of the feed it gives the answers that wait for that.
-func (c *Conn) pump() {
+func (c *Conn) readFeed() {
 	c.unpark()
 	defer c.turn.end()
 	for c.ended == nil && !c.fetching {
@@ -24,11 +24,11 @@ func (c *Conn) pump() {
 			c.checkLag()
 			return
 		}
-		if c.gap != nil {
-			if !c.gap.run(c) {
+		if c.replay != nil {
+			if !c.replay.run(c) {
 				continue // paused: what waits is above the limit now, or a secret is being fetched
 			}
-			c.gap = nil
+			c.replay = nil
 			c.reportLoss()
 			c.mark(c.at)
 		}
@@ -49,8 +49,8 @@ func (c *Conn) pump() {
 				return true
 			}
 			before := len(c.Out)
-			c.record(v, r)
-			if c.gap != nil || c.ended != nil {
+			c.handleRecord(v, r)
+			if c.replay != nil || c.ended != nil {
 				return false
 			}
 			c.mark(c.at)
@@ -65,7 +65,7 @@ func (c *Conn) pump() {
 			c.fellBehind(v, err)
 			return
 		}
-		if !skipped && c.gap == nil && !c.at.Before(v.Feed().Last()) {
+		if !skipped && c.replay == nil && !c.at.Before(v.Feed().Last()) {
 			c.seq = v.Feed().Total()
 			due := c.due
 			c.due = nil
@@ -117,8 +117,8 @@ func (c *Conn) checkLag() {
 		c.End(c.tooSlow(fmt.Sprintf("its backlog is %d feed records, and the limit is %d", lag, c.l.o.QueueRecords)))
 	case c.at.Before(feed.Floor()):
 		c.End(c.tooSlow("the feed no longer holds its undelivered events"))
-	case c.waiting() > c.l.o.QueueBytes:
-		c.End(c.tooSlow(fmt.Sprintf("its backlog is %d bytes, and the limit is %d", c.waiting(), c.l.o.QueueBytes)))
+	case c.unwritten() > c.l.o.QueueBytes:
+		c.End(c.tooSlow(fmt.Sprintf("its backlog is %d bytes, and the limit is %d", c.unwritten(), c.l.o.QueueBytes)))
 	}
 }
 
@@ -133,18 +133,18 @@ func (c *Conn) fellBehind(v *fsm.State, err error) {
 	c.End(c.tooSlow(err.Error()))
 }
 
-// record judges one record: what of it the client hears.
-func (c *Conn) record(v *fsm.State, r *fsm.Record) {
+// handleRecord judges one record: what of it the client hears.
+func (c *Conn) handleRecord(v *fsm.State, r *fsm.Record) {
 	if r.Switch != "" && r.Switch != c.l.place.Switch {
 		return
 	}
 	s := &c.Session
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_Call:
-		c.hear(r, nil)
-		s.left(k.Call)
+		c.sendEvent(r, nil)
+		s.enforceCallRights(k.Call)
 	case *fsmpb.Record_Agent, *fsmpb.Record_Feature, *fsmpb.Record_Private, *fsmpb.Record_Relayed:
-		c.hear(r, nil)
+		c.sendEvent(r, nil)
 	case *fsmpb.Record_FromSwitch:
 		if c.receives(k.FromSwitch) {
 			c.relayer.FromSwitch(k.FromSwitch)
@@ -160,11 +160,11 @@ func (c *Conn) record(v *fsm.State, r *fsm.Record) {
 			c.statusChanged(k.Status)
 		}
 	case *fsmpb.Record_Reply:
-		s.replied(r, k.Reply)
+		s.replyRead(r, k.Reply)
 	case *fsmpb.Record_MonitorEnded:
 		s.monitorEnded(r, k.MonitorEnded)
 	case *fsmpb.Record_Session:
-		s.changed(v, r, k.Session)
+		s.sessionChangeRead(v, r, k.Session)
 	case *fsmpb.Record_Route:
 		if k.Route.Session == s.ID && s.met {
 			c.dialect.Notice(r)
@@ -176,9 +176,9 @@ func (c *Conn) record(v *fsm.State, r *fsm.Record) {
 	}
 }
 
-// hear tells an event to the monitors that hear it, of those that ok lets
+// sendEvent tells an event to the monitors that hear it, of those that ok lets
 // through; nil lets all. It returns how many there were.
-func (c *Conn) hear(r *fsm.Record, ok func(*Monitor) bool) int {
+func (c *Conn) sendEvent(r *fsm.Record, ok func(*Monitor) bool) int {
 	if r = c.l.here(r); r == nil {
 		return 0
 	}
@@ -188,8 +188,8 @@ func (c *Conn) hear(r *fsm.Record, ok func(*Monitor) bool) int {
 		return 0
 	}
 	from := len(c.Out)
-	n := c.tell(r, hearers)
-	c.keep(from, r, hearers)
+	n := c.sendMasked(r, hearers)
+	c.traceOutput(from, r, hearers)
 	c.confirmations.add(n)
 	if c.sent += n; n > 0 && ok == nil {
 		c.l.d.Failover.Told(c.l.place.Switch)
@@ -200,7 +200,7 @@ func (c *Conn) hear(r *fsm.Record, ok func(*Monitor) bool) int {
 // holdsPosition reports whether the records that were read do not count as delivered yet: something
 // that belongs to them is still to be sent, or the client may not read on.
 func (c *Conn) holdsPosition() bool {
-	return c.gap != nil || c.lostOwed != "" || c.linkGap.owed && !c.linkGap.recurs || c.repairs > 0 || c.Leaving
+	return c.replay != nil || c.lostOwed != "" || c.linkGap.owed && !c.linkGap.recurs || c.repairs > 0 || c.Leaving
 }
 
 // mark notes that everything of the feed up to at is in front of what is sent
@@ -227,8 +227,8 @@ func (c *Conn) Flush() {
 		s.told = c.at
 	}
 	c.confirmations.reach(s.told)
-	s.report()
-	c.keep(len(c.Out), nil, nil)
+	s.joinProgress()
+	c.traceOutput(len(c.Out), nil, nil)
 	c.kept = 0
 	c.out.push(c.Out, c.marks, s.told)
 	c.base += uint64(len(c.Out))
@@ -255,8 +255,8 @@ func (c *Conn) Alone(send func()) {
 	c.out.cut()
 }
 
-// waiting is what the client has still to take, in octets.
-func (c *Conn) waiting() int { return len(c.Out) + c.out.pending() }
+// unwritten is what the client has still to take, in octets.
+func (c *Conn) unwritten() int { return len(c.Out) + c.out.pending() }
 
 // paused tells whether the client has to take some of it before it gets more.
-func (c *Conn) paused() bool { return c.waiting() > min(pauseAt, c.l.o.QueueBytes/2) }
+func (c *Conn) paused() bool { return c.unwritten() > min(pauseAt, c.l.o.QueueBytes/2) }

@@ -52,7 +52,7 @@ func TestRepliesToOtherSessionsAreNotDecoded(t *testing.T) {
 	for name, read := range map[string]func(){
 		"a connection that is attaching": func() {
 			c := &Conn{l: l, out: new(outbox), at: from}
-			if c.pump(); c.at != feed.Last() {
+			if c.readFeed(); c.at != feed.Last() {
 				t.Errorf("the connection stopped at %v, want %v", c.at, feed.Last())
 			}
 		},
@@ -80,7 +80,7 @@ func TestEventsOfOtherDevicesAreNotDecoded(t *testing.T) {
 	l := &Listener{place: Place{Switch: "pbx"}, d: Deps{Replica: stillReplica{m: f.machine}}, dispatcher: newDispatcher()}
 	catchUp := func(c *Conn) {
 		c.l, c.out, c.at = l, new(outbox), from
-		if c.pump(); c.at != feed.Last() {
+		if c.readFeed(); c.at != feed.Last() {
 			t.Errorf("the connection stopped at %v, want %v", c.at, feed.Last())
 		}
 	}

@@ -90,8 +90,8 @@ func (x *Gaps) drop() {
 	x.at = nil
 }
 
-// ofMonitor is what of the feed concerns a monitor.
-func (c *Conn) ofMonitor(m *Monitor) fsm.Subject {
+// subjectOf is what of the feed concerns a monitor.
+func (c *Conn) subjectOf(m *Monitor) fsm.Subject {
 	if m.typ == fsmpb.MonitorType_CALL_TYPE {
 		return fsm.FollowerSubject(m.Xref)
 	}

@@ -22,8 +22,8 @@ import (
 // How long a holder is waited for. A T-Server that starts hundreds of monitors on a busy
 // machine may take more than a second to answer, and must not lose its session for it.
 const (
-	answerLimit = 3 * time.Second
-	endedLimit  = 100 * time.Millisecond // if its node's Raft port is refused
+	challengeLimit = 3 * time.Second
+	exitedLimit    = 100 * time.Millisecond // if its node's Raft port is refused
 	// excludedEvery is how often the holder's node is checked for silence.
 	excludedEvery = 50 * time.Millisecond
 )
@@ -49,9 +49,9 @@ type Nodes interface {
 	Vital(ctx context.Context, id string) crash.Vital
 }
 
-// registered waits until the log knows this process: what the last one held is free then,
+// awaitRegistration waits until the log knows this process: what the last one held is free then,
 // and nobody takes what this one holds for it. And until the cluster has the calls of an island.
-func (l *Listener) registered(ctx context.Context) error {
+func (l *Listener) awaitRegistration(ctx context.Context) error {
 	if l.d.Boot == "" {
 		return nil
 	}
@@ -65,7 +65,7 @@ func (l *Listener) registered(ctx context.Context) error {
 // claim finds or makes this connection's session. It gives up waiting for other holders when
 // conn ends: the client may be back on another connection, and must find its session free.
 func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, others Manner) (id uint64, err error) {
-	if err := l.registered(ctx); err != nil {
+	if err := l.awaitRegistration(ctx); err != nil {
 		return 0, err
 	}
 	v := l.d.Replica.View()
@@ -85,7 +85,7 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 			return r.ID, err
 		}
 		open.Since = r.ID
-		if err := cmp.Or(l.await(conn, open, probed), context.Cause(conn)); err != nil {
+		if err := cmp.Or(l.awaitHolders(conn, open, probed), context.Cause(conn)); err != nil {
 			return 0, err
 		}
 		if others == Yield { // to those, too, that came meanwhile
@@ -112,7 +112,7 @@ func (l *Listener) nodeLost(ctx context.Context, s *fsm.Session) bool {
 	if s.NeedsConfirmation { // its replay is the same either way
 		return false
 	}
-	brief, cancel := context.WithTimeout(ctx, endedLimit)
+	brief, cancel := context.WithTimeout(ctx, exitedLimit)
 	defer cancel()
 	switch {
 	case l.d.Excluded != nil && l.d.Excluded(brief, s.Node):
@@ -129,8 +129,8 @@ const freeEvery = 250 * time.Millisecond
 
 // Freed has f called once nobody holds a session of the client's name and seat any more.
 func (s *Session) Freed(f func()) {
-	c, wish := s.c, s.wish()
-	held := func(o *fsm.Session) bool { return !c.l.ended(c.ctx, o.Node) }
+	c, open := s.c, s.openCommand()
+	held := func(o *fsm.Session) bool { return !c.l.nodeExited(c.ctx, o.Node) }
 	c.tasks.Go(func() {
 		tick := time.NewTicker(freeEvery)
 		defer tick.Stop()
@@ -140,7 +140,7 @@ func (s *Session) Freed(f func()) {
 			case <-c.ctx.Done():
 				return
 			}
-			if !slices.ContainsFunc(fsm.Holders(c.View(), wish), held) {
+			if !slices.ContainsFunc(fsm.Holders(c.View(), open), held) {
 				break
 			}
 		}
@@ -151,8 +151,8 @@ func (s *Session) Freed(f func()) {
 	})
 }
 
-// ended tells whether a node's process has ended. It is asked once for all who want to know.
-func (l *Listener) ended(ctx context.Context, node string) bool {
+// nodeExited tells whether a node's process has ended. It is asked once for all who want to know.
+func (l *Listener) nodeExited(ctx context.Context, node string) bool {
 	l.asking.Lock()
 	defer l.asking.Unlock()
 	known, ok := l.vital[node]
@@ -169,13 +169,13 @@ type vital struct {
 	at    time.Time
 }
 
-// await waits for the holders that were asked. Those that haven't answered when their
+// awaitHolders waits for the holders that were asked. Those that haven't answered when their
 // time is over are gone. It returns early, so that the next proposal probes it, for a holder that
 // attached meanwhile: once per attachment, which it notes in probed, because this node's state may lag.
-func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession, probed map[uint64]bool) error {
-	limit, cancel := l.d.Pressure.withTimeout(context.WithoutCancel(ctx), answerLimit)
+func (l *Listener) awaitHolders(ctx context.Context, open *fsmpb.OpenSession, probed map[uint64]bool) error {
+	limit, cancel := l.d.Pressure.withTimeout(context.WithoutCancel(ctx), challengeLimit)
 	defer cancel()
-	soon, look := time.After(endedLimit), time.After(0)
+	soon, look := time.After(exitedLimit), time.After(0)
 	for {
 		changed, v := l.d.Replica.Changed(), l.d.Replica.View()
 		held := fsm.Holders(v, open)
@@ -230,7 +230,7 @@ func (s *Session) wanted() {
 	switch own, ok := v.Session(s.ID); {
 	case !ok || own.Attachment != s.attachment || own.Asked < own.Answered: // one that attached in the entry that asked has not answered
 	case Leaves(s.c.Switch.Told) && !s.c.Unasking:
-		s.c.End(errWanted)
+		s.c.End(errYielded)
 	default:
 		s.owes, s.behind = true, s.c.paused()
 		s.c.dialect.Ping()
@@ -245,7 +245,7 @@ func (s *Session) alive() {
 	s.owes = false
 	answered := &fsmpb.SessionProgress{Items: []*fsmpb.SessionProgress_Item{{Session: s.ID, Attachment: s.attachment, Answered: true}}}
 	c := s.c
-	c.Task(answerLimit, func(ctx context.Context) func() {
+	c.Task(challengeLimit, func(ctx context.Context) func() {
 		if _, err := c.l.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: answered}}); err != nil {
 			c.Log.Debug("session heartbeat not committed", "session", answered.Items[0].Session, "error", err)
 		}

@@ -31,7 +31,7 @@ func (s *Session) Stop(stopped func()) {
 
 // expire ends a session whose client didn't say in time that it needs it.
 func (s *Session) expire() {
-	s.c.l.settle(s.ID, endSession(&fsmpb.EndSession{Session: s.ID, Reason: "session timer expired"}))
+	s.c.l.proposeLater(s.ID, endSession(&fsmpb.EndSession{Session: s.ID, Reason: "session timer expired"}))
 	s.c.End(ErrTimer)
 }
 
@@ -91,14 +91,14 @@ func (s *Session) leave(why error, at fsm.Position) {
 	}
 	l := s.c.l
 	l.tasks.Go(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), settleLimit)
+		ctx, cancel := context.WithTimeout(context.Background(), cleanupLimit)
 		defer cancel()
 		defer s.closeStream()
 		if s.reports != nil && !s.commitPositions(ctx, final) {
 			return
 		}
 		if finishes {
-			s.finish(ctx)
+			s.awaitApplied(ctx)
 		}
 		l.propose(ctx, s.ID, &fsmpb.Command{Kind: &fsmpb.Command_DetachSession{
 			DetachSession: &fsmpb.DetachSession{Session: s.ID, Attachment: s.attachment, Reason: label(why)},
@@ -106,8 +106,8 @@ func (s *Session) leave(why error, at fsm.Position) {
 	})
 }
 
-// finish waits until what the client asked for has taken effect.
-func (s *Session) finish(ctx context.Context) {
+// awaitApplied waits until what the client asked for has taken effect.
+func (s *Session) awaitApplied(ctx context.Context) {
 	for s.stream != nil && s.stream.Err() == nil {
 		changed := s.c.l.d.Replica.Changed()
 		if s.stream.Applied() >= s.stream.Last() {
@@ -128,11 +128,11 @@ func (s *Session) closeStream() {
 	}
 }
 
-// settle puts into the log what is left to say of a session when its connection has ended,
+// proposeLater puts into the log what is left to say of a session when its connection has ended,
 // with which its context is over, and perhaps the node's.
-func (l *Listener) settle(session uint64, cmd *fsmpb.Command) {
+func (l *Listener) proposeLater(session uint64, cmd *fsmpb.Command) {
 	l.tasks.Go(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), settleLimit)
+		ctx, cancel := context.WithTimeout(context.Background(), cleanupLimit)
 		defer cancel()
 		l.propose(ctx, session, cmd)
 	})

@@ -38,7 +38,7 @@ func (c *Conn) linkGapRead(r *fsm.Record) {
 // unclaimedMonitorEnded handles a monitor that the client did not start again. The last connection
 // may have left its report to that monitor's gap, so any gap since then is reported.
 func (c *Conn) unclaimedMonitorEnded(at fsm.Position) {
-	feed, from := c.View().Feed(), c.Session.toldBefore
+	feed, from := c.View().Feed(), c.Session.inherited
 	if from.Before(feed.Floor()) {
 		from = feed.Floor()
 	}
@@ -78,7 +78,7 @@ func (c *Conn) reportLinkGap(served, statusChanges bool) {
 	if !time.Now().Before(g.heldUntil) || len(c.Session.monitors.byXref) >= int(c.View().MonitorsOf(c.Session.ID)) {
 		g.heldUntil = time.Time{}
 	}
-	if !g.owed || c.gap != nil {
+	if !g.owed || c.replay != nil {
 		return
 	}
 	if v := c.View(); g.due == (fsm.Position{}) && served && !c.awaitsRepair(v) {

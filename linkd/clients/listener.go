@@ -199,7 +199,7 @@ func (l *Listener) room(from string) (old *Conn, full error) {
 	var first, firstThere *Conn // of those that can go
 	there := 0
 	older := func(a, b *Conn) *Conn {
-		if a.stays() || b != nil && b.born.Before(a.born) {
+		if a.established() || b != nil && b.born.Before(a.born) {
 			return b
 		}
 		return a

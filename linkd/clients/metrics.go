@@ -70,7 +70,7 @@ func label(err error) string {
 		{errNoAnswer, "heartbeats not answered"},
 		{ErrSlow, "too slow"},
 		{ErrSuperseded, "the session was attached elsewhere"},
-		{errWanted, "told to leave, and its session is wanted elsewhere"},
+		{errYielded, "told to leave, and its session is wanted elsewhere"},
 		{errUnserved, "monitors were refused during an outage"},
 		{ErrSessionEnd, "the session ended"},
 		{ErrSetupEnded, "a set-up ended with the link"},

@@ -48,7 +48,7 @@ func TestGapOfEverything(t *testing.T) {
 	from := f.feed().Last()
 	f.happen(10)
 	c := &Conn{l: &Listener{place: Place{Switch: "pbx"}}}
-	at, err := x.of(f.feed(), c.ofMonitor(newMonitor(&fsmpb.Monitor{Xref: 1, Type: fsmpb.MonitorType_EVERYTHING})), from, f.feed().Last())
+	at, err := x.of(f.feed(), c.subjectOf(newMonitor(&fsmpb.Monitor{Xref: 1, Type: fsmpb.MonitorType_EVERYTHING})), from, f.feed().Last())
 	if err != nil || len(at) != 20 {
 		t.Errorf("missed %d events, %v, want 20", len(at), err)
 	}

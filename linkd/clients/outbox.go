@@ -13,14 +13,14 @@ import (
 // outbox is what waits to be written to one client, and how much of what was
 // written reached it.
 type outbox struct {
-	nc      net.Conn
-	timeout time.Duration
-	wake    chan struct{}                   // for the writer
-	drained chan struct{}                   // for the session: less waits than did
-	ended   chan struct{}                   // closed when the writer ends
-	unacked func() (octets int, known bool) // written and not acknowledged by the peer's TCP
-	all     *Backlog                        // of the node
-	greedy  chan struct{}                   // closed when too much waits there, most of it here
+	nc         net.Conn
+	timeout    time.Duration
+	wake       chan struct{}                   // for the writer
+	drained    chan struct{}                   // for the session: less waits than did
+	ended      chan struct{}                   // closed when the writer ends
+	unacked    func() (octets int, known bool) // written and not acknowledged by the peer's TCP
+	all        *Backlog                        // of the node
+	overflowed chan struct{}                   // closed when too much waits there, most of it here
 
 	mu      sync.Mutex
 	queue   *bytes.Buffer // for the writer; nil: nothing waits
@@ -44,7 +44,7 @@ type mark struct {
 
 func newOutbox(nc net.Conn, timeout time.Duration, all *Backlog) *outbox {
 	return &outbox{
-		nc: nc, timeout: timeout, unacked: unackedOf(nc), all: all, greedy: make(chan struct{}), counted: true,
+		nc: nc, timeout: timeout, unacked: unackedOf(nc), all: all, overflowed: make(chan struct{}), counted: true,
 		wake: make(chan struct{}, 1), drained: make(chan struct{}, 1), ended: make(chan struct{}),
 	}
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// gap is a part of the feed that is told again to a client that came back. It
+// replay is a part of the feed that is told again to a client that came back. It
 // can pause: the client may be slow.
-type gap struct {
-	feed  fsm.Feed // as it was when the client came back: nothing of it goes meanwhile
-	at    []fsm.Position
-	judge func(*fsm.Record)
+type replay struct {
+	feed fsm.Feed // as it was when the client came back: nothing of it goes meanwhile
+	at   []fsm.Position
+	send func(*fsm.Record)
 }
 
 // run goes on with the gap and reports whether it is through.
-func (g *gap) run(c *Conn) bool {
+func (g *replay) run(c *Conn) bool {
 	for ; len(g.at) > 0; g.at = g.at[1:] {
 		if c.paused() {
 			return false
@@ -27,7 +27,7 @@ func (g *gap) run(c *Conn) bool {
 		if r, ok := g.feed.At(g.at[0]); ok && c.awaitsSecret(r) {
 			return false
 		} else if ok {
-			g.judge(r)
+			g.send(r)
 		}
 		if len(c.Out) >= flushAt {
 			c.Flush()
@@ -55,26 +55,26 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 			return
 		}
 	}
-	if m != nil && !missed(c.ofMonitor(m)) {
+	if m != nil && !missed(c.subjectOf(m)) {
 		return
 	}
 	if m != nil {
 		c.findLinkGaps(v.Feed(), m, from, to)
 	}
 	if at := merged(lists); len(at) > 0 {
-		c.gap = &gap{feed: *v.Feed(), at: at, judge: func(r *fsm.Record) {
+		c.replay = &replay{feed: *v.Feed(), at: at, send: func(r *fsm.Record) {
 			if k := r.GetReply(); k == nil {
-				c.hearAgain(r, func(o *Monitor) bool { return o == m })
+				c.replayEvent(r, func(o *Monitor) bool { return o == m })
 			} else if k.Attachment != c.Session.attachment && k.GetDone() != nil {
-				c.Session.repliedBefore(k)
+				c.Session.sendLateResponse(k)
 			}
 		}}
 	}
 }
 
-// hearAgain replays one record for some monitors.
-func (c *Conn) hearAgain(r *fsm.Record, ok func(*Monitor) bool) {
-	n := c.hear(r, ok)
+// replayEvent replays one record for some monitors.
+func (c *Conn) replayEvent(r *fsm.Record, ok func(*Monitor) bool) {
+	n := c.sendEvent(r, ok)
 	c.Count.replayed.Add(float64(n))
 	upto, _ := c.l.delivered.Get(c.Session.ID)
 	if n > 0 && !upto.Before(fsm.PositionOf(r.Position)) {
@@ -101,7 +101,7 @@ func (c *Conn) messagesLost(why string) {
 
 // reportLoss sends the messagesLost that is owed, once it is due and no replay or correction is outstanding.
 func (c *Conn) reportLoss() {
-	if c.lostOwed == "" || c.gap != nil || c.repairs > 0 || time.Since(c.lostTold) < lostEvery {
+	if c.lostOwed == "" || c.replay != nil || c.repairs > 0 || time.Since(c.lostTold) < lostEvery {
 		return
 	}
 	c.Count.lost.Inc()
@@ -110,10 +110,10 @@ func (c *Conn) reportLoss() {
 	c.TellStatus(fsm.StatusMessagesLost)
 }
 
-// resume takes up a session that the client asked for by its ID: its monitors
+// resumeByID takes up a session that the client asked for by its ID: its monitors
 // are known to it, so everything after what it was told follows, answers to
 // requests in flight included.
-func (c *Conn) resume(v *fsm.State, s *fsm.Session, to fsm.Position) {
+func (c *Conn) resumeByID(v *fsm.State, s *fsm.Session, to fsm.Position) {
 	after := make(map[uint64]fsm.Position) // by monitor: where its replay starts
 	hasGap := c.l.o.Resume == Snapshot     // even if its monitors have ended
 	for m := range v.Monitors() {
@@ -121,11 +121,11 @@ func (c *Conn) resume(v *fsm.State, s *fsm.Session, to fsm.Position) {
 			resumed := newMonitor(m)
 			c.Session.monitors.put(resumed)
 			after[m.Xref], hasGap = fsm.PositionOf(m.ResumeFrom), hasGap || m.Gap
-			c.repairCrossing(resumed, !m.Gap, m.ResumeFrom)
+			c.correctAfterCrossing(resumed, !m.Gap, m.ResumeFrom)
 		}
 	}
-	c.endingWith(v, s, to)
-	c.Session.review()
+	c.restoreEndingMonitors(v, s, to)
+	c.Session.enforceRights()
 	why := lostNoReplay
 	if c.l.o.Resume != Snapshot {
 		why = lostUnconfirmed
@@ -158,7 +158,7 @@ func (c *Conn) replaySession(feed fsm.Feed, from, to fsm.Position, after map[uin
 		if _, ok := after[m.Xref]; !ok {
 			after[m.Xref] = from
 		}
-		at, err := c.l.d.Gaps.of(&feed, c.ofMonitor(m), after[m.Xref], to)
+		at, err := c.l.d.Gaps.of(&feed, c.subjectOf(m), after[m.Xref], to)
 		if err != nil {
 			return err
 		}
@@ -167,13 +167,13 @@ func (c *Conn) replaySession(feed fsm.Feed, from, to fsm.Position, after map[uin
 	for _, m := range c.Session.monitors.byXref {
 		c.findLinkGaps(&feed, m, after[m.Xref], to)
 	}
-	c.gap = &gap{feed: feed, at: merged(lists), judge: func(r *fsm.Record) { c.hearGap(r, after) }}
+	c.replay = &replay{feed: feed, at: merged(lists), send: func(r *fsm.Record) { c.replaySessionRecord(r, after) }}
 	return nil
 }
 
-// endingWith takes up monitors that followed a call which ended right after the client came back: the
+// restoreEndingMonitors takes up monitors that followed a call which ended right after the client came back: the
 // view has them no more, and their last events follow.
-func (c *Conn) endingWith(v *fsm.State, s *fsm.Session, to fsm.Position) {
+func (c *Conn) restoreEndingMonitors(v *fsm.State, s *fsm.Session, to fsm.Position) {
 	_ = v.Feed().After(to, func(r *fsm.Record) bool { // nothing of it is gone yet
 		if k := r.GetMonitorEnded(); k != nil && k.Session == s.Id {
 			c.Session.monitors.put(endedMonitor(k.Xref))
@@ -188,14 +188,14 @@ func endedMonitor(xref uint64) *Monitor {
 	return &Monitor{Xref: xref, ID: strconv.FormatUint(xref, 10), typ: fsmpb.MonitorType_CALL_TYPE, filter: ^uint64(0)}
 }
 
-// hearGap judges a record inside the gap of a session that was taken up again.
-func (c *Conn) hearGap(r *fsm.Record, after map[uint64]fsm.Position) {
+// replaySessionRecord judges a record inside the gap of a session that was taken up again.
+func (c *Conn) replaySessionRecord(r *fsm.Record, after map[uint64]fsm.Position) {
 	at := fsm.PositionOf(r.Position)
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_Call, *fsmpb.Record_Agent, *fsmpb.Record_Feature, *fsmpb.Record_Private, *fsmpb.Record_Relayed:
-		c.hearAgain(r, func(m *Monitor) bool { return after[m.Xref].Before(at) })
+		c.replayEvent(r, func(m *Monitor) bool { return after[m.Xref].Before(at) })
 	case *fsmpb.Record_Reply:
-		c.Session.repliedBefore(k.Reply)
+		c.Session.sendLateResponse(k.Reply)
 	case *fsmpb.Record_MonitorEnded:
 		c.Session.monitorEnded(r, k.MonitorEnded)
 	case *fsmpb.Record_RouteOver:
@@ -206,11 +206,11 @@ func (c *Conn) hearGap(r *fsm.Record, after map[uint64]fsm.Position) {
 // Missed yields what the feed remembers of a monitor's events, oldest first, while the client is told what it missed.
 func (c *Conn) Missed(m *Monitor) iter.Seq[*fsm.Record] {
 	return func(yield func(*fsm.Record) bool) {
-		if c.gap == nil {
+		if c.replay == nil {
 			return
 		}
-		feed := &c.gap.feed
-		all, err := c.l.d.Gaps.of(feed, c.ofMonitor(m), feed.Floor(), feed.Last())
+		feed := &c.replay.feed
+		all, err := c.l.d.Gaps.of(feed, c.subjectOf(m), feed.Floor(), feed.Last())
 		for i := 0; err == nil && i < len(all); i++ {
 			if r, ok := feed.At(all[i]); ok && !yield(c.masked(r, m)) {
 				return

@@ -69,13 +69,13 @@ func (c *Conn) recognise() {
 			c.End(fmt.Errorf("%w: it was %s, and is now %s", ErrChanged, was.Identity, c.client.Identity))
 			return
 		}
-		c.Session.review()
+		c.Session.enforceRights()
 	}
 	c.stranger = c.client.Stranger && !c.l.o.ServesStrangers(v) || c.client.MayUse(c.l.place.Switch) != nil
 	// A node that has just started may have an old state, and not know its own clients.
 	c.refused.Store(c.stranger && (c.l.d.Role.Leading() || c.l.d.Role.Live()))
 	if c.refused.Load() && c.admitted {
-		c.turnAway()
+		c.reject()
 	}
 }
 
@@ -103,7 +103,7 @@ func (c *Conn) Introduce(application, seat string) {
 func (c *Conn) Admit() error {
 	switch {
 	case c.refused.Load():
-		c.turnAway()
+		c.reject()
 		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: ErrStranger.Error()}
 	case c.stranger:
 		return errNotServing // whether it is one this node can't tell yet
@@ -166,8 +166,8 @@ func (l *Listener) Refused() (peers []Peer) {
 // Name is the listener's in the node's file.
 func (l *Listener) Name() string { return l.place.Name }
 
-// turnAway ends the connection of a client that nobody knows, or that belongs to other switches.
-func (c *Conn) turnAway() {
+// reject ends the connection of a client that nobody knows, or that belongs to other switches.
+func (c *Conn) reject() {
 	c.unlist()
 	if refusal := c.client.MayUse(c.l.place.Switch); refusal != nil {
 		c.l.refuse(c, "switches", refusal.Text)
@@ -275,8 +275,8 @@ func Covers(v *fsm.State, sw string, dns []string, device string) bool {
 	})
 }
 
-// judge says why the client may not ask for something; nil: it may.
-func (c *Conn) judge(ask *fsmpb.ClientCommand) error {
+// authoriseCommand says why the client may not ask for something; nil: it may.
+func (c *Conn) authoriseCommand(ask *fsmpb.ClientCommand) error {
 	switch b := ask.Body.(type) {
 	case *fsmpb.ClientCommand_StartMonitor:
 		return c.allow(MayMonitor, Object{Call: b.StartMonitor.Call, Device: b.StartMonitor.Device})
@@ -329,19 +329,19 @@ func objects(r *fsmpb.Request) (all []Object) {
 	return all
 }
 
-// review ends what the client may no longer hear.
-func (s *Session) review() {
+// enforceRights ends what the client may no longer hear.
+func (s *Session) enforceRights() {
 	if s.state != attached {
 		return
 	}
 	for _, m := range s.monitors.sorted() {
-		s.keep(m)
+		s.enforceMonitorRights(m)
 	}
-	s.keepRouters()
+	s.enforceRouteRights()
 }
 
-// left ends a client's monitors on a call in which none of its DNs has a part any more.
-func (s *Session) left(k *fsmpb.CallChange) {
+// enforceCallRights ends a client's monitors on a call in which none of its DNs has a part any more.
+func (s *Session) enforceCallRights(k *fsmpb.CallChange) {
 	if s.state != attached || s.c.client.Setup == nil || len(s.c.client.Setup.Dns) == 0 {
 		return
 	}
@@ -349,14 +349,14 @@ func (s *Session) left(k *fsmpb.CallChange) {
 	case fsmpb.EventType_CONNECTION_CLEARED, fsmpb.EventType_TRANSFERRED, fsmpb.EventType_DIVERTED:
 		for _, m := range s.monitors.sorted() {
 			if m.Call != 0 && (m.Call == k.Call || m.Call == k.ResultCall) {
-				s.keep(m)
+				s.enforceMonitorRights(m)
 			}
 		}
 	}
 }
 
-// keepRouters ends registrations for route points that the client may not route.
-func (s *Session) keepRouters() {
+// enforceRouteRights ends registrations for route points that the client may not route.
+func (s *Session) enforceRouteRights() {
 	for g := range s.c.View().Registrations() {
 		if g.Session == s.ID && !g.Pending && s.c.forbids(MayRoute, Object{Device: g.Device}) {
 			s.c.dialect.Notice(&fsm.Record{Kind: &fsmpb.Record_RouteOver{RouteOver: &fsmpb.RouteOver{Registration: g.Id, Session: s.ID}}})
@@ -365,8 +365,8 @@ func (s *Session) keepRouters() {
 	}
 }
 
-// keep tells whether the client may have a monitor, which ends if not.
-func (s *Session) keep(m *Monitor) bool {
+// enforceMonitorRights tells whether the client may have a monitor, which ends if not.
+func (s *Session) enforceMonitorRights(m *Monitor) bool {
 	if !s.c.forbids(MayMonitor, Object{Call: m.Call, Device: m.Device}) {
 		return true
 	}

@@ -84,12 +84,12 @@ func (c *Conn) outside(r Right, o Object) *fsm.Refusal {
 	return &fsm.Refusal{Category: "operation", Value: cmp.Or(o.denied, "privilegeViolationSpecifiedDevice"), Text: fmt.Sprintf("%s is at site %q, but this listener serves only %s", d.Id, v.SiteOf(d), c.l.d.Site)}
 }
 
-// tellService tells a client that began to monitor a device that it is out of service here: clients
+// sendServiceState tells a client that began to monitor a device that it is out of service here: clients
 // take devices for being in service until they hear otherwise.
-func (c *Conn) tellService(m *Monitor, k *fsmpb.MonitorStarted, at *fsm.Record) {
+func (c *Conn) sendServiceState(m *Monitor, k *fsmpb.MonitorStarted, at *fsm.Record) {
 	if k.OutOfService || c.l.o.Scope == LocalScope && k.Site != "" && k.Site != c.l.d.Site {
 		told := &fsm.Record{Position: at.Position, TimeMs: at.TimeMs, WallOffsetMs: at.WallOffsetMs, Switch: at.Switch, Kind: &fsmpb.Record_Feature{
 			Feature: &fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: m.Device, Site: c.l.d.Site, Reconstructed: true}}}
-		c.hear(told, func(o *Monitor) bool { return o == m })
+		c.sendEvent(told, func(o *Monitor) bool { return o == m })
 	}
 }

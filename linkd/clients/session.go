@@ -28,8 +28,8 @@ const (
 	attached
 )
 
-// unread is how many octets may wait for a client that asks for more.
-const unread = 1 << 20
+// maxUnwritten is how many octets may wait for a client that asks for more.
+const maxUnwritten = 1 << 20
 
 // streamLimit is how many commands of a connection may wait to be applied.
 const streamLimit = 1024
@@ -58,7 +58,7 @@ type Session struct {
 	attachment uint64
 	bound      atomic.Bool  // state is attached; for tasks
 	met        bool         // the record of the attachment came by
-	toldBefore fsm.Position // up to here the client was told on earlier connections
+	inherited  fsm.Position // up to here the client was told on earlier connections
 	caughtUp   bool         // what became of earlier requests was told
 	attachDue  bool         // see AttachWhenServing
 	stopping   bool         // it ends as the client wishes
@@ -115,7 +115,7 @@ func (s *Session) Monitors() []*Monitor { return s.monitors.sorted() }
 
 // busy tells whether no further message of the client is to be taken now: a short one may have a
 // long answer, so who doesn't read isn't read either.
-func (s *Session) busy() bool { return s.queueBytes >= maxQueued || s.c.out.pending() >= unread }
+func (s *Session) busy() bool { return s.queueBytes >= maxQueued || s.c.out.pending() >= maxUnwritten }
 
 // queued tells whether commands wait for room in the stream.
 func (s *Session) queued() bool { return len(s.queue) > 0 && s.state == attached }
@@ -127,8 +127,8 @@ func (s *Session) settled(r Request) {
 	}
 }
 
-// dead is closed when the log refuses the attachment's commands.
-func (s *Session) dead() <-chan struct{} {
+// superseded is closed when the log refuses the attachment's commands.
+func (s *Session) superseded() <-chan struct{} {
 	if s.stream == nil || s.stopping {
 		return nil
 	}
@@ -176,9 +176,9 @@ func (s *Session) Admit(r Right, reads bool) error {
 // Submit puts a request into the log, after those before it, if the client may make it. The
 // first one opens and attaches the session.
 func (s *Session) Submit(m Command) {
-	s.monitoring(&m)
+	s.noteMonitorStart(&m)
 	s.c.unmask(m.Ask)
-	if err := cmp.Or(s.c.judge(m.Ask), s.certainRefusal(m.Ask)); err != nil {
+	if err := cmp.Or(s.c.authoriseCommand(m.Ask), s.certainRefusal(m.Ask)); err != nil {
 		s.refuse(m.Request, err)
 		return
 	}
@@ -232,7 +232,7 @@ func (s *Session) drainQueue() {
 		s.queue, s.queueBytes = s.queue[1:], s.queueBytes-m.size
 		if m.Ask == nil {
 			s.c.dialect.Answer(m.Request, new(fsmpb.Reply))
-			s.c.startReplay(s.c.View(), nil, s.toldBefore, s.c.at)
+			s.c.startReplay(s.c.View(), nil, s.inherited, s.c.at)
 			continue
 		}
 		err := s.stream.Send(s.c.ctx, func(ordinal uint64) *fsmpb.Command {
@@ -259,8 +259,8 @@ func (s *Session) drainQueue() {
 	}
 }
 
-// wish is what finds or makes the client's session.
-func (s *Session) wish() *fsmpb.OpenSession {
+// openCommand is what finds or makes the client's session.
+func (s *Session) openCommand() *fsmpb.OpenSession {
 	l := s.c.l
 	o := &fsmpb.OpenSession{
 		Switch: l.place.Switch, Identity: s.c.client.Identity, Name: s.c.client.Name, Edition: s.Edition,
@@ -291,9 +291,9 @@ func (s *Session) Resumable(id uint64) uint64 {
 // Open finds or makes the client's session, and leaves it to the client's first request to
 // attach it. One that is open already is kept alive.
 func (s *Session) Open(opened func(error)) {
-	c, wish, had, others := s.c, s.wish(), s.ID, s.Others
-	c.lasting(func(ctx context.Context) (done, undo func()) {
-		id, err := c.l.claim(ctx, s.c.ctx, wish, others)
+	c, open, had, others := s.c, s.openCommand(), s.ID, s.Others
+	c.sessionTask(func(ctx context.Context) (done, undo func()) {
+		id, err := c.l.claim(ctx, s.c.ctx, open, others)
 		return func() {
 			switch {
 			case err != nil:
@@ -313,10 +313,10 @@ func (s *Session) Open(opened func(error)) {
 // opened when the association began takes up what the client left on an earlier one.
 func (s *Session) Attach() {
 	s.state = opening
-	c, wish, had, others := s.c, s.wish(), s.ID, s.Others
-	wish.Attach = &fsmpb.AttachSession{Node: c.l.d.Node, Nonce: c.nonce, Edition: s.Edition, Peer: c.addr}
-	c.lasting(func(ctx context.Context) (done, undo func()) {
-		id, attachment, err := s.attach(ctx, wish, others)
+	c, open, had, others := s.c, s.openCommand(), s.ID, s.Others
+	open.Attach = &fsmpb.AttachSession{Node: c.l.d.Node, Nonce: c.nonce, Edition: s.Edition, Peer: c.addr}
+	c.sessionTask(func(ctx context.Context) (done, undo func()) {
+		id, attachment, err := s.claim(ctx, open, others)
 		undo = func() {
 			if !s.bound.Load() { // otherwise leave detaches it, after the client's last requests
 				s.abandon(id, attachment)
@@ -324,7 +324,7 @@ func (s *Session) Attach() {
 		}
 		switch {
 		case err != nil:
-			done = func() { s.notAttached(err) }
+			done = func() { s.claimFailed(err) }
 		case had != 0 && id != had:
 			done = func() {
 				s.abandon(id, attachment)
@@ -337,21 +337,21 @@ func (s *Session) Attach() {
 	})
 }
 
-func (s *Session) attach(ctx context.Context, wish *fsmpb.OpenSession, others Manner) (id, attachment uint64, err error) {
+func (s *Session) claim(ctx context.Context, open *fsmpb.OpenSession, others Manner) (id, attachment uint64, err error) {
 	at := s.c.View().Feed().Last()
-	if id, err = s.c.l.claim(ctx, s.c.ctx, wish, others); err != nil {
+	if id, err = s.c.l.claim(ctx, s.c.ctx, open, others); err != nil {
 		return 0, 0, err
 	}
 	if id == 0 {
 		return 0, 0, fmt.Errorf("%w: it expired", ErrSessionEnd)
 	}
-	attachment, err = s.attachedAfter(ctx, id, at)
+	attachment, err = s.awaitAttachment(ctx, id, at)
 	return id, attachment, err
 }
 
-// attachedAfter waits for this connection's attachment. If the state has another one's by now, which must keep it,
+// awaitAttachment waits for this connection's attachment. If the state has another one's by now, which must keep it,
 // the feed still tells ours.
-func (s *Session) attachedAfter(ctx context.Context, id uint64, at fsm.Position) (attachment uint64, err error) {
+func (s *Session) awaitAttachment(ctx context.Context, id uint64, at fsm.Position) (attachment uint64, err error) {
 	_, late := replica.WaitFor(ctx, s.c.l.d.Replica, func(v *fsm.State) bool {
 		now, ok := v.Session(id)
 		if now.GetNonce() == s.c.nonce && now.Attachment != 0 {
@@ -373,14 +373,14 @@ func (s *Session) attachedAfter(ctx context.Context, id uint64, at fsm.Position)
 // abandon gives back a session that nobody will use: its next client must not wait for this one.
 func (s *Session) abandon(id, attachment uint64) {
 	if id != 0 {
-		s.c.l.settle(id, &fsmpb.Command{Kind: &fsmpb.Command_DetachSession{
+		s.c.l.proposeLater(id, &fsmpb.Command{Kind: &fsmpb.Command_DetachSession{
 			DetachSession: &fsmpb.DetachSession{Session: id, Attachment: attachment, Reason: label(ErrGone)},
 		}})
 	}
 }
 
-// notAttached refuses what waited for the session. A later request tries again.
-func (s *Session) notAttached(err error) {
+// claimFailed refuses what waited for the session. A later request tries again.
+func (s *Session) claimFailed(err error) {
 	if s.state == attached {
 		return // its record came by meanwhile
 	}
@@ -412,8 +412,8 @@ func (s *Session) bind(id, attachment uint64) {
 	s.drainQueue()
 }
 
-// changed judges what became of this client's session.
-func (s *Session) changed(v *fsm.State, r *fsm.Record, k *fsmpb.SessionChange) {
+// sessionChangeRead judges what became of this client's session.
+func (s *Session) sessionChangeRead(v *fsm.State, r *fsm.Record, k *fsmpb.SessionChange) {
 	c := s.c
 	switch {
 	case k.Kind == fsmpb.SessionChange_ATTACHED && k.Nonce == c.nonce:
@@ -423,14 +423,14 @@ func (s *Session) changed(v *fsm.State, r *fsm.Record, k *fsmpb.SessionChange) {
 		if !ok {
 			return // it ended later; that record follows
 		}
-		s.toldBefore = fsm.PositionOf(state.Delivered)
+		s.inherited = fsm.PositionOf(state.Delivered)
 		defer s.drainQueue()
 		c.l.d.Failover.Mark(failover.Attached, c.l.place.Switch)
 		c.l.d.Activity.Attached(c.l.listedAs(c.client), c.addr)
 		c.Log.Info("session attached", "client", s.c.client.Name, "identity", s.c.client.Identity, "session", s.ID,
 			"attachment", s.attachment, "edition", s.Edition, "resumed", s.Resume != 0)
 		if s.Resume != 0 && s.Resume == s.ID {
-			c.resume(v, state, fsm.PositionOf(r.Position))
+			c.resumeByID(v, state, fsm.PositionOf(r.Position))
 		}
 	case k.Session != s.ID || !s.met:
 	case k.Kind == fsmpb.SessionChange_ENDED:
@@ -445,15 +445,15 @@ func (s *Session) changed(v *fsm.State, r *fsm.Record, k *fsmpb.SessionChange) {
 	}
 }
 
-// replied judges an answer to one of the session's commands. What it brings is told after
+// replyRead judges an answer to one of the session's commands. What it brings is told after
 // it: a monitor's events, first those that the client missed.
-func (s *Session) replied(r *fsm.Record, k *fsmpb.Reply) {
+func (s *Session) replyRead(r *fsm.Record, k *fsmpb.Reply) {
 	if k.Session != s.ID || !s.met {
 		return
 	}
 	if k.Attachment != s.attachment {
 		if s.Resume == s.ID || s.caughtUp && k.GetDone() != nil { // asked on an earlier connection of this client
-			s.repliedBefore(k)
+			s.sendLateResponse(k)
 		}
 		return
 	}
@@ -463,10 +463,10 @@ func (s *Session) replied(r *fsm.Record, k *fsmpb.Reply) {
 	}
 	delete(s.pending, k.Ordinal)
 	s.settled(m)
-	s.refused(m, k)
+	s.noteOutcome(m, k)
 	s.c.dialect.Answer(m, s.c.maskedReply(k))
 	if m.Work {
-		s.countAnswer()
+		s.countResponse()
 	}
 	switch b := k.Body.(type) {
 	case *fsmpb.Reply_Monitor:
@@ -474,13 +474,13 @@ func (s *Session) replied(r *fsm.Record, k *fsmpb.Reply) {
 	case *fsmpb.Reply_Filter:
 		s.filterChanged(b.Filter)
 	case *fsmpb.Reply_Router:
-		s.keepRouters()
+		s.enforceRouteRights()
 	}
 }
 
-// repliedBefore tells a resumed client the answer to a request that it made on
+// sendLateResponse tells a resumed client the answer to a request that it made on
 // an earlier connection, if the answer itself says what was asked.
-func (s *Session) repliedBefore(k *fsmpb.Reply) {
+func (s *Session) sendLateResponse(k *fsmpb.Reply) {
 	switch b := k.Body.(type) {
 	case *fsmpb.Reply_Monitor:
 		if m := b.Monitor.Monitor; m != nil && s.monitors.byXref[m.Xref] == nil {
@@ -490,11 +490,11 @@ func (s *Session) repliedBefore(k *fsmpb.Reply) {
 		s.filterChanged(b.Filter)
 	}
 	s.c.dialect.Answer(Request{Invoke: k.Invoke}, s.c.maskedReply(k))
-	s.countAnswer()
+	s.countResponse()
 }
 
-// countAnswer counts a response as an event if the client would receive it again after a replay.
-func (s *Session) countAnswer() {
+// countResponse counts a response as an event if the client would receive it again after a replay.
+func (s *Session) countResponse() {
 	if s.Late || s.Explicit {
 		s.c.answers++
 	}
@@ -511,15 +511,15 @@ func (s *Session) monitorStarted(k *fsmpb.MonitorStarted, r *fsm.Record) {
 	}
 	m := newMonitor(k.Monitor)
 	s.monitors.put(m)
-	if !s.keep(m) {
+	if !s.enforceMonitorRights(m) {
 		return
 	}
-	s.c.tellService(m, k, r)
-	s.c.repairCrossing(m, k.Resumed && !k.Unproven && !k.GapLost, k.ResumeFrom)
+	s.c.sendServiceState(m, k, r)
+	s.c.correctAfterCrossing(m, k.Resumed && !k.Unproven && !k.GapLost, k.ResumeFrom)
 	if to := fsm.PositionOf(r.Position); k.Resumed && !k.GapLost && s.c.l.o.Resume != Snapshot {
 		s.c.startReplay(s.c.View(), m, fsm.PositionOf(k.ResumeFrom), to)
 	} else {
-		s.c.startReplay(s.c.View(), nil, s.toldBefore, to)
+		s.c.startReplay(s.c.View(), nil, s.inherited, to)
 	}
 	switch {
 	case k.Unproven:
@@ -554,9 +554,9 @@ func (s *Session) monitorEnded(r *fsm.Record, k *fsmpb.MonitorEnded) {
 	}
 }
 
-// report has what the client is told go into the log from here on.
-func (s *Session) report() {
+// joinProgress has what the client is told go into the log from here on.
+func (s *Session) joinProgress() {
 	if s.met && s.reports == nil {
-		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment, s.life(), s.toldBefore, delivery{s.c.acknowledged(), s.c})
+		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment, s.life(), s.inherited, delivery{s.c.acknowledged(), s.c})
 	}
 }

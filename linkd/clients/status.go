@@ -16,17 +16,17 @@ type SwitchStatus struct {
 	dipped time.Time // since when the link behind it is lost or being taken over
 }
 
-// heldAnswer waits until a leader is known and no takeover runs, or until it
+// heldResponse waits until a leader is known and no takeover runs, or until it
 // has waited long enough: so a T-Server's link selection succeeds
 // at its first try.
-type heldAnswer struct {
+type heldResponse struct {
 	until time.Time
 	give  func()
 }
 
 // Hold gives an answer as soon as there is something to say.
 func (c *Conn) Hold(give func()) {
-	c.held = append(c.held, heldAnswer{time.Now().Add(holdAnswers), give})
+	c.held = append(c.held, heldResponse{time.Now().Add(holdAnswers), give})
 }
 
 // Holds tells whether an answer waits so.

@@ -5,10 +5,10 @@ import (
 	"github.com/holdline/holdline/linkd/trace"
 )
 
-// keep has the trace keep what was written to Out: as it is up to from, and behind that an event,
+// traceOutput has the trace keep what was written to Out: as it is up to from, and behind that an event,
 // by what the feed calls it. nil: there is none, and all is kept. Events of a protocol that can't write
 // them anew are kept as they are, too.
-func (c *Conn) keep(from int, event *fsm.Record, hearers []Hearer) {
+func (c *Conn) traceOutput(from int, event *fsm.Record, hearers []Hearer) {
 	if c.Trace == nil || event != nil && c.Trace.Protocol.Event == nil {
 		return
 	}

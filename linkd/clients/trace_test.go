@@ -19,10 +19,10 @@ func TestKeep(t *testing.T) {
 	event := func(index uint64) {
 		from := len(c.Out)
 		c.Out = append(c.Out, "event"...)
-		c.keep(from, &fsmpb.Record{Position: &fsmpb.Position{Index: index, Offset: 2}}, []Hearer{{&Monitor{Xref: 7}, fsmpb.ConnectionState_HOLD}, {&Monitor{Xref: 300}, 0}})
+		c.traceOutput(from, &fsmpb.Record{Position: &fsmpb.Position{Index: index, Offset: 2}}, []Hearer{{&Monitor{Xref: 7}, fsmpb.ConnectionState_HOLD}, {&Monitor{Xref: 300}, 0}})
 	}
 	flush := func() {
-		c.keep(len(c.Out), nil, nil)
+		c.traceOutput(len(c.Out), nil, nil)
 		c.Out, c.kept = c.Out[:0], 0
 	}
 	c.Out = append(c.Out, "answer 1"...)
@@ -31,7 +31,7 @@ func TestKeep(t *testing.T) {
 	c.Out = append(c.Out, "answer 2"...)
 	event(3)
 	flush()
-	c.keep(0, &fsmpb.Record{}, nil) // which nobody hears
+	c.traceOutput(0, &fsmpb.Record{}, nil) // which nobody hears
 	c.Out = append(c.Out, "answer 3"...)
 	flush()
 	flush()

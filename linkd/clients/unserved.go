@@ -26,8 +26,8 @@ type unserved struct {
 	due     time.Time // when the connection ends; zero while the node does not serve
 }
 
-// monitoring notes a MonitorStart for a device in its request.
-func (s *Session) monitoring(m *Command) {
+// noteMonitorStart notes a MonitorStart for a device in its request.
+func (s *Session) noteMonitorStart(m *Command) {
 	if m.device = m.Ask.GetStartMonitor().GetDevice(); m.device != "" {
 		delete(s.unserved.devices, m.device)
 	}
@@ -38,7 +38,7 @@ func (s *Session) monitoring(m *Command) {
 // Deprecated: Admit rejects no MonitorStart for overload.
 func (s *Session) Shed(device string, why error) {
 	if errors.Is(why, errBusy) {
-		s.refused(Request{device: device}, &fsmpb.Reply{Value: errBusy.Value})
+		s.noteOutcome(Request{device: device}, &fsmpb.Reply{Value: errBusy.Value})
 	}
 }
 
@@ -46,15 +46,15 @@ func (s *Session) Shed(device string, why error) {
 func (s *Session) refuse(r Request, why error) {
 	var refusal *fsm.Refusal
 	if errors.As(why, &refusal) {
-		s.refused(r, &fsmpb.Reply{Value: refusal.Value})
+		s.noteOutcome(r, &fsmpb.Reply{Value: refusal.Value})
 	} else if !errors.Is(why, ErrHeld) {
-		s.refused(r, &fsmpb.Reply{Value: errNotServing.Value})
+		s.noteOutcome(r, &fsmpb.Reply{Value: errNotServing.Value})
 	}
 	s.c.dialect.Refuse(r, why)
 }
 
-// refused notes the outcome of a request.
-func (s *Session) refused(r Request, k *fsmpb.Reply) {
+// noteOutcome notes the outcome of a request.
+func (s *Session) noteOutcome(r Request, k *fsmpb.Reply) {
 	u := &s.unserved
 	if r.device == "" || k.Value != errNotServing.Value && k.Value != errBusy.Value || len(u.devices) >= maxUnserved {
 		return

@@ -94,8 +94,8 @@ func (c *Conn) masked(r *fsm.Record, to *Monitor) *fsm.Record {
 	return r
 }
 
-// tell passes a record to the dialect, as each monitor may see it.
-func (c *Conn) tell(r *fsm.Record, to []Hearer) (n int) {
+// sendMasked passes a record to the dialect, as each monitor may see it.
+func (c *Conn) sendMasked(r *fsm.Record, to []Hearer) (n int) {
 	if len(r.GetCall().GetWithheld()) == 0 {
 		return c.dialect.Tell(r, to)
 	}
