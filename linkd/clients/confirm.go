@@ -114,7 +114,7 @@ func (k *confirmations) neverResponds() bool {
 // AwaitResponse notes that the dialect has just appended a request to Out. The response to it
 // confirms everything before it.
 func (c *Conn) AwaitResponse(invoke uint32) {
-	c.confirmations.reach(c.Session.told)
+	c.confirmations.reach(c.ledger.Position())
 	c.confirmations.await(invoke)
 }
 

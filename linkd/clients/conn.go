@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients/internal/ledger"
 	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/crowd"
@@ -88,14 +89,12 @@ type Conn struct {
 	probeDue  time.Time // zero: no probe is needed
 	responses uint64    // of the client, when probeDue was last reset
 
-	lostTold time.Time // when the client was last told of lost messages
-	lostOwed string    // why messagesLost is due; empty: it is not
-	repairs  int       // monitors whose corrections after a crossing are still to be sent
-	linkGap  linkGap
-	turn     turn
+	linkGap linkGap
+	turn    turn
 
 	listedAs     atomic.Pointer[activity.Client] // nil until its client is recognised
 	closeListing func()                          // nil unless it is recorded as open
+	ledger       ledger.Ledger
 }
 
 // Reasons why a connection ends, which are the labels of the counter too.
@@ -431,9 +430,7 @@ func (c *Conn) nextDeadline() time.Time {
 	sooner(c.Session.requestsDue)
 	sooner(c.probeDue)
 	sooner(c.linkGap.heldUntil)
-	if c.lostOwed != "" && c.replay == nil && c.repairs == 0 {
-		sooner(c.lostTold.Add(lostEvery))
-	}
+	sooner(c.ledger.LossDue())
 	if c.Session.queued() || c.Session.owes && (c.Unasking || c.ignoresProbes()) {
 		sooner(time.Now().Add(10 * time.Millisecond)) // for room in the stream, or until TCP answers
 	}

@@ -215,9 +215,9 @@ func (c *Conn) correctAfterCrossing(m *Monitor, continued bool, from *fsmpb.Posi
 	if !ok || m.Device == "" || continued && !c.isFirstStart(m.Xref, from) {
 		return
 	}
-	c.repairs++
+	c.ledger.StartCorrection()
 	c.Present(func(v *fsm.State) {
-		c.repairs--
+		c.ledger.EndCorrection()
 		d, _ := v.Device(sw, m.Device)
 		send := func(r *fsm.Record) {
 			r.Position, r.TimeMs, r.Switch = v.Feed().Last().Proto(), v.TimeMS(), sw

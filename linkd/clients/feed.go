@@ -24,13 +24,8 @@ func (c *Conn) readFeed() {
 			c.checkLag()
 			return
 		}
-		if c.replay != nil {
-			if !c.replay.run(c) {
-				continue // paused: what waits is above the limit now, or a secret is being fetched
-			}
-			c.replay = nil
-			c.reportLoss()
-			c.mark(c.at)
+		if c.replay != nil && !c.continueReplay() {
+			continue // the client is slow, or a secret is being fetched
 		}
 		c.skip()
 		v, skipped, subjects := c.View(), false, c.subjects()
@@ -197,19 +192,12 @@ func (c *Conn) sendEvent(r *fsm.Record, ok func(*Monitor) bool) int {
 	return n
 }
 
-// holdsPosition reports whether the records that were read do not count as delivered yet: something
-// that belongs to them is still to be sent, or the client may not read on.
-func (c *Conn) holdsPosition() bool {
-	return c.replay != nil || c.lostOwed != "" || c.linkGap.owed && !c.linkGap.recurs || c.repairs > 0 || c.Leaving
-}
-
 // mark notes that everything of the feed up to at is in front of what is sent
 // from now on.
 func (c *Conn) mark(at fsm.Position) {
-	if c.holdsPosition() {
+	if !c.ledger.Advance(at, c.Leaving || c.linkGap.owed && !c.linkGap.recurs) {
 		return
 	}
-	c.Session.told = at
 	off := c.base + uint64(len(c.Out))
 	if n := len(c.marks); n > 0 && c.marks[n-1].off == off {
 		c.marks[n-1].at = at
@@ -223,14 +211,12 @@ func (c *Conn) mark(at fsm.Position) {
 // Flush hands what the client gets to the writer.
 func (c *Conn) Flush() {
 	s := &c.Session
-	if !c.holdsPosition() {
-		s.told = c.at
-	}
-	c.confirmations.reach(s.told)
+	c.ledger.Advance(c.at, c.Leaving || c.linkGap.owed && !c.linkGap.recurs)
+	c.confirmations.reach(c.ledger.Position())
 	s.joinProgress()
 	c.traceOutput(len(c.Out), nil, nil)
 	c.kept = 0
-	c.out.push(c.Out, c.marks, s.told)
+	c.out.push(c.Out, c.marks, c.ledger.Position())
 	c.base += uint64(len(c.Out))
 	c.Out, c.marks = c.Out[:0], c.marks[:0]
 	if cap(c.Out) > bufferKept {

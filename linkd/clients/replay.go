@@ -3,36 +3,46 @@ package clients
 import (
 	"iter"
 	"strconv"
-	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// replay is a part of the feed that is told again to a client that came back. It
-// can pause: the client may be slow.
+// replay is a part of the feed that a returning client has missed. It is sent before any new record, and
+// pauses while the client is slow.
 type replay struct {
-	feed fsm.Feed // as it was when the client came back: nothing of it goes meanwhile
-	at   []fsm.Position
+	feed fsm.Feed       // as it was when the client returned, so no record expires meanwhile
+	left []fsm.Position // the records still to be sent, in order
 	send func(*fsm.Record)
 }
 
-// run goes on with the gap and reports whether it is through.
-func (g *replay) run(c *Conn) bool {
-	for ; len(g.at) > 0; g.at = g.at[1:] {
+// oweReplay interrupts the feed for a replay.
+func (c *Conn) oweReplay(r *replay) {
+	c.replay = r
+	c.ledger.StartReplay()
+}
+
+// continueReplay sends as much of the replay as the client accepts, and reports whether it is complete.
+func (c *Conn) continueReplay() bool {
+	for p := c.replay; len(p.left) > 0; p.left = p.left[1:] {
 		if c.paused() {
 			return false
 		}
 		c.turn.next()
-		if r, ok := g.feed.At(g.at[0]); ok && c.awaitsSecret(r) {
-			return false
-		} else if ok {
-			g.send(r)
+		if r, ok := p.feed.At(p.left[0]); ok {
+			if c.awaitsSecret(r) {
+				return false
+			}
+			p.send(r)
 		}
 		if len(c.Out) >= flushAt {
 			c.Flush()
 		}
 	}
+	c.replay = nil
+	c.ledger.EndReplay()
+	c.reportLoss()
+	c.mark(c.at)
 	return true
 }
 
@@ -62,13 +72,13 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 		c.findLinkGaps(v.Feed(), m, from, to)
 	}
 	if at := merged(lists); len(at) > 0 {
-		c.replay = &replay{feed: *v.Feed(), at: at, send: func(r *fsm.Record) {
+		c.oweReplay(&replay{feed: *v.Feed(), left: at, send: func(r *fsm.Record) {
 			if k := r.GetReply(); k == nil {
 				c.replayEvent(r, func(o *Monitor) bool { return o == m })
 			} else if k.Attachment != c.Session.attachment && k.GetDone() != nil {
 				c.Session.sendLateResponse(k)
 			}
-		}}
+		}})
 	}
 }
 
@@ -80,34 +90,6 @@ func (c *Conn) replayEvent(r *fsm.Record, ok func(*Monitor) bool) {
 	if n > 0 && !upto.Before(fsm.PositionOf(r.Position)) {
 		c.Count.repeated.Add(float64(n))
 	}
-}
-
-// lostEvery is the time between two times that a client is told of lost messages: it takes
-// snapshots of all, and each monitor that it claims may have lost some.
-const lostEvery = time.Second
-
-// Reasons for messagesLost.
-const (
-	lostUnconfirmed = "the client had not confirmed its last events"
-	lostBeyondFeed  = "the feed no longer has the missed events"
-	lostNoReplay    = `the listener has resume = "snapshot"`
-)
-
-// messagesLost reports that events may be missing. The present status follows.
-func (c *Conn) messagesLost(why string) {
-	c.lostOwed = why
-	c.reportLoss()
-}
-
-// reportLoss sends the messagesLost that is owed, once it is due and no replay or correction is outstanding.
-func (c *Conn) reportLoss() {
-	if c.lostOwed == "" || c.replay != nil || c.repairs > 0 || time.Since(c.lostTold) < lostEvery {
-		return
-	}
-	c.Count.lost.Inc()
-	c.Log.Warn("messagesLost sent to a client", "client", c.client.Name, "session", c.Session.ID, "reason", c.lostOwed)
-	c.lostTold, c.lostOwed = time.Now(), ""
-	c.TellStatus(fsm.StatusMessagesLost)
 }
 
 // resumeByID takes up a session that the client asked for by its ID: its monitors
@@ -167,7 +149,7 @@ func (c *Conn) replaySession(feed fsm.Feed, from, to fsm.Position, after map[uin
 	for _, m := range c.Session.monitors.byXref {
 		c.findLinkGaps(&feed, m, after[m.Xref], to)
 	}
-	c.replay = &replay{feed: feed, at: merged(lists), send: func(r *fsm.Record) { c.replaySessionRecord(r, after) }}
+	c.oweReplay(&replay{feed: feed, left: merged(lists), send: func(r *fsm.Record) { c.replaySessionRecord(r, after) }})
 	return nil
 }
 

@@ -78,8 +78,7 @@ type Session struct {
 	monitors    monitors
 	shortRefs   *shortRefs // nil: cross references are numbers
 	unserved    unserved
-	requestsDue time.Time    // when failOverdue has work; zero: never
-	told        fsm.Position // everything up to here was sent
+	requestsDue time.Time // when failOverdue has work; zero: never
 }
 
 // Attached tells whether the session is this connection's, or about to be.

@@ -1,0 +1,34 @@
+package clients
+
+import (
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+)
+
+// Reasons for messagesLost.
+const (
+	lostUnconfirmed = "the client had not confirmed its last events"
+	lostBeyondFeed  = "the feed no longer has the missed events"
+	lostNoReplay    = `the listener has resume = "snapshot"`
+)
+
+// messagesLost reports to the client that events may be missing, as soon as the ledger allows it.
+func (c *Conn) messagesLost(reason string) {
+	c.ledger.OweLoss(reason)
+	c.reportLoss()
+}
+
+// reportLoss sends the messagesLost that is owed, if it is due. The switch's present status follows.
+func (c *Conn) reportLoss() {
+	if !c.ledger.LossReady() { // the usual case needs no clock
+		return
+	}
+	reason, due := c.ledger.TakeLoss(time.Now())
+	if !due {
+		return
+	}
+	c.Count.lost.Inc()
+	c.Log.Warn("messagesLost sent to a client", "client", c.client.Name, "session", c.Session.ID, "reason", reason)
+	c.TellStatus(fsm.StatusMessagesLost)
+}
