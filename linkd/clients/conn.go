@@ -89,8 +89,7 @@ type Conn struct {
 	probeDue  time.Time // zero: no probe is needed
 	responses uint64    // of the client, when probeDue was last reset
 
-	linkGap linkGap
-	turn    turn
+	turn turn
 
 	listedAs     atomic.Pointer[activity.Client] // nil until its client is recognised
 	closeListing func()                          // nil unless it is recorded as open
@@ -359,7 +358,7 @@ func (c *Conn) runDuties(now time.Time) {
 		}
 	}
 	passing := c.Switch.passing(status, now)
-	c.reportLinkGap(settled && works(status), !passing && c.Switch.Told != status)
+	c.stepLinkGap(settled && works(status), !passing && c.Switch.Told != status)
 	c.reportLoss()
 	if s := &c.Switch; !passing && s.Told != "" && !s.Quiet && s.Told != status {
 		c.TellStatus(status)
@@ -429,7 +428,7 @@ func (c *Conn) nextDeadline() time.Time {
 	sooner(c.Session.unserved.due)
 	sooner(c.Session.requestsDue)
 	sooner(c.probeDue)
-	sooner(c.linkGap.heldUntil)
+	sooner(c.ledger.GapDue())
 	sooner(c.ledger.LossDue())
 	if c.Session.queued() || c.Session.owes && (c.Unasking || c.ignoresProbes()) {
 		sooner(time.Now().Add(10 * time.Millisecond)) // for room in the stream, or until TCP answers

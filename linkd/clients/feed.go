@@ -195,7 +195,7 @@ func (c *Conn) sendEvent(r *fsm.Record, ok func(*Monitor) bool) int {
 // mark notes that everything of the feed up to at is in front of what is sent
 // from now on.
 func (c *Conn) mark(at fsm.Position) {
-	if !c.ledger.Advance(at, c.Leaving || c.linkGap.owed && !c.linkGap.recurs) {
+	if !c.ledger.Advance(at, c.Leaving) {
 		return
 	}
 	off := c.base + uint64(len(c.Out))
@@ -211,7 +211,7 @@ func (c *Conn) mark(at fsm.Position) {
 // Flush hands what the client gets to the writer.
 func (c *Conn) Flush() {
 	s := &c.Session
-	c.ledger.Advance(c.at, c.Leaving || c.linkGap.owed && !c.linkGap.recurs)
+	c.ledger.Advance(c.at, c.Leaving)
 	c.confirmations.reach(c.ledger.Position())
 	s.joinProgress()
 	c.traceOutput(len(c.Out), nil, nil)

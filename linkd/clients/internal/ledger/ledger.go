@@ -21,6 +21,8 @@ type Ledger struct {
 	loss string
 	// lossSent is when the last messagesLost was sent.
 	lossSent time.Time
+	// gap becomes a loss when its report is due.
+	gap linkGap
 }
 
 // Position returns the record up to which the connection has produced every message for its client.
@@ -38,7 +40,7 @@ func (l *Ledger) Advance(read fsm.Position, leaving bool) bool {
 
 // holdsPosition is the rule that prevents silent loss. It has one term for each debt.
 func (l *Ledger) holdsPosition() bool {
-	return l.replaying || l.corrections > 0 || l.loss != ""
+	return l.replaying || l.corrections > 0 || l.loss != "" || l.gap.holdsPosition()
 }
 
 // StartReplay notes that the client is owed records that it has missed.

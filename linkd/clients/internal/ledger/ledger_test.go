@@ -20,6 +20,9 @@ type world struct {
 	lost        bool      // events are missing, and no messagesLost has followed
 	reportedAt  time.Time // of the last messagesLost
 	broken      string    // a rule that a move has broken
+
+	read fsm.Position
+	gap  gapAccount
 }
 
 func (w *world) require(holds bool, rule string) {
@@ -53,11 +56,22 @@ var moves = map[string]func(*world){
 	"loss":   func(w *world) { w.ledger.OweLoss("lost"); w.lost = true },
 	"report": (*world).report,
 	"500 ms": func(w *world) { w.now = w.now.Add(500 * time.Millisecond) },
+
+	"gap":                (*world).readGap,
+	"next record":        func(w *world) { w.read.Index++ },
+	"restart":            func(w *world) { w.restart(false) },
+	"restart with a gap": func(w *world) { w.restart(true) },
+	"all restarted":      func(w *world) { w.step(Observation{Restarted: true}, 0) },
+	"device unmonitored": func(w *world) { w.step(Observation{Served: true, Resync: Resync{Device: "1000"}}, 0) },
+	"device resyncing":   func(w *world) { w.step(Observation{Served: true, Resync: Resync{Device: "1000", Recurs: true}}, 0) },
+	"resync read":        func(w *world) { w.step(Observation{Served: true}, 0) },
+	"resync unread":      func(w *world) { w.step(Observation{Served: true, StatusChanges: true}, 1) },
+	"link down":          func(w *world) { w.step(Observation{StatusChanges: true}, 0) },
 }
 
 // explore visits every transition of every order of up to eight moves, shortest first.
 func explore(visit func(from, to world, history string)) {
-	level := []world{{now: start}}
+	level := []world{{now: start, read: fsm.Position{Index: 1}}}
 	histories := map[world]string{level[0]: "start"}
 	names := slices.Sorted(maps.Keys(moves))
 	for range 8 {
@@ -80,7 +94,7 @@ func explore(visit func(from, to world, history string)) {
 func TestEveryOrderOfObservations(t *testing.T) {
 	explore(func(_, w world, history string) {
 		read := fsm.Position{Index: 99}
-		owes := w.replaying || w.corrections > 0 || w.lost
+		owes := w.replaying || w.corrections > 0 || w.lost || w.gap.open && !w.gap.recurs
 		w.require(!w.ledger.Advance(read, true), "the position of a leaving client stays")
 		advanced := w.ledger.Advance(read, false)
 		w.require(advanced != owes, "the position advances exactly if nothing is owed")
