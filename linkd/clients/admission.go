@@ -81,7 +81,7 @@ func (a *admission) waiting() (n int) {
 func (s *Session) admitsNext() bool {
 	waiting := 0
 	if len(s.starting) > 0 {
-		if own, _ := s.c.View().Session(s.ID); own.GetAttachment() == s.attachment {
+		if own, _ := s.c.View().Session(s.ID); own.GetAttachment() == s.attachment.Number {
 			applied, _ := slices.BinarySearch(s.starting, own.LastOrdinal+1)
 			s.starting = s.starting[applied:]
 		}

@@ -75,7 +75,7 @@ func (c *Conn) subjects() []fsm.Subject {
 		return nil
 	}
 	list := append(make([]fsm.Subject, 0, 3+len(s.monitors.byXref)), fsm.SessionSubject(s.ID), fsm.HolderSubject(s.ID))
-	if !s.met {
+	if !s.attachment.IsActive() {
 		list = append(list, fsm.ConnectionSubject(c.nonce))
 	}
 	for _, m := range s.monitors.byXref {
@@ -112,7 +112,7 @@ func (d *dispatcher) clear(after fsm.Position, subjects []fsm.Subject) bool {
 // changed, unless it parks. seen are the terms from before its last pass.
 func (c *Conn) awaitFeed(changed <-chan struct{}, seen terms) <-chan struct{} {
 	s, subjects := &c.Session, c.subjects()
-	if subjects == nil || s.state == unattached || s.owes || s.queued() || len(s.pending)+len(c.due)+len(c.held) > 0 || c.replay != nil || c.fetching || c.paused() {
+	if subjects == nil || !s.Attached() || s.owes || s.queued() || len(s.pending)+len(c.due)+len(c.held) > 0 || c.replay != nil || c.fetching || c.paused() {
 		return changed
 	}
 	p := &parking{subjects: subjects, woken: make(chan struct{}), cursor: cursor{c.at, c.seq}}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients/internal/attachment"
 )
 
 // stillReplica is a state that changes only when the test applies a command.
@@ -67,7 +68,7 @@ func TestDispatcherWakesOnlyTheConcerned(t *testing.T) {
 		}
 		for i := range 100 {
 			c := &Conn{l: l, out: new(outbox)}
-			c.Session.state, c.Session.met, c.Session.ID, c.Session.monitors = attached, true, uint64(i+1), newMonitors()
+			c.Session.attachment.Phase, c.Session.ID, c.Session.monitors = attachment.Active, uint64(i+1), newMonitors()
 			c.Session.monitors.put(&Monitor{Xref: 1, Device: fmt.Sprint(i)})
 			conns = append(conns, c)
 		}

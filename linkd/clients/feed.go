@@ -120,7 +120,7 @@ func (c *Conn) checkLag() {
 // fellBehind ends a session that missed records. A connection that monitors
 // nothing goes on from the present state.
 func (c *Conn) fellBehind(v *fsm.State, err error) {
-	if errors.Is(err, fsm.ErrCursorTooOld) && c.Session.state == unattached {
+	if errors.Is(err, fsm.ErrCursorTooOld) && !c.Session.Attached() {
 		c.at, c.seq = v.Feed().Last(), v.Feed().Total()
 		c.Switch.now = statusIn(v, c.l.place.Switch)
 		return
@@ -161,11 +161,11 @@ func (c *Conn) handleRecord(v *fsm.State, r *fsm.Record) {
 	case *fsmpb.Record_Session:
 		s.sessionChangeRead(v, r, k.Session)
 	case *fsmpb.Record_Route:
-		if k.Route.Session == s.ID && s.met {
+		if k.Route.Session == s.ID && s.attachment.IsActive() {
 			c.dialect.Notice(r)
 		}
 	case *fsmpb.Record_RouteOver:
-		if k.RouteOver.Session == s.ID && s.met {
+		if k.RouteOver.Session == s.ID && s.attachment.IsActive() {
 			c.dialect.Notice(r)
 		}
 	}

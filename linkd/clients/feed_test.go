@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients/internal/attachment"
 )
 
 // reply puts n replies to a new session into the feed, after the position that it returns.
@@ -87,7 +88,7 @@ func TestEventsOfOtherDevicesAreNotDecoded(t *testing.T) {
 	for name, read := range map[string]func(){
 		"a connection that is attaching": func() { catchUp(new(Conn)) },
 		"a desktop": func() {
-			c := &Conn{Session: Session{met: true, ID: 1, monitors: newMonitors()}}
+			c := &Conn{Session: Session{attachment: attachment.State{Phase: attachment.Active}, ID: 1, monitors: newMonitors()}}
 			c.Session.monitors.put(&Monitor{Xref: 1, Device: "1002"})
 			catchUp(c)
 		},

@@ -223,12 +223,12 @@ func (s *Session) wanted() {
 	if s.owes && (s.c.Unasking || s.c.ignoresProbes()) && s.c.out.arrived() {
 		s.alive()
 	}
-	if s.state != attached || v.Asked() <= s.asked {
+	if !s.attachment.IsBound() || v.Asked() <= s.asked {
 		return
 	}
 	s.asked = v.Asked()
 	switch own, ok := v.Session(s.ID); {
-	case !ok || own.Attachment != s.attachment || own.Asked < own.Answered: // one that attached in the entry that asked has not answered
+	case !ok || own.Attachment != s.attachment.Number || own.Asked < own.Answered: // one that attached in the entry that asked has not answered
 	case Leaves(s.c.Switch.Told) && !s.c.Unasking:
 		s.c.End(errYielded)
 	default:
@@ -243,7 +243,7 @@ func (s *Session) alive() {
 		return
 	}
 	s.owes = false
-	answered := &fsmpb.SessionProgress{Items: []*fsmpb.SessionProgress_Item{{Session: s.ID, Attachment: s.attachment, Answered: true}}}
+	answered := &fsmpb.SessionProgress{Items: []*fsmpb.SessionProgress_Item{{Session: s.ID, Attachment: s.attachment.Number, Answered: true}}}
 	c := s.c
 	c.Task(challengeLimit, func(ctx context.Context) func() {
 		if _, err := c.l.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: answered}}); err != nil {

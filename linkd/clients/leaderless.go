@@ -38,7 +38,7 @@ func (c *Conn) whileLeaderKnown(ctx context.Context) (context.Context, func()) {
 // certainRefusal returns the error that any leader would give a command, if there is no leader now.
 // A pending command of the session could still create what the command names.
 func (s *Session) certainRefusal(ask *fsmpb.ClientCommand) error {
-	if !s.met || len(s.pending)+len(s.queue) > 0 || !s.c.Leaderless() {
+	if !s.attachment.IsActive() || len(s.pending)+len(s.queue) > 0 || !s.c.Leaderless() {
 		return nil
 	}
 	v, r := s.c.View(), ask.GetRequest()

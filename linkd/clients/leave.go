@@ -7,14 +7,14 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients/internal/attachment"
 )
 
 // Stop ends the session, as the client wishes, and then says so.
 func (s *Session) Stop(stopped func()) {
-	if s.stopping {
+	if s.observe(attachment.StopRequested) != attachment.ProposeEnd {
 		return
 	}
-	s.stopping = true
 	c := s.c
 	end := endSession(&fsmpb.EndSession{Session: s.ID, Reason: "stopped by the client", ByClient: true})
 	c.Task(openLimit, func(ctx context.Context) func() {
@@ -101,7 +101,7 @@ func (s *Session) leave(why error, at fsm.Position) {
 			s.awaitApplied(ctx)
 		}
 		l.propose(ctx, s.ID, &fsmpb.Command{Kind: &fsmpb.Command_DetachSession{
-			DetachSession: &fsmpb.DetachSession{Session: s.ID, Attachment: s.attachment, Reason: label(why)},
+			DetachSession: &fsmpb.DetachSession{Session: s.ID, Attachment: s.attachment.Number, Reason: label(why)},
 		}})
 	})
 }

@@ -63,7 +63,7 @@ func (s *Session) Relay(m Command, body []byte) {
 // cannot be attributed to a device, and so needs the rights that Escape needs.
 func (c *Conn) receives(k *fsmpb.RelayedMessage) bool {
 	owners := k.Message.GetSessions()
-	return c.relayer != nil && c.Session.met &&
+	return c.relayer != nil && c.Session.attachment.IsActive() &&
 		(slices.Contains(owners, c.Session.ID) || len(owners) == 0 && c.allowed(MayControl, Object{}) == nil)
 }
 

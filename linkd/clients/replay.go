@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients/internal/attachment"
 )
 
 // replay is a part of the feed that a returning client has missed. It is sent before any new record, and
@@ -60,8 +61,8 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 		lists = append(lists, at)
 		return true
 	}
-	if s := &c.Session; s.Late && !s.caughtUp {
-		if s.caughtUp = true; !missed(fsm.SessionSubject(s.ID)) {
+	if s := &c.Session; s.Late && s.observe(attachment.ReplayStarts) == attachment.ReplayResponses {
+		if !missed(fsm.SessionSubject(s.ID)) {
 			return
 		}
 	}
@@ -75,7 +76,7 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 		c.oweReplay(&replay{feed: *v.Feed(), left: at, send: func(r *fsm.Record) {
 			if k := r.GetReply(); k == nil {
 				c.replayEvent(r, func(o *Monitor) bool { return o == m })
-			} else if k.Attachment != c.Session.attachment && k.GetDone() != nil {
+			} else if k.Attachment != c.Session.attachment.Number && k.GetDone() != nil {
 				c.Session.sendLateResponse(k)
 			}
 		}})

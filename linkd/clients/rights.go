@@ -331,7 +331,7 @@ func objects(r *fsmpb.Request) (all []Object) {
 
 // enforceRights ends what the client may no longer hear.
 func (s *Session) enforceRights() {
-	if s.state != attached {
+	if !s.attachment.IsBound() {
 		return
 	}
 	for _, m := range s.monitors.sorted() {
@@ -342,7 +342,7 @@ func (s *Session) enforceRights() {
 
 // enforceCallRights ends a client's monitors on a call in which none of its DNs has a part any more.
 func (s *Session) enforceCallRights(k *fsmpb.CallChange) {
-	if s.state != attached || s.c.client.Setup == nil || len(s.c.client.Setup.Dns) == 0 {
+	if !s.attachment.IsBound() || s.c.client.Setup == nil || len(s.c.client.Setup.Dns) == 0 {
 		return
 	}
 	switch k.Type {

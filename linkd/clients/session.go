@@ -3,7 +3,6 @@ package clients
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,20 +11,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/internal/stored"
+	"github.com/holdline/holdline/linkd/clients/internal/attachment"
 	"github.com/holdline/holdline/linkd/proposer"
-	"github.com/holdline/holdline/linkd/replica"
 	"github.com/holdline/holdline/linkd/secret"
-)
-
-// attachment is how far a connection has come to have a session.
-type attachment int
-
-const (
-	unattached attachment = iota // a candidate: no request of its client needed the log yet
-	opening
-	attached
 )
 
 // maxUnwritten is how many octets may wait for a client that asks for more.
@@ -53,20 +41,14 @@ type Session struct {
 	Late     bool          // the client hears what became of requests to the switch that it made on an earlier connection
 	Others   Manner
 
-	ID         uint64 // 0 until it is known
-	state      attachment
-	attachment uint64
-	bound      atomic.Bool  // state is attached; for tasks
-	met        bool         // the record of the attachment came by
-	inherited  fsm.Position // up to here the client was told on earlier connections
-	caughtUp   bool         // what became of earlier requests was told
-	attachDue  bool         // see AttachWhenServing
-	stopping   bool         // it ends as the client wishes
-	stream     proposer.Stream
-	reports    *Report
-	asked      uint64 // State.Asked, as far as it was looked at
-	owes       bool   // another client of this name waits for a sign of this one's life
-	behind     bool   // much waited for the client then: it is one if it reads on
+	ID        uint64       // 0 until it is known
+	bound     atomic.Bool  // state is attached; for tasks
+	inherited fsm.Position // up to here the client was told on earlier connections
+	stream    proposer.Stream
+	reports   *Report
+	asked     uint64 // State.Asked, as far as it was looked at
+	owes      bool   // another client of this name waits for a sign of this one's life
+	behind    bool   // much waited for the client then: it is one if it reads on
 
 	queue       []Command // wait for the session, or for room in the stream
 	queueBytes  int
@@ -79,23 +61,7 @@ type Session struct {
 	shortRefs   *shortRefs // nil: cross references are numbers
 	unserved    unserved
 	requestsDue time.Time // when failOverdue has work; zero: never
-}
-
-// Attached tells whether the session is this connection's, or about to be.
-func (s *Session) Attached() bool { return s.state != unattached }
-
-// AttachWhenServing attaches the session as soon as this node serves, without a further request.
-func (s *Session) AttachWhenServing() {
-	s.attachDue = true
-	s.attachIfDue()
-}
-
-func (s *Session) attachIfDue() {
-	if s.attachDue && s.c.Switch.Serving() {
-		if s.attachDue = false; s.state == unattached {
-			s.Attach()
-		}
-	}
+	attachment  attachment.State
 }
 
 // Unanswered are the client's requests of this connection that have no answer yet, in their order.
@@ -117,21 +83,13 @@ func (s *Session) Monitors() []*Monitor { return s.monitors.sorted() }
 func (s *Session) busy() bool { return s.queueBytes >= maxQueued || s.c.out.pending() >= maxUnwritten }
 
 // queued tells whether commands wait for room in the stream.
-func (s *Session) queued() bool { return len(s.queue) > 0 && s.state == attached }
+func (s *Session) queued() bool { return len(s.queue) > 0 && s.attachment.IsBound() }
 
 // settled forgets a command that is answered.
 func (s *Session) settled(r Request) {
 	if r.Work {
 		s.requests--
 	}
-}
-
-// superseded is closed when the log refuses the attachment's commands.
-func (s *Session) superseded() <-chan struct{} {
-	if s.stream == nil || s.stopping {
-		return nil
-	}
-	return s.stream.Dead()
 }
 
 // Refusals of requests that don't get into the log.
@@ -160,7 +118,7 @@ func (s *Session) Admit(r Right, reads bool) error {
 		work = Reading
 	case r == MayMonitor: // see admission
 		return nil
-	case s.ID == 0 && s.state == unattached:
+	case s.ID == 0 && !s.Attached():
 		work = Attaching
 	case r == MayRoute: // a router does not repeat its choice, so the caller would wait for the default route
 		return nil
@@ -203,7 +161,7 @@ func (s *Session) submit(m Command) {
 		s.refuse(m.Request, errNotServing)
 		return
 	}
-	if s.state == unattached {
+	if !s.Attached() {
 		if !s.c.Switch.Serving() && s.c.l.d.Role.LeaderKnown() {
 			s.refuse(m.Request, errNotServing)
 			return
@@ -225,7 +183,7 @@ func (s *Session) submit(m Command) {
 func (s *Session) drainQueue() {
 	for s.admitsNext() && s.stream.Last()-s.stream.Applied() < streamLimit {
 		m := s.queue[0]
-		if m.Ask == nil && !s.met {
+		if m.Ask == nil && !s.attachment.IsActive() {
 			return
 		}
 		s.queue, s.queueBytes = s.queue[1:], s.queueBytes-m.size
@@ -238,7 +196,7 @@ func (s *Session) drainQueue() {
 			if !m.Mute {
 				s.pending[ordinal] = m.Request
 			}
-			m.Ask.Session, m.Ask.Attachment, m.Ask.Ordinal = s.ID, s.attachment, ordinal
+			m.Ask.Session, m.Ask.Attachment, m.Ask.Ordinal = s.ID, s.attachment.Number, ordinal
 			return &fsmpb.Command{Kind: &fsmpb.Command_Client{Client: m.Ask}}
 		}, m.secret)
 		if err != nil { // dead, which ends the loop, or too long for an entry
@@ -299,8 +257,8 @@ func (s *Session) Open(opened func(error)) {
 				c.Log.Warn("cannot open the client's session", "client", s.c.client.Name, "identity", s.c.client.Identity, "error", err)
 			case had == 0:
 				s.ID = id
-			case id != had && !s.stopping: // else its answer ends the connection
-				err = fmt.Errorf("%w: it expired", ErrSessionEnd)
+			case id != had && !s.attachment.Stopping: // otherwise Stop ends the connection
+				err = errExpired
 				c.End(err)
 			}
 			opened(err)
@@ -308,150 +266,14 @@ func (s *Session) Open(opened func(error)) {
 	})
 }
 
-// Attach finds the client's session and attaches it to this connection. One that was
-// opened when the association began takes up what the client left on an earlier one.
-func (s *Session) Attach() {
-	s.state = opening
-	c, open, had, others := s.c, s.openCommand(), s.ID, s.Others
-	open.Attach = &fsmpb.AttachSession{Node: c.l.d.Node, Nonce: c.nonce, Edition: s.Edition, Peer: c.addr}
-	c.sessionTask(func(ctx context.Context) (done, undo func()) {
-		id, attachment, err := s.claim(ctx, open, others)
-		undo = func() {
-			if !s.bound.Load() { // otherwise leave detaches it, after the client's last requests
-				s.abandon(id, attachment)
-			}
-		}
-		switch {
-		case err != nil:
-			done = func() { s.claimFailed(err) }
-		case had != 0 && id != had:
-			done = func() {
-				s.abandon(id, attachment)
-				c.End(fmt.Errorf("%w: it expired", ErrSessionEnd))
-			}
-		default:
-			done = func() { s.bind(id, attachment) }
-		}
-		return done, undo
-	})
-}
-
-func (s *Session) claim(ctx context.Context, open *fsmpb.OpenSession, others Manner) (id, attachment uint64, err error) {
-	at := s.c.View().Feed().Last()
-	if id, err = s.c.l.claim(ctx, s.c.ctx, open, others); err != nil {
-		return 0, 0, err
-	}
-	if id == 0 {
-		return 0, 0, fmt.Errorf("%w: it expired", ErrSessionEnd)
-	}
-	attachment, err = s.awaitAttachment(ctx, id, at)
-	return id, attachment, err
-}
-
-// awaitAttachment waits for this connection's attachment. If the state has another one's by now, which must keep it,
-// the feed still tells ours.
-func (s *Session) awaitAttachment(ctx context.Context, id uint64, at fsm.Position) (attachment uint64, err error) {
-	_, late := replica.WaitFor(ctx, s.c.l.d.Replica, func(v *fsm.State) bool {
-		now, ok := v.Session(id)
-		if now.GetNonce() == s.c.nonce && now.Attachment != 0 {
-			attachment = now.Attachment
-		} else if !ok || at.Before(fsm.PositionOf(now.AttachedAt)) {
-			err = v.Feed().After(at, func(r *fsm.Record) bool {
-				at = fsm.PositionOf(r.Position)
-				if k := r.GetSession(); k.GetKind() == fsmpb.SessionChange_ATTACHED && k.GetNonce() == s.c.nonce {
-					attachment = k.Attachment
-				}
-				return attachment == 0
-			})
-		}
-		return attachment != 0 || err != nil
-	})
-	return attachment, cmp.Or(err, late)
-}
-
-// abandon gives back a session that nobody will use: its next client must not wait for this one.
-func (s *Session) abandon(id, attachment uint64) {
-	if id != 0 {
-		s.c.l.proposeLater(id, &fsmpb.Command{Kind: &fsmpb.Command_DetachSession{
-			DetachSession: &fsmpb.DetachSession{Session: id, Attachment: attachment, Reason: label(ErrGone)},
-		}})
-	}
-}
-
-// claimFailed refuses what waited for the session. A later request tries again.
-func (s *Session) claimFailed(err error) {
-	if s.state == attached {
-		return // its record came by meanwhile
-	}
-	s.state = unattached
-	if !errors.Is(err, ErrHeld) {
-		s.c.Log.Warn("cannot attach the client's session", "client", s.c.client.Name, "identity", s.c.client.Identity, "error", err)
-	}
-	for _, m := range s.queue {
-		s.settled(m.Request)
-		s.refuse(m.Request, err)
-	}
-	s.queue, s.queueBytes = nil, 0
-	if s.Resume != 0 {
-		s.c.End(fmt.Errorf("%w: %w", ErrSessionEnd, err))
-	}
-}
-
-// bind makes the attachment this connection's. It is called for the proposal's
-// answer and for the attachment's record, whichever comes first.
-func (s *Session) bind(id, attachment uint64) {
-	if s.state == attached {
-		return
-	}
-	s.state, s.ID, s.attachment = attached, id, attachment
-	s.bound.Store(true)
-	s.c.idle.Store(nil)
-	s.stream = s.c.l.d.Log.Stream(fmt.Sprintf("client %s at %s", s.c.client.Name, s.c.addr), streamLimit)
-	s.c.Count.attachments.Inc()
-	s.drainQueue()
-}
-
-// sessionChangeRead judges what became of this client's session.
-func (s *Session) sessionChangeRead(v *fsm.State, r *fsm.Record, k *fsmpb.SessionChange) {
-	c := s.c
-	switch {
-	case k.Kind == fsmpb.SessionChange_ATTACHED && k.Nonce == c.nonce:
-		s.bind(k.Session, k.Attachment)
-		s.met = true
-		state, ok := v.Session(k.Session)
-		if !ok {
-			return // it ended later; that record follows
-		}
-		s.inherited = fsm.PositionOf(state.Delivered)
-		defer s.drainQueue()
-		c.l.d.Failover.Mark(failover.Attached, c.l.place.Switch)
-		c.l.d.Activity.Attached(c.l.listedAs(c.client), c.addr)
-		c.Log.Info("session attached", "client", s.c.client.Name, "identity", s.c.client.Identity, "session", s.ID,
-			"attachment", s.attachment, "edition", s.Edition, "resumed", s.Resume != 0)
-		if s.Resume != 0 && s.Resume == s.ID {
-			c.resumeByID(v, state, fsm.PositionOf(r.Position))
-		}
-	case k.Session != s.ID || !s.met:
-	case k.Kind == fsmpb.SessionChange_ENDED:
-		if !s.stopping { // else its answer ends the connection
-			c.End(fmt.Errorf("%w: %s", ErrSessionEnd, stored.Text(k.Reason)))
-		}
-	case k.Kind == fsmpb.SessionChange_DETACHED && k.Attachment == s.attachment:
-		now, _ := v.Session(s.ID)
-		c.Log.Warn("session taken over by another connection of the same client",
-			"client", s.c.client.Name, "identity", s.c.client.Identity, "session", s.ID, "peer_now", now.GetPeer(), "node", now.GetNode())
-		c.End(fmt.Errorf("%w: %s", ErrSuperseded, stored.Text(k.Reason)))
-	}
-}
-
 // replyRead judges an answer to one of the session's commands. What it brings is told after
 // it: a monitor's events, first those that the client missed.
 func (s *Session) replyRead(r *fsm.Record, k *fsmpb.Reply) {
-	if k.Session != s.ID || !s.met {
+	if k.Session != s.ID || !s.attachment.IsActive() {
 		return
 	}
-	if k.Attachment != s.attachment {
-		if s.Resume == s.ID || s.caughtUp && k.GetDone() != nil { // asked on an earlier connection of this client
+	if k.Attachment != s.attachment.Number {
+		if s.Resume == s.ID || s.attachment.Phase == attachment.CaughtUp && k.GetDone() != nil { // asked on an earlier connection of this client
 			s.sendLateResponse(k)
 		}
 		return
@@ -555,7 +377,7 @@ func (s *Session) monitorEnded(r *fsm.Record, k *fsmpb.MonitorEnded) {
 
 // joinProgress has what the client is told go into the log from here on.
 func (s *Session) joinProgress() {
-	if s.met && s.reports == nil {
-		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment, s.life(), s.inherited, delivery{s.c.acknowledged(), s.c})
+	if s.attachment.IsActive() && s.reports == nil {
+		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment.Number, s.life(), s.inherited, delivery{s.c.acknowledged(), s.c})
 	}
 }
