@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"net/netip"
 	"time"
 
@@ -25,19 +26,10 @@ const goneAfter = 5 * time.Second
 // seemsGone reports whether the client has sent nothing since a probe or heartbeat that is overdue. Any
 // goroutine may call it.
 func (c *Conn) seemsGone() bool {
-	if c.ignoresProbes() || c.full.Load() {
+	if c.confirmations.ignored() || c.in.blocked.Load() {
 		return false
 	}
-	heard := c.born.Add(time.Duration(c.heard.Load()))
-	k := &c.confirmations
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for _, probe := range k.awaited {
-		if probe.asked.After(heard) {
-			return time.Since(probe.asked) > goneAfter
-		}
-	}
-	return false
+	return c.confirmations.waitedAfter(cmp.Or(c.in.received(), c.in.opened)) > goneAfter
 }
 
 func (c *Conn) unlist() {

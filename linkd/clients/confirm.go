@@ -9,18 +9,15 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients/internal/liveness"
 )
 
 // A client that responds to a request has read everything before it. Each SystemStatus is such a
 // request, and a connection sends an extra one, a probe, while events are unconfirmed. The state
 // machine decides from the confirmed position where a returning client resumes.
 
-const (
-	// probeAfter is how long an event stays unconfirmed before a probe follows it.
-	probeAfter = time.Second
-	// maxAwaited bounds the requests whose responses are awaited. The oldest is dropped.
-	maxAwaited = 64
-)
+// maxAwaited bounds the requests whose responses are awaited. The oldest is dropped.
+const maxAwaited = 64
 
 // checkpoint is a place in the stream to a client.
 type checkpoint struct {
@@ -36,13 +33,42 @@ type awaited struct {
 
 // confirmations tracks how far a client has read. The loop, the reader and Progress share it.
 type confirmations struct {
-	mu         sync.Mutex
+	mu sync.Mutex
+	// sent is the end of the stream to the client. read is how far it is confirmed, and never passes sent.
 	sent, read checkpoint
-	awaited    []awaited // oldest first
-	responses  uint64
-	optional   bool // the client need not respond to SystemStatus
+	// awaited has the requests without a response, oldest first.
+	awaited []awaited
 
-	spacing atomic.Int64 // see SpaceProbes
+	// responses counts the responses to awaited requests. It changes under mu.
+	responses atomic.Uint64
+	// optional is true once the client need not respond to SystemStatus.
+	optional atomic.Bool
+	// spacing is the interval of SpaceProbes, or 0.
+	spacing atomic.Int64
+}
+
+func (k *confirmations) minInterval() time.Duration { return time.Duration(k.spacing.Load()) }
+
+// ignored reports whether the client is of a kind that responds to the first SystemStatus only.
+func (k *confirmations) ignored() bool { return k.optional.Load() && k.responses.Load() <= 1 }
+
+// overdue reports whether a heartbeat, or more than one SystemStatus, has no response.
+func (k *confirmations) overdue(heartbeatSent bool) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return len(k.awaited) > 1 || len(k.awaited) == 1 && heartbeatSent
+}
+
+// waitedAfter returns how long the first request after some time has had no response, or 0 if there is none.
+func (k *confirmations) waitedAfter(t time.Time) time.Duration {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, a := range k.awaited {
+		if a.asked.After(t) {
+			return time.Since(a.asked)
+		}
+	}
+	return 0
 }
 
 // add counts messages that need confirmation.
@@ -92,7 +118,7 @@ func (k *confirmations) respond(invoke uint32) {
 		k.read = a.checkpoint
 	}
 	k.awaited = k.awaited[i+1:]
-	k.responses++
+	k.responses.Add(1)
 	k.catchUp()
 }
 
@@ -100,7 +126,7 @@ func (k *confirmations) respond(invoke uint32) {
 func (k *confirmations) state() (at fsm.Position, open bool, responses uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.read.at, k.read.events < k.sent.events, k.responses
+	return k.read.at, k.read.events < k.sent.events, k.responses.Load()
 }
 
 // neverResponds reports whether the connection's first request is overdue. Until then it counts as
@@ -108,7 +134,7 @@ func (k *confirmations) state() (at fsm.Position, open bool, responses uint64) {
 func (k *confirmations) neverResponds() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.responses == 0 && len(k.awaited) > 0 && time.Since(k.awaited[0].asked) > probeAfter
+	return k.responses.Load() == 0 && len(k.awaited) > 0 && time.Since(k.awaited[0].asked) > liveness.ProbeAfter
 }
 
 // AwaitResponse notes that the dialect has just appended a request to Out. The response to it
@@ -122,69 +148,12 @@ func (c *Conn) AwaitResponse(invoke uint32) {
 // while the connection ends.
 func (c *Conn) Responded(invoke uint32) { c.confirmations.respond(invoke) }
 
-// probes reports whether the client may be probed.
-func (c *Conn) probes() bool { return c.l.o.Heartbeat > 0 && !c.Unasking }
-
 // SpaceProbes leaves the client alone for an interval between two heartbeats, and sends no probes. Such a
 // client counts as one that confirms nothing.
 func (c *Conn) SpaceProbes(interval time.Duration) { c.confirmations.spacing.Store(int64(interval)) }
 
-func (c *Conn) spaced() bool { return c.confirmations.spacing.Load() > 0 }
-
-// heartbeat is the silence after which the client is asked for a sign of life.
-func (c *Conn) heartbeat() time.Duration {
-	return max(c.l.o.Heartbeat, time.Duration(c.confirmations.spacing.Load()))
-}
-
-// probeOverdue reports whether a heartbeat, or more than one SystemStatus, has no response.
-func (c *Conn) probeOverdue() bool {
-	k := &c.confirmations
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return len(k.awaited) > 1 || len(k.awaited) == 1 && c.missed > 0
-}
-
-// ignoresProbes reports whether the client is of a kind that responds to the first SystemStatus only.
-// Its silence then proves nothing, and TCP decides whether it is alive.
-func (c *Conn) ignoresProbes() bool {
-	k := &c.confirmations
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.responses <= 1 && k.optional
-}
-
 // MakeResponsesOptional permits the client to respond to the first SystemStatus only.
-func (c *Conn) MakeResponsesOptional() {
-	k := &c.confirmations
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.optional = true
-}
-
-// confirm sends a probe when one is due. An unanswered one is repeated only at the heartbeat
-// interval: a lagging client that writes repeatedly to a dead node gets an error, and stops reading.
-func (c *Conn) confirm(now time.Time) {
-	if c.View().Level() < fsm.LevelConfirmed {
-		c.confirmations.waive()
-		return
-	}
-	_, open, responses := c.confirmations.state()
-	if responses != c.responses {
-		c.responses, c.probeDue = responses, time.Time{}
-		if r := c.Session.reports; r != nil {
-			r.Sent(1)
-		}
-	}
-	switch {
-	case !open || !c.probes() || c.spaced() || Leaves(c.Switch.Told): // the status that makes it leave is a probe too
-		c.probeDue = time.Time{}
-	case c.probeDue.IsZero():
-		c.probeDue = now.Add(probeAfter)
-	case !now.Before(c.probeDue):
-		c.probeDue = now.Add(c.l.o.Heartbeat)
-		c.dialect.Ping()
-	}
-}
+func (c *Conn) MakeResponsesOptional() { c.confirmations.optional.Store(true) }
 
 // delivery is what Progress records for a connection.
 type delivery struct {
@@ -195,7 +164,7 @@ type delivery struct {
 // Confirmed implements confirming.
 func (d delivery) Confirmed() (at fsm.Position, probed bool) {
 	at, _, _ = d.c.confirmations.state()
-	return at, d.c.probes() && !d.c.spaced() && !d.c.confirmations.neverResponds() && !d.c.ignoresProbes()
+	return at, d.c.probesEvents() && !d.c.confirmations.neverResponds() && !d.c.confirmations.ignored()
 }
 
 // CanConfirm implements confirming.
@@ -211,7 +180,7 @@ func (c *Conn) finalPositions(why error, acknowledged fsm.Position) positions {
 	case c.View().Level() < fsm.LevelConfirmed:
 		p.delivered, p.confirmed = acknowledged, acknowledged
 	case !c.Unasking || viaProxy:
-	case !secured && errors.Is(c.readErr, ErrGone):
+	case !secured && errors.Is(c.in.err, ErrGone):
 		// Without probes, FIN is the only evidence: a host that has unread bytes sends a reset instead.
 		// The end of a TLS stream precedes either.
 		p.delivered, p.confirmed = acknowledged, acknowledged

@@ -1,12 +1,10 @@
 package clients
 
 import (
-	"bufio"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -16,6 +14,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients/internal/ledger"
+	"github.com/holdline/holdline/linkd/clients/internal/liveness"
 	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/crowd"
@@ -29,7 +28,6 @@ type Conn struct {
 	addr    string
 	host    string // as crowd.Host tells them apart
 	nonce   string // names this connection in the log
-	born    time.Time
 	dialect Dialect
 	relayer Relayer // the dialect, if it is one
 	Log     hclog.Logger
@@ -42,12 +40,7 @@ type Conn struct {
 	idle    atomic.Pointer[string] // who the client is, while it has asked for nothing; nil: it has, or is nobody yet
 	tasks   sync.WaitGroup
 	results chan func() // of tasks, for the loop
-	in      chan any    // messages; closed by the reader, which left why in readErr
-	readErr error
-	spoke   atomic.Bool  // the client sent a whole message
-	heard   atomic.Int64 // when it last did, after born
-	full    atomic.Bool  // the reader waits for the loop
-	refused atomic.Bool  // the client is turned away
+	refused atomic.Bool // the client is turned away
 	out     *outbox
 
 	confirmations confirmations
@@ -77,7 +70,6 @@ type Conn struct {
 	due       []func(*fsm.State)
 	held      []heldResponse
 	parking   *parking // nil: it reads the feed itself
-	missed    int      // heartbeats since the client was last heard
 	ended     error    // why the loop has to end
 
 	Resets       bool          // the connection is reset if this process dies
@@ -86,14 +78,13 @@ type Conn struct {
 	fetched  *fsmpb.SecretRef // the secret that was last requested from another node
 	fetching bool             // the feed waits for it
 
-	probeDue  time.Time // zero: no probe is needed
-	responses uint64    // of the client, when probeDue was last reset
-
 	turn turn
 
 	listedAs     atomic.Pointer[activity.Client] // nil until its client is recognised
 	closeListing func()                          // nil unless it is recorded as open
 	ledger       ledger.Ledger
+	in           inbox
+	liveness     liveness.State
 }
 
 // Reasons why a connection ends, which are the labels of the counter too.
@@ -116,8 +107,8 @@ var (
 func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
 	ctx, cancel := context.WithCancel(ctx)
 	c := &Conn{
-		l: l, nc: nc, addr: nc.RemoteAddr().String(), nonce: rand.Text(), born: time.Now(),
-		ctx: ctx, cancel: cancel, evicted: make(chan struct{}), results: make(chan func()), in: make(chan any),
+		l: l, nc: nc, addr: nc.RemoteAddr().String(), nonce: rand.Text(),
+		ctx: ctx, cancel: cancel, evicted: make(chan struct{}), results: make(chan func()), in: inbox{messages: make(chan any), opened: time.Now()},
 		out: newOutbox(nc, l.o.WriteTimeout, l.d.Backlog), Peer: l.peerOf(nc), host: crowd.Host(nc.RemoteAddr().String()),
 	}
 	c.Log, c.Count, c.Trace = l.log.With("peer", c.addr), l.count, l.d.Trace.Client(l.said, l.place.Switch, c.addr)
@@ -131,7 +122,7 @@ func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
 func (c *Conn) evict() { close(c.evicted) }
 
 // established tells whether the client keeps its place: it has said something, and is served.
-func (c *Conn) established() bool { return c.spoke.Load() && !c.refused.Load() }
+func (c *Conn) established() bool { return c.in.started.Load() && !c.refused.Load() }
 
 // run serves the connection until it ends, and leaves nothing behind.
 func (c *Conn) run() {
@@ -151,10 +142,10 @@ func (c *Conn) run() {
 	if c.Resets {
 		resetOnDeath(c.nc, true)
 	}
-	var io sync.WaitGroup
+	var workers sync.WaitGroup
 	stop := make(chan struct{}) // the loop takes no more
-	io.Go(func() { c.read(stop) })
-	io.Go(c.out.run)
+	workers.Go(func() { c.in.run(c.nc, c.dialect, stop) })
+	workers.Go(c.out.run)
 	err := c.loop()
 	close(stop)
 	if c.Resets {
@@ -165,7 +156,7 @@ func (c *Conn) run() {
 	at, _ := c.out.Delivered()
 	_ = c.nc.Close()
 	c.cancel()
-	io.Wait()
+	workers.Wait()
 	c.tasks.Wait()
 	c.Session.leave(err, at)
 	c.Count.closed.WithLabelValues(label(err)).Inc()
@@ -174,43 +165,6 @@ func (c *Conn) run() {
 		level = hclog.Info
 	}
 	c.Log.Log(level, "connection ended", "client", c.client.Name, "session", c.Session.ID, "reason", err)
-}
-
-// enableKeepAlive has TCP ask a silent client's machine for a sign of life, and end the connection without one.
-func enableKeepAlive(nc net.Conn, every time.Duration, misses int) {
-	nc, _ = socketOf(nc)
-	if tcp, ok := nc.(*net.TCPConn); ok {
-		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: every > 0, Idle: every, Interval: every, Count: misses})
-	}
-}
-
-// read hands messages to the loop. Once that has stopped, it discards them until the client closes.
-func (c *Conn) read(stop <-chan struct{}) {
-	defer close(c.in)
-	r := bufio.NewReader(c.nc)
-	for {
-		m, err := c.dialect.Read(r)
-		if err != nil {
-			if errors.Is(err, io.EOF) {
-				err = ErrGone
-			}
-			c.readErr = err
-			break
-		}
-		c.heard.Store(int64(time.Since(c.born)))
-		c.spoke.Store(true)
-		c.full.Store(true)
-		select {
-		case c.in <- m:
-			c.full.Store(false)
-		case <-stop:
-		}
-	}
-	select {
-	case <-stop:
-		_, _ = io.Copy(io.Discard, r)
-	default:
-	}
 }
 
 // loop is the connection's life.
@@ -233,18 +187,18 @@ func (c *Conn) loop() error {
 			return c.ended
 		}
 		timer.Reset(time.Until(c.nextDeadline()))
-		in := c.in
+		in := c.in.messages
 		if c.Session.busy() {
 			in = nil
 		}
 		select {
 		case m, ok := <-in:
 			if !ok {
-				return c.readErr
+				return c.in.err
 			}
 			c.readFeed() // what was committed before is told before the answer
 			c.Session.alive()
-			if c.probeOverdue() { // the client is alive, but ignores probes
+			if c.confirmations.overdue(c.liveness.AwaitsHeartbeat()) { // the client is alive, but ignores probes
 				c.MakeResponsesOptional()
 			}
 			c.dialect.Message(m)
@@ -369,57 +323,16 @@ func (c *Conn) runDuties(now time.Time) {
 	c.Session.wanted()
 	c.Session.disconnectUnserved(now, settled && works(status))
 	c.keepAlive(now)
-	c.confirm(now)
-}
-
-// keepAlive sends heartbeats into silence, and drops a client that answers
-// none. Whatever it sends is an answer.
-func (c *Conn) keepAlive(now time.Time) {
-	since := now.Sub(c.born)
-	silent := since - time.Duration(c.heard.Load())
-	switch {
-	case !c.established() && since < handshakeLimit:
-	case !c.spoke.Load():
-		c.Bad("silent", ErrIdle)
-		c.End(ErrIdle)
-	case c.refused.Load():
-		c.reject()
-	case !c.Session.Expires.IsZero() && !now.Before(c.Session.Expires):
-		c.Session.expire()
-	case c.Idle > 0 && silent >= c.Idle && !c.full.Load():
-		c.End(ErrIdle)
-	case !c.probes():
-	case silent < c.heartbeat():
-		c.missed = 0
-	case c.full.Load(): // it is us who don't read
-	case silent < time.Duration(c.missed+1)*c.heartbeat():
-	case c.missed >= c.l.o.Misses && !c.ignoresProbes():
-		c.End(errNoAnswer)
-	default:
-		c.missed++
-		c.dialect.Ping()
-	}
+	c.probe(now)
 }
 
 // nextDeadline is when settle has to look again.
 func (c *Conn) nextDeadline() time.Time {
-	next := c.born.Add(handshakeLimit)
-	if c.established() {
-		next = time.Now().Add(time.Hour)
-		heard := c.born.Add(time.Duration(c.heard.Load()))
-		if c.probes() {
-			next = heard.Add(time.Duration(c.missed+1) * c.heartbeat())
-		} else if c.Idle > 0 {
-			next = heard.Add(c.Idle)
-		}
-	}
+	next := time.Now().Add(time.Hour)
 	sooner := func(t time.Time) {
 		if !t.IsZero() && t.Before(next) {
 			next = t
 		}
-	}
-	if c.established() {
-		sooner(c.Session.Expires)
 	}
 	for _, h := range c.held {
 		sooner(h.until)
@@ -427,13 +340,13 @@ func (c *Conn) nextDeadline() time.Time {
 	sooner(c.Switch.passes())
 	sooner(c.Session.unserved.due)
 	sooner(c.Session.requestsDue)
-	sooner(c.probeDue)
+	sooner(c.liveness.WakeAt())
 	sooner(c.ledger.GapDue())
 	sooner(c.ledger.LossDue())
-	if c.Session.queued() || c.Session.owes && (c.Unasking || c.ignoresProbes()) {
+	if c.Session.queued() || c.Session.owes && c.tcpOnly() {
 		sooner(time.Now().Add(10 * time.Millisecond)) // for room in the stream, or until TCP answers
 	}
-	if c.full.Load() && next.Before(time.Now()) {
+	if c.in.blocked.Load() && next.Before(time.Now()) {
 		next = time.Now().Add(time.Second)
 	}
 	return next
@@ -460,20 +373,6 @@ func (c *Conn) closeGracefully(err error) {
 		return
 	}
 	if w, ok := c.nc.(interface{ CloseWrite() error }); ok && w.CloseWrite() == nil {
-		select {
-		case <-c.drainIn():
-		case <-timer.C:
-		}
+		c.in.discard(timer.C)
 	}
-}
-
-// drainIn is closed when the reader has ended.
-func (c *Conn) drainIn() <-chan struct{} {
-	done := make(chan struct{})
-	c.tasks.Go(func() {
-		defer close(done)
-		for range c.in {
-		}
-	})
-	return done
 }

@@ -220,7 +220,7 @@ func (l *Listener) awaitHolders(ctx context.Context, open *fsmpb.OpenSession, pr
 // question is the answer of one that has none.
 func (s *Session) wanted() {
 	v := s.c.View()
-	if s.owes && (s.c.Unasking || s.c.ignoresProbes()) && s.c.out.arrived() {
+	if s.owes && s.c.tcpOnly() && s.c.out.arrived() {
 		s.alive()
 	}
 	if !s.attachment.IsBound() || v.Asked() <= s.asked {

@@ -190,7 +190,7 @@ func (l *Listener) idlest() *Conn {
 	if len(idle[most]) <= fewIdle {
 		return nil
 	}
-	return slices.MinFunc(idle[most], func(a, b *Conn) int { return a.born.Compare(b.born) })
+	return slices.MinFunc(idle[most], func(a, b *Conn) int { return a.in.opened.Compare(b.in.opened) })
 }
 
 // room says which connection has to go for another one from a host, or why there is no
@@ -199,7 +199,7 @@ func (l *Listener) room(from string) (old *Conn, full error) {
 	var first, firstThere *Conn // of those that can go
 	there := 0
 	older := func(a, b *Conn) *Conn {
-		if a.established() || b != nil && b.born.Before(a.born) {
+		if a.established() || b != nil && b.in.opened.Before(a.in.opened) {
 			return b
 		}
 		return a

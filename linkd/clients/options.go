@@ -70,13 +70,12 @@ type Options struct {
 
 // What is no setting.
 const (
-	handshakeLimit = 5 * time.Second  // for the first message of a client, its TLS handshake included
-	holdAnswers    = time.Second      // an answer waits so long for a leader, a link or the end of a takeover
-	holdTakeover   = 10 * time.Second // a takeover may last so long before clients that were served hear of it
-	awaitSnapshot  = time.Second      // a request waits so long for an unverified device
-	openLimit      = 10 * time.Second // for a session to be opened and attached
-	closeLimit     = time.Second      // for what is still to be written, and for the client to close
-	cleanupLimit   = 5 * time.Second  // for what is proposed after a connection ended
-	maxBacklog     = 1 << 30          // octets that wait for all clients of a node: no less than the largest queue_bytes
-	maxRequests    = 1024             // calls, features and snapshots that one connection waits for
+	holdAnswers   = time.Second      // an answer waits so long for a leader, a link or the end of a takeover
+	holdTakeover  = 10 * time.Second // a takeover may last so long before clients that were served hear of it
+	awaitSnapshot = time.Second      // a request waits so long for an unverified device
+	openLimit     = 10 * time.Second // for a session to be opened and attached
+	closeLimit    = time.Second      // for what is still to be written, and for the client to close
+	cleanupLimit  = 5 * time.Second  // for what is proposed after a connection ended
+	maxBacklog    = 1 << 30          // octets that wait for all clients of a node: no less than the largest queue_bytes
+	maxRequests   = 1024             // calls, features and snapshots that one connection waits for
 )

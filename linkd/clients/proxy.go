@@ -47,7 +47,7 @@ type beyondProxy struct {
 // Delivered implements Delivery. A client that cannot be probed has only the acknowledged position.
 func (d beyondProxy) Delivered() (fsm.Position, bool) {
 	at, pending := d.acknowledged.Delivered()
-	if confirmed, _, _ := d.c.confirmations.state(); d.c.probes() && !d.c.ignoresProbes() && confirmed.Before(at) {
+	if confirmed, _, _ := d.c.confirmations.state(); d.c.probes() && !d.c.confirmations.ignored() && confirmed.Before(at) {
 		return confirmed, pending
 	}
 	return at, pending

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd/clients/internal/liveness"
 	"github.com/holdline/holdline/transport/tlsfiles"
 )
 
@@ -77,7 +78,7 @@ func (c *Conn) handshake() error {
 	if !ok {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, handshakeLimit)
+	ctx, cancel := context.WithTimeout(c.ctx, liveness.HandshakeLimit)
 	defer cancel()
 	c.tasks.Go(func() {
 		select {
