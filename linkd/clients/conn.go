@@ -197,7 +197,7 @@ func (c *Conn) loop() error {
 				return c.in.err
 			}
 			c.readFeed() // what was committed before is told before the answer
-			c.Session.alive()
+			c.proveAlive(liveness.Message)
 			if c.confirmations.overdue(c.liveness.AwaitsHeartbeat()) { // the client is alive, but ignores probes
 				c.MakeResponsesOptional()
 			}
@@ -208,9 +208,7 @@ func (c *Conn) loop() error {
 		case <-role:
 		case <-pressure:
 		case <-c.out.drained:
-			if c.Session.behind {
-				c.Session.alive()
-			}
+			c.proveAlive(liveness.Written)
 		case <-timer.C:
 		case <-c.Session.superseded():
 			return fmt.Errorf("%w: %w", ErrSuperseded, c.Session.stream.Err())
@@ -320,7 +318,7 @@ func (c *Conn) runDuties(now time.Time) {
 	c.Session.attachIfDue()
 	c.Session.drainQueue()
 	c.Session.failOverdue(now)
-	c.Session.wanted()
+	c.checkChallenge()
 	c.Session.disconnectUnserved(now, settled && works(status))
 	c.keepAlive(now)
 	c.probe(now)
@@ -343,7 +341,7 @@ func (c *Conn) nextDeadline() time.Time {
 	sooner(c.liveness.WakeAt())
 	sooner(c.ledger.GapDue())
 	sooner(c.ledger.LossDue())
-	if c.Session.queued() || c.Session.owes && c.tcpOnly() {
+	if c.Session.queued() || c.awaitsAcknowledgement() {
 		sooner(time.Now().Add(10 * time.Millisecond)) // for room in the stream, or until TCP answers
 	}
 	if c.in.blocked.Load() && next.Before(time.Now()) {

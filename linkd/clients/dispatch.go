@@ -112,7 +112,7 @@ func (d *dispatcher) clear(after fsm.Position, subjects []fsm.Subject) bool {
 // changed, unless it parks. seen are the terms from before its last pass.
 func (c *Conn) awaitFeed(changed <-chan struct{}, seen terms) <-chan struct{} {
 	s, subjects := &c.Session, c.subjects()
-	if subjects == nil || !s.Attached() || s.owes || s.queued() || len(s.pending)+len(c.due)+len(c.held) > 0 || c.replay != nil || c.fetching || c.paused() {
+	if subjects == nil || !s.Attached() || c.liveness.Challenged() || s.queued() || len(s.pending)+len(c.due)+len(c.held) > 0 || c.replay != nil || c.fetching || c.paused() {
 		return changed
 	}
 	p := &parking{subjects: subjects, woken: make(chan struct{}), cursor: cursor{c.at, c.seq}}

@@ -37,6 +37,28 @@ func (c *Conn) probe(now time.Time) {
 	c.carryOut(c.liveness.Probe(needed, c.l.o.Heartbeat, now))
 }
 
+// checkChallenge requests a response from the client if another connection has claimed its session.
+func (c *Conn) checkChallenge() {
+	v := c.View()
+	if c.awaitsAcknowledgement() && c.out.arrived() {
+		c.proveAlive(liveness.Acknowledged)
+	}
+	if c.Session.takeChallenge(v) {
+		h := liveness.Holder{Dismissed: Leaves(c.Switch.Told) && !c.Unasking, Backlogged: c.paused()}
+		c.carryOut(c.liveness.Challenge(h))
+	}
+}
+
+// awaitsAcknowledgement reports whether a challenge waits for the client's TCP, which must be polled.
+func (c *Conn) awaitsAcknowledgement() bool { return c.liveness.Challenged() && c.tcpOnly() }
+
+// proveAlive keeps the client's session if the evidence ends a challenge.
+func (c *Conn) proveAlive(e liveness.Evidence) {
+	if c.liveness.Prove(e) {
+		c.Session.commitAlive()
+	}
+}
+
 func (c *Conn) carryOut(a liveness.Action) {
 	switch a {
 	case liveness.Ping:
@@ -52,6 +74,8 @@ func (c *Conn) carryOut(a liveness.Action) {
 		c.End(ErrIdle)
 	case liveness.CloseUnresponsive:
 		c.End(errNoAnswer)
+	case liveness.Yield:
+		c.End(errYielded)
 	}
 }
 

@@ -215,39 +215,24 @@ func (l *Listener) awaitHolders(ctx context.Context, open *fsmpb.OpenSession, pr
 	}
 }
 
-// wanted asks the client for a sign of life if another one of its name wants the session.
-// One that was told to leave has left, or hears nothing here. That its machine took the
-// question is the answer of one that has none.
-func (s *Session) wanted() {
-	v := s.c.View()
-	if s.owes && s.c.tcpOnly() && s.c.out.arrived() {
-		s.alive()
+// takeChallenge reports whether the attachment has been challenged since the last call.
+func (s *Session) takeChallenge(v *fsm.State) bool {
+	if !s.attachment.IsBound() || v.Asked() <= s.lastChallenge {
+		return false
 	}
-	if !s.attachment.IsBound() || v.Asked() <= s.asked {
-		return
-	}
-	s.asked = v.Asked()
-	switch own, ok := v.Session(s.ID); {
-	case !ok || own.Attachment != s.attachment.Number || own.Asked < own.Answered: // one that attached in the entry that asked has not answered
-	case Leaves(s.c.Switch.Told) && !s.c.Unasking:
-		s.c.End(errYielded)
-	default:
-		s.owes, s.behind = true, s.c.paused()
-		s.c.dialect.Ping()
-	}
+	s.lastChallenge = v.Asked()
+	own, ok := v.Session(s.ID)
+	// Asked equals Answered if one entry has both the attachment and its challenge.
+	return ok && own.Attachment == s.attachment.Number && own.Asked >= own.Answered
 }
 
-// alive notes a sign of the client's life.
-func (s *Session) alive() {
-	if !s.owes {
-		return
-	}
-	s.owes = false
-	answered := &fsmpb.SessionProgress{Items: []*fsmpb.SessionProgress_Item{{Session: s.ID, Attachment: s.attachment.Number, Answered: true}}}
-	c := s.c
+// commitAlive responds to a challenge through the Raft log.
+func (s *Session) commitAlive() {
+	c, id := s.c, s.ID
+	alive := &fsmpb.SessionProgress{Items: []*fsmpb.SessionProgress_Item{{Session: id, Attachment: s.attachment.Number, Answered: true}}}
 	c.Task(challengeLimit, func(ctx context.Context) func() {
-		if _, err := c.l.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: answered}}); err != nil {
-			c.Log.Debug("session heartbeat not committed", "session", answered.Items[0].Session, "error", err)
+		if _, err := c.l.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: alive}}); err != nil {
+			c.Log.Debug("session heartbeat not committed", "session", id, "error", err)
 		}
 		return func() {}
 	})

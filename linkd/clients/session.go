@@ -46,22 +46,20 @@ type Session struct {
 	inherited fsm.Position // up to here the client was told on earlier connections
 	stream    proposer.Stream
 	reports   *Report
-	asked     uint64 // State.Asked, as far as it was looked at
-	owes      bool   // another client of this name waits for a sign of this one's life
-	behind    bool   // much waited for the client then: it is one if it reads on
 
-	queue       []Command // wait for the session, or for room in the stream
-	queueBytes  int
-	starting    []uint64 // ordinals of the MonitorStarts that this node has not applied
-	applicant   applicant
-	pending     map[uint64]Request // sent, by ordinal
-	requests    int                // of these, that ask something of the switch
-	queries     int                // snapshots and the like that wait for the switch
-	monitors    monitors
-	shortRefs   *shortRefs // nil: cross references are numbers
-	unserved    unserved
-	requestsDue time.Time // when failOverdue has work; zero: never
-	attachment  attachment.State
+	queue         []Command // wait for the session, or for room in the stream
+	queueBytes    int
+	starting      []uint64 // ordinals of the MonitorStarts that this node has not applied
+	applicant     applicant
+	pending       map[uint64]Request // sent, by ordinal
+	requests      int                // of these, that ask something of the switch
+	queries       int                // snapshots and the like that wait for the switch
+	monitors      monitors
+	shortRefs     *shortRefs // nil: cross references are numbers
+	unserved      unserved
+	requestsDue   time.Time // when failOverdue has work; zero: never
+	attachment    attachment.State
+	lastChallenge uint64
 }
 
 // Unanswered are the client's requests of this connection that have no answer yet, in their order.

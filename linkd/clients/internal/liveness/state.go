@@ -12,6 +12,8 @@ type State struct {
 	probeDue time.Time
 	// responses is the client's number of responses at the last call of Responded.
 	responses uint64
+	// challenge is unchallenged unless another connection waits for proof that this client is alive.
+	challenge challengePhase
 }
 
 // Action is the work that a decision requires.
@@ -32,6 +34,8 @@ const (
 	CloseIdle
 	// CloseUnresponsive disconnects a client that has missed too many heartbeats.
 	CloseUnresponsive
+	// Yield leaves the session to the connection that has challenged it.
+	Yield
 )
 
 // WakeAt returns when a decision is due although nothing has changed, or zero.
