@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -167,78 +166,6 @@ func (c *Conn) run() {
 	c.Log.Log(level, "connection ended", "client", c.client.Name, "session", c.Session.ID, "reason", err)
 }
 
-// loop is the connection's life.
-func (c *Conn) loop() error {
-	v := c.View()
-	c.at, c.seq, c.Switch.now = v.Feed().Last(), v.Feed().Total(), statusIn(v, c.l.place.Switch)
-	c.recognise()
-	c.dialect.Begin()
-	timer := time.NewTimer(time.Hour)
-	defer timer.Stop()
-	defer c.unpark()
-	defer c.Session.applyFor(0)
-	for {
-		changed, role, pressure := c.l.d.Replica.Changed(), c.l.d.Role.Changed(), c.l.d.Pressure.Changed()
-		seen := c.l.termsOf(c.View())
-		c.readFeed()
-		c.runDuties(time.Now())
-		c.Flush()
-		if c.ended != nil {
-			return c.ended
-		}
-		timer.Reset(time.Until(c.nextDeadline()))
-		in := c.in.messages
-		if c.Session.busy() {
-			in = nil
-		}
-		select {
-		case m, ok := <-in:
-			if !ok {
-				return c.in.err
-			}
-			c.readFeed() // what was committed before is told before the answer
-			c.proveAlive(liveness.Message)
-			if c.confirmations.overdue(c.liveness.AwaitsHeartbeat()) { // the client is alive, but ignores probes
-				c.MakeResponsesOptional()
-			}
-			c.dialect.Message(m)
-		case f := <-c.results:
-			f()
-		case <-c.awaitFeed(changed, seen):
-		case <-role:
-		case <-pressure:
-		case <-c.out.drained:
-			c.proveAlive(liveness.Written)
-		case <-timer.C:
-		case <-c.Session.superseded():
-			return fmt.Errorf("%w: %w", ErrSuperseded, c.Session.stream.Err())
-		case <-c.out.ended:
-			return c.writeFailure()
-		case <-c.evicted:
-			return errEvicted
-		case <-c.out.overflowed:
-			return c.tooSlow("this node's send buffers are full, and this client uses the largest share")
-		case <-c.ctx.Done():
-			return errShutdown
-		}
-	}
-}
-
-func (c *Conn) writeFailure() error {
-	err := c.out.failure()
-	var timeout net.Error
-	if errors.As(err, &timeout) && timeout.Timeout() {
-		return c.tooSlow(fmt.Sprintf("a write made no progress for %v", c.l.o.WriteTimeout))
-	}
-	return fmt.Errorf("write: %w", err)
-}
-
-// tooSlow cuts a client off that can't keep up.
-func (c *Conn) tooSlow(why string) error {
-	c.Log.Warn("slow client disconnected", "client", c.client.Name, "reason", why, "waiting_octets", c.out.pending())
-	return fmt.Errorf("%w: %s", ErrSlow, why)
-}
-
 // End makes the connection end, once the loop is through with what it does.
 func (c *Conn) End(why error) {
 	if c.ended == nil {
@@ -289,65 +216,6 @@ func (c *Conn) WallMS() int64 { return c.View().WallMS(c.l.d.Replica.NowMS()) }
 func (c *Conn) Bad(reason string, err error) {
 	c.noteRejection("input refused: " + reason) // err may quote the input
 	c.l.bad(c.addr, reason, err)
-}
-
-// runDuties does what is due now.
-func (c *Conn) runDuties(now time.Time) {
-	if c.ended == nil {
-		c.recognise()
-	}
-	if c.ended != nil {
-		return
-	}
-	status, settled := c.Switch.Normal()
-	held := c.held
-	c.held = nil
-	for _, h := range held {
-		if settled || !now.Before(h.until) {
-			h.give()
-		} else {
-			c.held = append(c.held, h)
-		}
-	}
-	passing := c.Switch.passing(status, now)
-	c.stepLinkGap(settled && works(status), !passing && c.Switch.Told != status)
-	c.reportLoss()
-	if s := &c.Switch; !passing && s.Told != "" && !s.Quiet && s.Told != status {
-		c.TellStatus(status)
-	}
-	c.Session.attachIfDue()
-	c.Session.drainQueue()
-	c.Session.failOverdue(now)
-	c.checkChallenge()
-	c.Session.disconnectUnserved(now, settled && works(status))
-	c.keepAlive(now)
-	c.probe(now)
-}
-
-// nextDeadline is when settle has to look again.
-func (c *Conn) nextDeadline() time.Time {
-	next := time.Now().Add(time.Hour)
-	sooner := func(t time.Time) {
-		if !t.IsZero() && t.Before(next) {
-			next = t
-		}
-	}
-	for _, h := range c.held {
-		sooner(h.until)
-	}
-	sooner(c.Switch.passes())
-	sooner(c.Session.unserved.due)
-	sooner(c.Session.requestsDue)
-	sooner(c.liveness.WakeAt())
-	sooner(c.ledger.GapDue())
-	sooner(c.ledger.LossDue())
-	if c.Session.queued() || c.awaitsAcknowledgement() {
-		sooner(time.Now().Add(10 * time.Millisecond)) // for room in the stream, or until TCP answers
-	}
-	if c.in.blocked.Load() && next.Before(time.Now()) {
-		next = time.Now().Add(time.Second)
-	}
-	return next
 }
 
 // closeGracefully says why, writes what waits, shuts the connection down and waits

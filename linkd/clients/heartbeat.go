@@ -10,6 +10,14 @@ import (
 
 // This file carries out the actions of package liveness.
 
+// checkLiveness sends the heartbeat and the probe that are due.
+func (c *Conn) checkLiveness(p pass) {
+	c.keepAlive(p.now)
+	c.probe(p.now)
+}
+
+func (c *Conn) livenessDue() time.Time { return c.liveness.WakeAt() }
+
 // keepAlive sends heartbeats to a silent client, and ends the connection at its timeouts.
 func (c *Conn) keepAlive(now time.Time) {
 	o := liveness.Observation{
@@ -38,7 +46,7 @@ func (c *Conn) probe(now time.Time) {
 }
 
 // checkChallenge requests a response from the client if another connection has claimed its session.
-func (c *Conn) checkChallenge() {
+func (c *Conn) checkChallenge(pass) {
 	v := c.View()
 	if c.awaitsAcknowledgement() && c.out.arrived() {
 		c.proveAlive(liveness.Acknowledged)
@@ -48,6 +56,8 @@ func (c *Conn) checkChallenge() {
 		c.carryOut(c.liveness.Challenge(h))
 	}
 }
+
+func (c *Conn) challengeDue() time.Time { return pollIf(c.awaitsAcknowledgement()) }
 
 // awaitsAcknowledgement reports whether a challenge waits for the client's TCP, which must be polled.
 func (c *Conn) awaitsAcknowledgement() bool { return c.liveness.Challenged() && c.tcpOnly() }

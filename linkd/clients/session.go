@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients/internal/attachment"
+	"github.com/holdline/holdline/linkd/clients/internal/liveness"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/secret"
 )
@@ -175,6 +176,17 @@ func (s *Session) submit(m Command) {
 	m.size = commandBytes + m.Ask.SizeVT() + len(m.secret)
 	s.queue, s.queueBytes = append(s.queue, m), s.queueBytes+m.size
 	s.drainQueue()
+}
+
+// sendRequests moves queued commands into the Raft log, and fails the requests that are overdue.
+func (c *Conn) sendRequests(p pass) {
+	c.Session.attachIfDue()
+	c.Session.drainQueue()
+	c.Session.failOverdue(p.now)
+}
+
+func (c *Conn) requestsDue() time.Time {
+	return liveness.Earlier(c.Session.requestsDue, pollIf(c.Session.queued()))
 }
 
 // drainQueue sends what the stream has room for, and is admitted.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients/internal/liveness"
 )
 
 // SwitchStatus is what the client knows of its switch, in ECMA-269's words.
@@ -31,6 +32,46 @@ func (c *Conn) Hold(give func()) {
 
 // Holds tells whether an answer waits so.
 func (c *Conn) Holds() bool { return len(c.held) > 0 }
+
+// releaseHeld sends the held responses once the status has settled, or their time is up.
+func (c *Conn) releaseHeld(p pass) {
+	held := c.held
+	c.held = nil
+	for _, h := range held {
+		if p.settled || !p.now.Before(h.until) {
+			h.give()
+		} else {
+			c.held = append(c.held, h)
+		}
+	}
+}
+
+func (c *Conn) heldDue() time.Time {
+	var due time.Time
+	for _, h := range c.held {
+		due = liveness.Earlier(due, h.until)
+	}
+	return due
+}
+
+// reportStatus sends a messagesLost that is due, and then the switch's status if the client has another.
+func (c *Conn) reportStatus(p pass) {
+	s := &c.Switch
+	delayed := s.passing(p.status, p.now)
+	c.stepLinkGap(p.served(), !delayed && s.Told != p.status)
+	c.reportLoss()
+	if delayed || s.Quiet || s.Told == "" {
+		return
+	}
+	if s.Told != p.status {
+		c.TellStatus(p.status)
+	}
+}
+
+func (c *Conn) statusDue() time.Time {
+	reports := liveness.Earlier(c.ledger.GapDue(), c.ledger.LossDue())
+	return liveness.Earlier(reports, c.Switch.passes())
+}
 
 // TellStatus has the client told of a status.
 func (c *Conn) TellStatus(status string) {

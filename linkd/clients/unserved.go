@@ -65,15 +65,17 @@ func (s *Session) noteOutcome(r Request, k *fsmpb.Reply) {
 	u.devices[r.device] = true
 }
 
-// disconnectUnserved ends the connection when that is due. serving says that a new one would be served.
-func (s *Session) disconnectUnserved(now time.Time, serving bool) {
-	switch u := &s.unserved; {
-	case len(u.devices) == 0 || !serving:
+// disconnectUnserved ends the connection once a new one would have been served for retryGrace.
+func (c *Conn) disconnectUnserved(p pass) {
+	switch u := &c.Session.unserved; {
+	case len(u.devices) == 0 || !p.served():
 		u.due = time.Time{}
 	case u.due.IsZero():
-		u.due = now.Add(retryGrace)
-	case !now.Before(u.due):
-		s.c.Log.Warn("disconnecting a client so that it restarts the monitors that were refused", "client", s.c.client.Name, "devices", len(u.devices))
-		s.c.End(errUnserved)
+		u.due = p.now.Add(retryGrace)
+	case !p.now.Before(u.due):
+		c.Log.Warn("disconnecting a client so that it restarts the monitors that were refused", "client", c.client.Name, "devices", len(u.devices))
+		c.End(errUnserved)
 	}
 }
+
+func (c *Conn) unservedDue() time.Time { return c.Session.unserved.due }
