@@ -3,10 +3,26 @@ package clients
 import (
 	"cmp"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/activity"
 )
+
+// listing is a connection's entry in linkctl client list.
+type listing struct {
+	// client is nil until the client is recognised. Any goroutine may read it.
+	client atomic.Pointer[activity.Client]
+	// end is nil unless the connection is listed as open.
+	end func()
+}
+
+func (l *listing) close() {
+	if l.end != nil {
+		l.end()
+		l.end = nil
+	}
+}
 
 func (l *Listener) listedAs(c Client) activity.Client {
 	return activity.Client{Kind: l.kind, Name: c.Name, Configured: c.Setup != nil}
@@ -14,10 +30,10 @@ func (l *Listener) listedAs(c Client) activity.Client {
 
 // list records an admitted connection under its present client, which changes if it introduces itself.
 func (c *Conn) list() {
-	c.unlist()
+	c.access.listing.close()
 	_, viaProxy := socketOf(c.nc)
-	from := activity.Origin{Peer: c.addr, Listener: c.l.place.Name, Proxied: viaProxy, Silent: c.seemsGone}
-	c.closeListing = c.l.d.Activity.Open(c.l.listedAs(c.client), from, nil)
+	from := activity.Origin{Peer: c.slot.addr, Listener: c.l.place.Name, Proxied: viaProxy, Silent: c.seemsGone}
+	c.access.listing.end = c.l.d.Activity.Open(c.l.listedAs(c.client), from, nil)
 }
 
 // goneAfter is how long a client may take to respond before status reports it. It ends no connection.
@@ -32,20 +48,13 @@ func (c *Conn) seemsGone() bool {
 	return c.confirmations.waitedAfter(cmp.Or(c.in.received(), c.in.opened)) > goneAfter
 }
 
-func (c *Conn) unlist() {
-	if c.closeListing != nil {
-		c.closeListing()
-		c.closeListing = nil
-	}
-}
-
 // noteRejection records a rejection for the list of clients. Any goroutine may call it.
 func (c *Conn) noteRejection(reason string) {
-	who := c.listedAs.Load()
+	who := c.access.listing.client.Load()
 	if who == nil { // before the TLS handshake, only its address is known
-		from, _ := netip.ParseAddrPort(c.addr)
+		from, _ := netip.ParseAddrPort(c.slot.addr)
 		peer := Peer{Listener: c.l.place.Name, Address: from.Addr().Unmap()}
 		who = new(c.l.listedAs(Recognise(c.l.d.Replica.View(), c.l.known, peer)))
 	}
-	c.l.d.Activity.Rejected(*who, c.addr, reason)
+	c.l.d.Activity.Rejected(*who, c.slot.addr, reason)
 }

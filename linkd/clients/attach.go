@@ -56,7 +56,7 @@ func (s *Session) attachIfDue() {
 // startClaim proposes an attachment in a task.
 func (s *Session) startClaim() {
 	c, open, had, others := s.c, s.openCommand(), s.ID, s.Others
-	open.Attach = &fsmpb.AttachSession{Node: c.l.d.Node, Nonce: c.nonce, Edition: s.Edition, Peer: c.addr}
+	open.Attach = &fsmpb.AttachSession{Node: c.l.d.Node, Nonce: s.nonce, Edition: s.Edition, Peer: c.slot.addr}
 	c.sessionTask(func(ctx context.Context) (done, undo func()) {
 		id, number, err := s.claim(ctx, open, others)
 		done = func() {
@@ -82,7 +82,7 @@ func (s *Session) startClaim() {
 // claim commits an attachment, and returns its session and number. It runs outside the loop.
 func (s *Session) claim(ctx context.Context, open *fsmpb.OpenSession, others Manner) (id, number uint64, err error) {
 	at := s.c.View().Feed().Last()
-	if id, err = s.c.l.claim(ctx, s.c.ctx, open, others); err != nil {
+	if id, err = s.c.l.claim(ctx, s.c.tasks.ctx, open, others); err != nil {
 		return 0, 0, err
 	}
 	if id == 0 {
@@ -97,12 +97,12 @@ func (s *Session) claim(ctx context.Context, open *fsmpb.OpenSession, others Man
 func (s *Session) awaitAttachment(ctx context.Context, id uint64, at fsm.Position) (number uint64, err error) {
 	_, late := replica.WaitFor(ctx, s.c.l.d.Replica, func(v *fsm.State) bool {
 		now, ok := v.Session(id)
-		if now.GetNonce() == s.c.nonce && now.Attachment != 0 {
+		if now.GetNonce() == s.nonce && now.Attachment != 0 {
 			number = now.Attachment
 		} else if !ok || at.Before(fsm.PositionOf(now.AttachedAt)) {
 			err = v.Feed().After(at, func(r *fsm.Record) bool {
 				at = fsm.PositionOf(r.Position)
-				if k := r.GetSession(); k.GetKind() == fsmpb.SessionChange_ATTACHED && k.GetNonce() == s.c.nonce {
+				if k := r.GetSession(); k.GetKind() == fsmpb.SessionChange_ATTACHED && k.GetNonce() == s.nonce {
 					number = k.Attachment
 				}
 				return number == 0
@@ -147,8 +147,8 @@ func (s *Session) bind(id, number uint64) {
 	}
 	s.ID = id
 	s.bound.Store(true)
-	s.c.idle.Store(nil)
-	s.stream = s.c.l.d.Log.Stream(fmt.Sprintf("client %s at %s", s.c.client.Name, s.c.addr), streamLimit)
+	s.c.slot.markBusy()
+	s.stream = s.c.l.d.Log.Stream(fmt.Sprintf("client %s at %s", s.c.client.Name, s.c.slot.addr), streamLimit)
 	s.c.Count.attachments.Inc()
 	s.drainQueue()
 }
@@ -157,7 +157,7 @@ func (s *Session) bind(id, number uint64) {
 func (s *Session) sessionChangeRead(v *fsm.State, r *fsm.Record, k *fsmpb.SessionChange) {
 	c := s.c
 	switch {
-	case k.Kind == fsmpb.SessionChange_ATTACHED && k.Nonce == c.nonce:
+	case k.Kind == fsmpb.SessionChange_ATTACHED && k.Nonce == s.nonce:
 		s.bind(k.Session, k.Attachment)
 		if s.observe(attachment.AttachRead) == attachment.Activate {
 			s.activate(v, k.Session, fsm.PositionOf(r.Position))
@@ -186,7 +186,7 @@ func (s *Session) activate(v *fsm.State, id uint64, at fsm.Position) {
 	}
 	s.inherited = fsm.PositionOf(state.Delivered)
 	c.l.d.Failover.Mark(failover.Attached, c.l.place.Switch)
-	c.l.d.Activity.Attached(c.l.listedAs(c.client), c.addr)
+	c.l.d.Activity.Attached(c.l.listedAs(c.client), c.slot.addr)
 	c.Log.Info("session attached", "client", c.client.Name, "identity", c.client.Identity, "session", s.ID,
 		"attachment", s.attachment.Number, "edition", s.Edition, "resumed", s.Resume != 0)
 	if s.Resume != 0 && s.Resume == s.ID {

@@ -76,7 +76,7 @@ func (c *Conn) subjects() []fsm.Subject {
 	}
 	list := append(make([]fsm.Subject, 0, 3+len(s.monitors.byXref)), fsm.SessionSubject(s.ID), fsm.HolderSubject(s.ID))
 	if !s.attachment.IsActive() {
-		list = append(list, fsm.ConnectionSubject(c.nonce))
+		list = append(list, fsm.ConnectionSubject(s.nonce))
 	}
 	for _, m := range s.monitors.byXref {
 		if m.typ != fsmpb.MonitorType_DEVICE_TYPE || m.Device == "" {
@@ -95,10 +95,10 @@ func (c *Conn) skip() bool {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !c.at.Before(d.at) || !d.clear(c.at, subjects) {
+	if !c.feed.at.Before(d.at) || !d.clear(c.feed.at, subjects) {
 		return false
 	}
-	c.at, c.seq = d.at, d.seq
+	c.feed.cursor = d.cursor
 	return true
 }
 
@@ -111,26 +111,40 @@ func (d *dispatcher) clear(after fsm.Position, subjects []fsm.Subject) bool {
 // awaitFeed returns a channel that is closed when the connection has to read the feed again:
 // changed, unless it parks. seen are the terms from before its last pass.
 func (c *Conn) awaitFeed(changed <-chan struct{}, seen terms) <-chan struct{} {
-	s, subjects := &c.Session, c.subjects()
-	if subjects == nil || !s.Attached() || c.liveness.Challenged() || s.queued() || len(s.pending)+len(c.due)+len(c.held) > 0 || c.replay != nil || c.fetching || c.paused() {
+	subjects := c.subjects()
+	if subjects == nil || !c.mayPark() {
 		return changed
 	}
-	p := &parking{subjects: subjects, woken: make(chan struct{}), cursor: cursor{c.at, c.seq}}
+	p := &parking{subjects: subjects, woken: make(chan struct{}), cursor: c.feed.cursor}
 	if !c.l.dispatcher.park(p, seen) {
 		return changed
 	}
-	c.parking = p
+	c.feed.parking = p
 	return p.woken
 }
 
-// unpark moves a parked connection past the records that did not concern it.
-func (c *Conn) unpark() {
-	if p, d := c.parking, c.l.dispatcher; p != nil {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		d.wake(p)
-		c.at, c.seq, c.parking = p.at, p.seq, nil
+// mayPark reports whether the connection waits for nothing but its own next record.
+func (c *Conn) mayPark() bool {
+	switch s := &c.Session; {
+	case !s.Attached(), c.liveness.Challenged(): // its session is not settled
+		return false
+	case s.queued(), len(s.pending)+len(c.feed.atEnd)+len(c.held) > 0: // it owes a response
+		return false
+	case c.replay != nil, c.feed.secret.waiting, c.paused(): // it has unread records
+		return false
 	}
+	return true
+}
+
+// unpark moves a parked connection past the records that did not concern it.
+func (f *feedReader) unpark(d *dispatcher) {
+	if f.parking == nil {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.wake(f.parking)
+	f.cursor, f.parking = f.parking.cursor, nil
 }
 
 // park fails if the dispatcher has passed something that the connection must see.

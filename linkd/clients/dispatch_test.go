@@ -46,8 +46,8 @@ func TestDispatcherWakesOnlyTheConcerned(t *testing.T) {
 		park := func(c *Conn) bool { return c.awaitFeed(nil, l.termsOf(m.View())) != nil }
 		parkAll := func() {
 			for _, c := range conns {
-				c.unpark()
-				c.at, c.seq = m.View().Feed().Last(), m.View().Feed().Total()
+				c.feed.unpark(l.dispatcher)
+				c.feed.at, c.feed.seq = m.View().Feed().Last(), m.View().Feed().Total()
 			}
 			for _, c := range conns {
 				if !park(c) {
@@ -59,7 +59,7 @@ func TestDispatcherWakesOnlyTheConcerned(t *testing.T) {
 			l.dispatcher.pass(l)
 			for i, c := range conns {
 				select {
-				case <-c.parking.woken:
+				case <-c.feed.parking.woken:
 					list = append(list, i)
 				default:
 				}
@@ -80,19 +80,19 @@ func TestDispatcherWakesOnlyTheConcerned(t *testing.T) {
 		if got := woken(); !slices.Equal(got, []int{7, 9}) {
 			t.Errorf("woken: %v, want 7 and 9", got)
 		}
-		if conns[9].unpark(); conns[9].at != before.Last() || conns[9].seq != before.Total() {
-			t.Errorf("reads on after %v, want %v: just before its first event", conns[9].at, before.Last())
+		if conns[9].feed.unpark(l.dispatcher); conns[9].feed.at != before.Last() || conns[9].feed.seq != before.Total() {
+			t.Errorf("reads on after %v, want %v: just before its first event", conns[9].feed.at, before.Last())
 		}
 		if park(conns[9]) {
 			t.Error("a connection parked with unread events")
 		}
-		conns[1].unpark()
-		conns[1].at, conns[1].seq = before.Last(), before.Total()
-		if !conns[1].skip() || conns[1].seq != m.View().Feed().Total() || conns[9].skip() {
+		conns[1].feed.unpark(l.dispatcher)
+		conns[1].feed.at, conns[1].feed.seq = before.Last(), before.Total()
+		if !conns[1].skip() || conns[1].feed.seq != m.View().Feed().Total() || conns[9].skip() {
 			t.Error("a connection must skip other devices' events, and none of its own")
 		}
-		if conns[0].unpark(); conns[0].at != m.View().Feed().Last() {
-			t.Errorf("a connection without events reads on after %v, want the end of the feed", conns[0].at)
+		if conns[0].feed.unpark(l.dispatcher); conns[0].feed.at != m.View().Feed().Last() {
+			t.Errorf("a connection without events reads on after %v, want the end of the feed", conns[0].feed.at)
 		}
 		for name, change := range map[string]func(){
 			"a change of link": func() { apply(claim) },

@@ -10,16 +10,48 @@ import (
 )
 
 const (
-	flushAt = 32 << 10  // octets
-	pauseAt = 256 << 10 // octets that wait: the feed waits too, or at half the queue's limit
+	flushAt = 32 << 10  // bytes of Conn.Out
+	pauseAt = 256 << 10 // unwritten bytes that pause the feed, unless half of queue_bytes is less
 )
 
-// readFeed judges what the feed has, in order, as long as the client takes it. At
-// the end of the feed it gives the answers that wait for that.
+// feedReader is a connection's place in the feed.
+type feedReader struct {
+	// cursor is the last record that was handled or skipped. It never moves back.
+	cursor
+	// recountAt is the feed's total up to which the client cannot exceed queue_records.
+	recountAt uint64
+	// atEnd has the responses that are built from the state, which wait until the cursor has reached it.
+	atEnd []func(*fsm.State)
+	// parking is nil unless the dispatcher reads the feed for this connection. The cursor is stale meanwhile.
+	parking *parking
+	// turn is held only within readFeed.
+	turn   turn
+	secret secretFetch
+}
+
+func (f *feedReader) whenAtEnd(respond func(*fsm.State)) { f.atEnd = append(f.atEnd, respond) }
+
+// reachEnd sends the responses that have waited for the end of v's feed.
+func (f *feedReader) reachEnd(v *fsm.State) {
+	f.seq = v.Feed().Total()
+	waiting := f.atEnd
+	f.atEnd = nil
+	for _, respond := range waiting {
+		respond(v)
+	}
+}
+
+// startAtEnd skips all records of a state. Only a connection without a session may do that.
+func (c *Conn) startAtEnd(v *fsm.State) {
+	c.feed.cursor = cursor{v.Feed().Last(), v.Feed().Total()}
+	c.Switch.now = statusIn(v, c.l.place.Switch)
+}
+
+// readFeed sends the replay, if there is one, and then the new records, as far as the client keeps up.
 func (c *Conn) readFeed() {
-	c.unpark()
-	defer c.turn.end()
-	for c.ended == nil && !c.fetching {
+	c.feed.unpark(c.l.dispatcher)
+	defer c.feed.turn.end()
+	for c.ended == nil && !c.feed.secret.waiting {
 		if c.paused() {
 			c.checkLag()
 			return
@@ -28,48 +60,52 @@ func (c *Conn) readFeed() {
 			continue // the client is slow, or a secret is being fetched
 		}
 		c.skip()
-		v, skipped, subjects := c.View(), false, c.subjects()
-		err := v.Feed().Scan(c.at, func(i fsm.FeedItem) bool {
-			var r *fsm.Record
-			if c.isAddressed(i) {
-				if c.turn.next(); c.needs(i, subjects) {
-					r = i.Record()
-				}
-			}
-			if r != nil && c.awaitsSecret(r) {
-				return false
-			}
-			c.at = i.At()
-			if c.seq++; r == nil {
-				return true
-			}
-			before := len(c.Out)
-			c.handleRecord(v, r)
-			if c.replay != nil || c.ended != nil {
-				return false
-			}
-			c.mark(c.at)
-			subjects = c.subjects()
-			skipped = len(c.Out) > before && c.skip()
-			if len(c.Out) >= flushAt {
-				c.Flush()
-			}
-			return !skipped && !c.paused()
-		})
+		v := c.View()
+		skipped, err := c.scan(v)
 		if err != nil {
 			c.fellBehind(v, err)
 			return
 		}
-		if !skipped && c.replay == nil && !c.at.Before(v.Feed().Last()) {
-			c.seq = v.Feed().Total()
-			due := c.due
-			c.due = nil
-			for _, give := range due {
-				give(v)
-			}
+		if !skipped && c.replay == nil && !c.feed.at.Before(v.Feed().Last()) {
+			c.feed.reachEnd(v)
 			return
 		}
 	}
+}
+
+// scan handles the unread records of one state, until something interrupts it. skipped means that the
+// cursor has jumped to the dispatcher's, which may be beyond that state.
+func (c *Conn) scan(v *fsm.State) (skipped bool, err error) {
+	subjects := c.subjects()
+	err = v.Feed().Scan(c.feed.at, func(i fsm.FeedItem) bool {
+		var r *fsm.Record
+		if c.isAddressed(i) {
+			c.feed.turn.next()
+			if c.needs(i, subjects) {
+				r = i.Record()
+			}
+		}
+		if r != nil && c.awaitsSecret(r) {
+			return false
+		}
+		c.feed.cursor = cursor{i.At(), c.feed.seq + 1}
+		if r == nil {
+			return true
+		}
+		before := len(c.Out)
+		c.handleRecord(v, r)
+		if c.replay != nil || c.ended != nil {
+			return false
+		}
+		c.mark()
+		subjects = c.subjects()
+		skipped = len(c.Out) > before && c.skip()
+		if len(c.Out) >= flushAt {
+			c.Flush()
+		}
+		return !skipped && !c.paused()
+	})
+	return skipped, err
 }
 
 // isAddressed excludes other switches' records and other sessions' replies. A T-Server that returns
@@ -91,16 +127,16 @@ func (c *Conn) needs(i fsm.FeedItem, subjects []fsm.Subject) bool {
 // reached its limit since the last count.
 func (c *Conn) lag(feed *fsm.Feed) (n uint64) {
 	limit := uint64(c.l.o.QueueRecords)
-	if feed.Total() <= max(c.seq+limit, c.recountAt) {
+	if feed.Total() <= max(c.feed.seq+limit, c.feed.recountAt) {
 		return 0
 	}
-	_ = feed.Scan(c.at, func(i fsm.FeedItem) bool { // checkLag finds a position that is too old
+	_ = feed.Scan(c.feed.at, func(i fsm.FeedItem) bool { // checkLag finds a position that is too old
 		if c.isAddressed(i) {
 			n++
 		}
 		return true
 	})
-	c.recountAt = feed.Total() + limit - min(n, limit)
+	c.feed.recountAt = feed.Total() + limit - min(n, limit)
 	return n
 }
 
@@ -110,7 +146,7 @@ func (c *Conn) checkLag() {
 	switch lag := c.lag(feed); {
 	case lag > uint64(c.l.o.QueueRecords):
 		c.End(c.tooSlow(fmt.Sprintf("its backlog is %d feed records, and the limit is %d", lag, c.l.o.QueueRecords)))
-	case c.at.Before(feed.Floor()):
+	case c.feed.at.Before(feed.Floor()):
 		c.End(c.tooSlow("the feed no longer holds its undelivered events"))
 	case c.unwritten() > c.l.o.QueueBytes:
 		c.End(c.tooSlow(fmt.Sprintf("its backlog is %d bytes, and the limit is %d", c.unwritten(), c.l.o.QueueBytes)))
@@ -121,8 +157,7 @@ func (c *Conn) checkLag() {
 // nothing goes on from the present state.
 func (c *Conn) fellBehind(v *fsm.State, err error) {
 	if errors.Is(err, fsm.ErrCursorTooOld) && !c.Session.Attached() {
-		c.at, c.seq = v.Feed().Last(), v.Feed().Total()
-		c.Switch.now = statusIn(v, c.l.place.Switch)
+		c.startAtEnd(v)
 		return
 	}
 	c.End(c.tooSlow(err.Error()))
@@ -186,63 +221,9 @@ func (c *Conn) sendEvent(r *fsm.Record, ok func(*Monitor) bool) int {
 	n := c.sendMasked(r, hearers)
 	c.traceOutput(from, r, hearers)
 	c.confirmations.add(n)
-	if c.sent += n; n > 0 && ok == nil {
+	c.batch.countEvents(n)
+	if n > 0 && ok == nil {
 		c.l.d.Failover.Told(c.l.place.Switch)
 	}
 	return n
 }
-
-// mark notes that everything of the feed up to at is in front of what is sent
-// from now on.
-func (c *Conn) mark(at fsm.Position) {
-	if !c.ledger.Advance(at, c.Leaving) {
-		return
-	}
-	off := c.base + uint64(len(c.Out))
-	if n := len(c.marks); n > 0 && c.marks[n-1].off == off {
-		c.marks[n-1].at = at
-		return
-	}
-	if len(c.Out) > 0 {
-		c.marks = append(c.marks, mark{off, at})
-	}
-}
-
-// Flush hands what the client gets to the writer.
-func (c *Conn) Flush() {
-	s := &c.Session
-	c.ledger.Advance(c.at, c.Leaving)
-	c.confirmations.reach(c.ledger.Position())
-	s.joinProgress()
-	c.traceOutput(len(c.Out), nil, nil)
-	c.kept = 0
-	c.out.push(c.Out, c.marks, c.ledger.Position())
-	c.base += uint64(len(c.Out))
-	c.Out, c.marks = c.Out[:0], c.marks[:0]
-	if cap(c.Out) > bufferKept {
-		c.Out = nil
-	}
-	if c.sent+c.answers > 0 {
-		c.Count.events.Add(float64(c.sent))
-		if s.reports != nil {
-			s.reports.Sent(c.sent + c.answers)
-		}
-		c.sent, c.answers = 0, 0
-	}
-}
-
-// Alone has what send appends go out in a write of its own: some clients take one read for
-// one message while they introduce themselves.
-func (c *Conn) Alone(send func()) {
-	c.Flush()
-	c.out.cut()
-	send()
-	c.Flush()
-	c.out.cut()
-}
-
-// unwritten is what the client has still to take, in octets.
-func (c *Conn) unwritten() int { return len(c.Out) + c.out.pending() }
-
-// paused tells whether the client has to take some of it before it gets more.
-func (c *Conn) paused() bool { return c.unwritten() > min(pauseAt, c.l.o.QueueBytes/2) }

@@ -30,7 +30,7 @@ func TestLagCountsOnlyWhatMayConcernTheClient(t *testing.T) {
 	f := newFeatures(t, 0)
 	_, from := f.reply(500)
 	conn := func(sw string) *Conn {
-		return &Conn{l: &Listener{place: Place{Switch: sw}, o: Options{QueueRecords: 100}}, at: from, seq: f.feed().Total() - 500}
+		return &Conn{l: &Listener{place: Place{Switch: sw}, o: Options{QueueRecords: 100}}, feed: feedReader{cursor: cursor{from, f.feed().Total() - 500}}}
 	}
 	own, other := conn("pbx"), conn("other")
 	if lag := own.lag(f.feed()); lag != 0 {
@@ -52,9 +52,9 @@ func TestRepliesToOtherSessionsAreNotDecoded(t *testing.T) {
 	l := &Listener{place: Place{Switch: "pbx"}, d: Deps{Replica: stillReplica{m: f.machine}}, dispatcher: newDispatcher()}
 	for name, read := range map[string]func(){
 		"a connection that is attaching": func() {
-			c := &Conn{l: l, out: new(outbox), at: from}
-			if c.readFeed(); c.at != feed.Last() {
-				t.Errorf("the connection stopped at %v, want %v", c.at, feed.Last())
+			c := &Conn{l: l, out: new(outbox), feed: feedReader{cursor: cursor{at: from}}}
+			if c.readFeed(); c.feed.at != feed.Last() {
+				t.Errorf("the connection stopped at %v, want %v", c.feed.at, feed.Last())
 			}
 		},
 		"the index of gaps": func() {
@@ -80,9 +80,9 @@ func TestEventsOfOtherDevicesAreNotDecoded(t *testing.T) {
 	feed := f.feed()
 	l := &Listener{place: Place{Switch: "pbx"}, d: Deps{Replica: stillReplica{m: f.machine}}, dispatcher: newDispatcher()}
 	catchUp := func(c *Conn) {
-		c.l, c.out, c.at = l, new(outbox), from
-		if c.readFeed(); c.at != feed.Last() {
-			t.Errorf("the connection stopped at %v, want %v", c.at, feed.Last())
+		c.l, c.out, c.feed.at = l, new(outbox), from
+		if c.readFeed(); c.feed.at != feed.Last() {
+			t.Errorf("the connection stopped at %v, want %v", c.feed.at, feed.Last())
 		}
 	}
 	for name, read := range map[string]func(){

@@ -28,7 +28,7 @@ func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refu
 		}
 	}
 	if len(stale) == 0 || c.Leaderless() {
-		c.due = append(c.due, give)
+		c.feed.whenAtEnd(give)
 		return
 	}
 	c.Session.queries++
@@ -41,7 +41,7 @@ func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refu
 				refused(err)
 				return
 			}
-			c.due = append(c.due, give)
+			c.feed.whenAtEnd(give)
 		}
 	})
 }
@@ -57,7 +57,7 @@ func (c *Conn) afterDeferred(call uint64, devices []string, give func(*fsm.State
 			return slices.ContainsFunc(d.GetCalls(), deferred)
 		}
 		if deferred(call) || slices.ContainsFunc(devices, atDevice) {
-			c.due = append(c.due, try)
+			c.feed.whenAtEnd(try)
 			return
 		}
 		give(v)
@@ -67,7 +67,7 @@ func (c *Conn) afterDeferred(call uint64, devices []string, give func(*fsm.State
 
 // Present gives an answer out of the state as it is when everything that was committed before was
 // told, and nothing after it.
-func (c *Conn) Present(give func(*fsm.State)) { c.due = append(c.due, give) }
+func (c *Conn) Present(give func(*fsm.State)) { c.feed.whenAtEnd(give) }
 
 // stale tells whether the switch has to be asked about a device, and can be.
 func (c *Conn) stale(v *fsm.State, device string) bool {

@@ -21,7 +21,7 @@ func (c *Conn) livenessDue() time.Time { return c.liveness.WakeAt() }
 // keepAlive sends heartbeats to a silent client, and ends the connection at its timeouts.
 func (c *Conn) keepAlive(now time.Time) {
 	o := liveness.Observation{
-		Opened: c.in.opened, Received: c.in.received(), Rejected: c.refused.Load(), Blocked: c.in.blocked.Load(),
+		Opened: c.in.opened, Received: c.in.received(), Rejected: c.access.rejected.Load(), Blocked: c.in.blocked.Load(),
 		TCPOnly: c.tcpOnly(), Expires: c.Session.Expires, Idle: c.Idle, Misses: c.l.o.Misses,
 	}
 	if c.probes() {

@@ -130,24 +130,21 @@ const freeEvery = 250 * time.Millisecond
 // Freed has f called once nobody holds a session of the client's name and seat any more.
 func (s *Session) Freed(f func()) {
 	c, open := s.c, s.openCommand()
-	held := func(o *fsm.Session) bool { return !c.l.nodeExited(c.ctx, o.Node) }
-	c.tasks.Go(func() {
+	held := func(o *fsm.Session) bool { return !c.l.nodeExited(c.tasks.ctx, o.Node) }
+	c.tasks.running.Go(func() {
 		tick := time.NewTicker(freeEvery)
 		defer tick.Stop()
 		for {
 			select {
 			case <-tick.C:
-			case <-c.ctx.Done():
+			case <-c.tasks.ctx.Done():
 				return
 			}
 			if !slices.ContainsFunc(fsm.Holders(c.View(), open), held) {
 				break
 			}
 		}
-		select {
-		case c.results <- f:
-		case <-c.ctx.Done():
-		}
+		c.tasks.deliver(f)
 	})
 }
 

@@ -57,7 +57,7 @@ func (c *Conn) stepLinkGap(served, statusChanges bool) {
 	}
 	v, s := c.View(), &c.Session
 	o := ledger.Observation{
-		Read: c.at, End: v.Feed().Last(), Served: served, StatusChanges: statusChanges,
+		Read: c.feed.at, End: v.Feed().Last(), Served: served, StatusChanges: statusChanges,
 		Restarted: len(s.monitors.byXref) >= int(v.MonitorsOf(s.ID)),
 	}
 	if served && c.ledger.AwaitsResync() {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"slices"
 	"sync"
 	"time"
 
@@ -146,14 +145,14 @@ func (l *Listener) accept(ctx context.Context, nc net.Conn) {
 	}
 	c := newConn(ctx, l, nc)
 	l.mu.Lock()
-	old, err := l.room(c.host)
+	old, err := l.room(c.slot.host)
 	switch {
 	case old != nil:
-		old.evict()
+		old.slot.evict()
 		delete(l.conns, old)
 	case err != nil:
 		l.mu.Unlock()
-		c.cancel()
+		c.tasks.cancel()
 		c.Bad("too many clients", err)
 		_ = nc.Close()
 		return
@@ -163,64 +162,12 @@ func (l *Listener) accept(ctx context.Context, nc net.Conn) {
 	l.count.open.Inc()
 	l.tasks.Go(func() {
 		c.run()
-		c.unlist()
+		c.access.listing.close()
 		l.mu.Lock()
 		delete(l.conns, c)
 		l.mu.Unlock()
 		l.count.open.Dec()
 	})
-}
-
-// fewIdle is how many connections a client may have in any case on which it asked for nothing: T-Servers keep some to
-// change to.
-const fewIdle = 4
-
-// idlest is such a connection of the client that has the most of them; nil: nobody has many. The caller holds mu.
-func (l *Listener) idlest() *Conn {
-	idle := make(map[string][]*Conn)
-	most := ""
-	for c := range l.conns {
-		if who := c.idle.Load(); who != nil {
-			idle[*who] = append(idle[*who], c)
-			if len(idle[*who]) > len(idle[most]) {
-				most = *who
-			}
-		}
-	}
-	if len(idle[most]) <= fewIdle {
-		return nil
-	}
-	return slices.MinFunc(idle[most], func(a, b *Conn) int { return a.in.opened.Compare(b.in.opened) })
-}
-
-// room says which connection has to go for another one from a host, or why there is no
-// room for that.
-func (l *Listener) room(from string) (old *Conn, full error) {
-	var first, firstThere *Conn // of those that can go
-	there := 0
-	older := func(a, b *Conn) *Conn {
-		if a.established() || b != nil && b.in.opened.Before(a.in.opened) {
-			return b
-		}
-		return a
-	}
-	for c := range l.conns {
-		first = older(c, first)
-		if c.host == from {
-			there++
-			firstThere = older(c, firstThere)
-		}
-	}
-	switch {
-	case there >= l.o.MaxPerAddress:
-		return firstThere, fmt.Errorf("the limit of %d connections from one address is reached (max_per_address)", l.o.MaxPerAddress)
-	case len(l.conns) >= l.o.MaxClients:
-		if first == nil {
-			first = l.idlest()
-		}
-		return first, fmt.Errorf("the limit of %d connections is reached (max_clients)", l.o.MaxClients)
-	}
-	return nil, nil
 }
 
 // bad counts input that was refused and logs it once per peer and reason.
@@ -235,8 +182,8 @@ func (l *Listener) bad(peer, reason string, err error) {
 func (l *Listener) refuse(c *Conn, reason, why string) {
 	c.noteRejection(why)
 	l.count.refused.WithLabelValues(reason).Inc()
-	if l.d.Notices.Due(c.addr, reason) {
-		l.log.Warn("client refused; repeats are only counted", "peer", c.addr, "client", c.client.Name, "reason", reason, "why", why)
+	if l.d.Notices.Due(c.slot.addr, reason) {
+		l.log.Warn("client refused; repeats are only counted", "peer", c.slot.addr, "client", c.client.Name, "reason", reason, "why", why)
 	}
 }
 

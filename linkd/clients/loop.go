@@ -12,13 +12,12 @@ import (
 // loop serves the client, and returns why the connection ends. Each pass reads the feed, runs the duties,
 // flushes the output, and then waits for anything that needs another pass.
 func (c *Conn) loop() error {
-	v := c.View()
-	c.at, c.seq, c.Switch.now = v.Feed().Last(), v.Feed().Total(), statusIn(v, c.l.place.Switch)
+	c.startAtEnd(c.View())
 	c.recognise()
 	c.dialect.Begin()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
-	defer c.unpark()
+	defer c.feed.unpark(c.l.dispatcher)
 	defer c.Session.applyFor(0)
 	for {
 		changed, role, pressure := c.l.d.Replica.Changed(), c.l.d.Role.Changed(), c.l.d.Pressure.Changed()
@@ -40,7 +39,7 @@ func (c *Conn) loop() error {
 				return c.in.err
 			}
 			c.receive(m)
-		case f := <-c.results:
+		case f := <-c.tasks.results:
 			f()
 		case <-c.awaitFeed(changed, seen):
 		case <-role:
@@ -52,11 +51,11 @@ func (c *Conn) loop() error {
 			return fmt.Errorf("%w: %w", ErrSuperseded, c.Session.stream.Err())
 		case <-c.out.ended:
 			return c.writeFailure()
-		case <-c.evicted:
+		case <-c.slot.evicted:
 			return errEvicted
 		case <-c.out.overflowed:
 			return c.tooSlow("this node's send buffers are full, and this client uses the largest share")
-		case <-c.ctx.Done():
+		case <-c.tasks.ctx.Done():
 			return errShutdown
 		}
 	}

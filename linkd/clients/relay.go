@@ -79,20 +79,30 @@ func (c *Conn) Secrets(v *fsmpb.Verbatim) []byte {
 	return values
 }
 
+// secretFetch is a connection's last request to another node for secret values.
+type secretFetch struct {
+	last    *fsmpb.SecretRef // nil before the first request
+	waiting bool             // the request is outstanding, and the feed waits for it
+}
+
+func (f *secretFetch) requested(ref *fsmpb.SecretRef) bool {
+	return f.last.GetNumber() == ref.Number && f.last.GetNode() == ref.Node
+}
+
 // awaitsSecret reports whether a record must wait for secret values that another node has, and
 // fetches them. The feed goes on when they have arrived or cannot be had.
 func (c *Conn) awaitsSecret(r *fsm.Record) bool {
 	ref := c.secretFor(r)
-	if ref == nil || c.fetched.GetNumber() == ref.Number && c.fetched.GetNode() == ref.Node {
+	if ref == nil || c.feed.secret.requested(ref) {
 		return false
 	}
 	if _, remote := c.l.d.Vault.Get(ref); !remote {
 		return false
 	}
-	c.fetched, c.fetching = ref, true
+	c.feed.secret = secretFetch{last: ref, waiting: true}
 	c.Task(vault.FetchLimit, func(ctx context.Context) func() {
 		c.l.d.Vault.Fetch(ctx, ref)
-		return func() { c.fetching = false }
+		return func() { c.feed.secret.waiting = false }
 	})
 	return true
 }

@@ -29,7 +29,7 @@ func (c *Conn) continueReplay() bool {
 		if c.paused() {
 			return false
 		}
-		c.turn.next()
+		c.feed.turn.next()
 		if r, ok := p.feed.At(p.left[0]); ok {
 			if c.awaitsSecret(r) {
 				return false
@@ -43,7 +43,7 @@ func (c *Conn) continueReplay() bool {
 	c.replay = nil
 	c.ledger.EndReplay()
 	c.reportLoss()
-	c.mark(c.at)
+	c.mark()
 	return true
 }
 

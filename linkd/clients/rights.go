@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -33,86 +32,6 @@ type Object struct {
 	Call   uint64
 	Device string
 	denied string // value of the error if it is none of the client's; empty: privilegeViolationSpecifiedDevice
-}
-
-// Why a connection ends, beside what conn.go has.
-var (
-	ErrStranger = errors.New("unknown client")
-	ErrChanged  = errors.New("the client's block was deleted from the configuration, or the connection now matches another client block")
-)
-
-// ServesStrangers tells whether a listener serves clients that nobody named. Without a word
-// on it in the file it doesn't, but in clusters from before clients had to be named.
-func (o *Options) ServesStrangers(v *fsm.State) bool {
-	return o.Strangers == ServeStrangers || o.Strangers == "" && v.Formed() < fsm.LevelOperators
-}
-
-// recognise looks who the client is now, if that may have changed.
-func (c *Conn) recognise() {
-	v := c.View()
-	since := v.ClientsChanged()
-	if v.Seeding() {
-		since = 0
-	}
-	if c.client.Identity == "" || since != c.since {
-		was := c.client
-		c.client, c.since = Recognise(v, c.l.known, c.Peer), since
-		c.Trace.Name(c.client.Name)
-		c.listedAs.Store(new(c.l.listedAs(c.client)))
-		if c.admitted {
-			c.list()
-		}
-		if !c.Session.Attached() {
-			c.idle.Store(&c.client.Identity)
-		}
-		if (c.Session.ID != 0 || c.Session.Attached()) && was.Identity != c.client.Identity {
-			c.End(fmt.Errorf("%w: it was %s, and is now %s", ErrChanged, was.Identity, c.client.Identity))
-			return
-		}
-		c.Session.enforceRights()
-	}
-	c.stranger = c.client.Stranger && !c.l.o.ServesStrangers(v) || c.client.MayUse(c.l.place.Switch) != nil
-	// A node that has just started may have an old state, and not know its own clients.
-	c.refused.Store(c.stranger && (c.l.d.Role.Leading() || c.l.d.Role.Live()))
-	if c.refused.Load() && c.admitted {
-		c.reject()
-	}
-}
-
-// Recognise says who a peer is: one of the cluster's clients or, while it never had any, of those
-// that this node's file names.
-func Recognise(v *fsm.State, file []*fsm.Client, p Peer) Client {
-	return Identify(configured(v, file), p)
-}
-
-func configured(v *fsm.State, file []*fsm.Client) []*fsm.Client {
-	if v.Seeding() || v.ClientsChanged() == 0 {
-		return file
-	}
-	return slices.Collect(v.Clients())
-}
-
-// Introduce notes what the client calls itself, and which of several such it is, if its protocol
-// tells them apart.
-func (c *Conn) Introduce(application, seat string) {
-	c.Peer.Application, c.Peer.Seat, c.client = application, seat, Client{}
-	c.recognise()
-}
-
-// Admit says why the client gets no association; nil: it does.
-func (c *Conn) Admit() error {
-	switch {
-	case c.refused.Load():
-		c.reject()
-		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: ErrStranger.Error()}
-	case c.stranger:
-		return errNotServing // whether it is one this node can't tell yet
-	}
-	if !c.admitted {
-		c.list()
-	}
-	c.admitted = true
-	return nil
 }
 
 // HowNamed says how a stranger becomes a client: best by what it alone can show.
@@ -165,19 +84,6 @@ func (l *Listener) Refused() (peers []Peer) {
 
 // Name is the listener's in the node's file.
 func (l *Listener) Name() string { return l.place.Name }
-
-// reject ends the connection of a client that nobody knows, or that belongs to other switches.
-func (c *Conn) reject() {
-	c.unlist()
-	if refusal := c.client.MayUse(c.l.place.Switch); refusal != nil {
-		c.l.refuse(c, "switches", refusal.Text)
-		c.End(fmt.Errorf("%w: %s", ErrStranger, refusal.Text))
-		return
-	}
-	c.l.refuse(c, "stranger", "unknown client: "+c.Peer.HowNamed())
-	c.l.noteStranger(c.Peer)
-	c.End(ErrStranger)
-}
 
 // allow says why the client may not do something with all of some objects; nil: it may.
 func (c *Conn) allow(r Right, objects ...Object) error {

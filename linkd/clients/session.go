@@ -61,6 +61,7 @@ type Session struct {
 	requestsDue   time.Time // when failOverdue has work; zero: never
 	attachment    attachment.State
 	lastChallenge uint64
+	nonce         string
 }
 
 // Unanswered are the client's requests of this connection that have no answer yet, in their order.
@@ -108,7 +109,7 @@ func (s *Session) Admit(r Right, reads bool) error {
 	if err := s.c.allow(r); err != nil {
 		return err
 	}
-	if s.requests+s.queries+len(s.c.due) >= maxRequests {
+	if s.requests+s.queries+len(s.c.feed.atEnd) >= maxRequests {
 		return errTooMany
 	}
 	work := Asking
@@ -199,10 +200,10 @@ func (s *Session) drainQueue() {
 		s.queue, s.queueBytes = s.queue[1:], s.queueBytes-m.size
 		if m.Ask == nil {
 			s.c.dialect.Answer(m.Request, new(fsmpb.Reply))
-			s.c.startReplay(s.c.View(), nil, s.inherited, s.c.at)
+			s.c.startReplay(s.c.View(), nil, s.inherited, s.c.feed.at)
 			continue
 		}
-		err := s.stream.Send(s.c.ctx, func(ordinal uint64) *fsmpb.Command {
+		err := s.stream.Send(s.c.tasks.ctx, func(ordinal uint64) *fsmpb.Command {
 			if !m.Mute {
 				s.pending[ordinal] = m.Request
 			}
@@ -260,7 +261,7 @@ func (s *Session) Resumable(id uint64) uint64 {
 func (s *Session) Open(opened func(error)) {
 	c, open, had, others := s.c, s.openCommand(), s.ID, s.Others
 	c.sessionTask(func(ctx context.Context) (done, undo func()) {
-		id, err := c.l.claim(ctx, s.c.ctx, open, others)
+		id, err := c.l.claim(ctx, s.c.tasks.ctx, open, others)
 		return func() {
 			switch {
 			case err != nil:
@@ -327,7 +328,7 @@ func (s *Session) sendLateResponse(k *fsmpb.Reply) {
 // countResponse counts a response as an event if the client would receive it again after a replay.
 func (s *Session) countResponse() {
 	if s.Late || s.Explicit {
-		s.c.answers++
+		s.c.batch.countResponse()
 	}
 	if s.Explicit && s.c.probes() { // otherwise it could only cause messagesLost, which is about events
 		s.c.confirmations.add(1)

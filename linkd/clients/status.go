@@ -78,7 +78,7 @@ func (c *Conn) TellStatus(status string) {
 	c.Switch.Told = status
 	if status == fsm.StatusMessagesLost {
 		c.confirmations.add(1)
-		c.answers++ // so that its delivery is committed soon, and the next connection does not repeat it
+		c.batch.countResponse() // so that its delivery is committed soon, and the next connection does not repeat it
 	}
 	c.dialect.Status(status)
 }

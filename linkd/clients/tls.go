@@ -78,20 +78,20 @@ func (c *Conn) handshake() error {
 	if !ok {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, liveness.HandshakeLimit)
+	ctx, cancel := context.WithTimeout(c.tasks.ctx, liveness.HandshakeLimit)
 	defer cancel()
-	c.tasks.Go(func() {
+	c.tasks.running.Go(func() {
 		select {
-		case <-c.evicted:
+		case <-c.slot.evicted:
 			cancel()
 		case <-ctx.Done():
 		}
 	})
 	err := secured.HandshakeContext(ctx)
 	select {
-	case <-c.evicted:
+	case <-c.slot.evicted:
 		return errEvicted
-	case <-c.ctx.Done():
+	case <-c.tasks.ctx.Done():
 		return errShutdown
 	default:
 	}

@@ -5,6 +5,15 @@ import (
 	"github.com/holdline/holdline/linkd/trace"
 )
 
+// outputTrace is how much of Conn.Out the trace has. Most events are traced as their feed positions, which
+// is cheaper than a copy of their bytes.
+type outputTrace struct {
+	// recorded is the length of the start of Conn.Out that is in the trace or in events.
+	recorded int
+	// events are the encoded trace.Told at the end of that part, which the trace does not have yet.
+	events []byte
+}
+
 // traceOutput has the trace keep what was written to Out: as it is up to from, and behind that an event,
 // by what the feed calls it. nil: there is none, and all is kept. Events of a protocol that can't write
 // them anew are kept as they are, too.
@@ -12,18 +21,19 @@ func (c *Conn) traceOutput(from int, event *fsm.Record, hearers []Hearer) {
 	if c.Trace == nil || event != nil && c.Trace.Protocol.Event == nil {
 		return
 	}
-	if (from > c.kept || event == nil) && len(c.told) > 0 {
-		c.Trace.Told(c.Session.Edition, c.told)
-		c.told = c.told[:0]
+	t := &c.batch.trace
+	if (from > t.recorded || event == nil) && len(t.events) > 0 {
+		c.Trace.Told(c.Session.Edition, t.events)
+		t.events = t.events[:0]
 	}
-	if from > c.kept {
-		c.Trace.Said(c.Out[c.kept:from])
+	if from > t.recorded {
+		c.Trace.Said(c.Out[t.recorded:from])
 	}
-	c.kept = len(c.Out)
+	t.recorded = len(c.Out)
 	if event == nil || len(c.Out) == from {
 		return
 	}
 	for _, h := range hearers {
-		c.told = trace.AppendTold(c.told, trace.Told{At: fsm.PositionOf(event.Position), Monitor: h.Monitor.Xref, State: h.State})
+		t.events = trace.AppendTold(t.events, trace.Told{At: fsm.PositionOf(event.Position), Monitor: h.Monitor.Xref, State: h.State})
 	}
 }

@@ -23,7 +23,7 @@ func TestKeep(t *testing.T) {
 	}
 	flush := func() {
 		c.traceOutput(len(c.Out), nil, nil)
-		c.Out, c.kept = c.Out[:0], 0
+		c.Out, c.batch.trace.recorded = c.Out[:0], 0
 	}
 	c.Out = append(c.Out, "answer 1"...)
 	event(1)

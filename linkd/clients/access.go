@@ -1,0 +1,116 @@
+package clients
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/holdline/holdline/fsm"
+)
+
+// access is whether a connection's client may use the listener. Only the loop changes it.
+type access struct {
+	// version is the State.ClientsChanged at which Conn.client was looked up.
+	version uint64
+	// unknown is true if this node's state does not permit the client here.
+	unknown bool
+	// rejected is true if unknown is, and that state is current. The listener reads it too.
+	rejected atomic.Bool
+	// admitted is true once Admit has succeeded.
+	admitted bool
+	listing  listing
+}
+
+// Why a connection ends, beside what conn.go has.
+var (
+	ErrStranger = errors.New("unknown client")
+	ErrChanged  = errors.New("the client's block was deleted from the configuration, or the connection now matches another client block")
+)
+
+// ServesStrangers tells whether a listener serves clients that nobody named. Without a word
+// on it in the file it doesn't, but in clusters from before clients had to be named.
+func (o *Options) ServesStrangers(v *fsm.State) bool {
+	return o.Strangers == ServeStrangers || o.Strangers == "" && v.Formed() < fsm.LevelOperators
+}
+
+// recognise looks who the client is now, if that may have changed.
+func (c *Conn) recognise() {
+	v := c.View()
+	version := v.ClientsChanged()
+	if v.Seeding() {
+		version = 0
+	}
+	if c.client.Identity == "" || version != c.access.version {
+		was := c.client
+		c.client, c.access.version = Recognise(v, c.l.known, c.Peer), version
+		c.Trace.Name(c.client.Name)
+		c.access.listing.client.Store(new(c.l.listedAs(c.client)))
+		if c.access.admitted {
+			c.list()
+		}
+		if !c.Session.Attached() {
+			c.slot.markIdle(c.client.Identity)
+		}
+		if (c.Session.ID != 0 || c.Session.Attached()) && was.Identity != c.client.Identity {
+			c.End(fmt.Errorf("%w: it was %s, and is now %s", ErrChanged, was.Identity, c.client.Identity))
+			return
+		}
+		c.Session.enforceRights()
+	}
+	c.access.unknown = c.client.Stranger && !c.l.o.ServesStrangers(v) || c.client.MayUse(c.l.place.Switch) != nil
+	// A node that has just started may have an old state, and not know its own clients.
+	c.access.rejected.Store(c.access.unknown && (c.l.d.Role.Leading() || c.l.d.Role.Live()))
+	if c.access.rejected.Load() && c.access.admitted {
+		c.reject()
+	}
+}
+
+// Recognise says who a peer is: one of the cluster's clients or, while it never had any, of those
+// that this node's file names.
+func Recognise(v *fsm.State, file []*fsm.Client, p Peer) Client {
+	return Identify(configured(v, file), p)
+}
+
+func configured(v *fsm.State, file []*fsm.Client) []*fsm.Client {
+	if v.Seeding() || v.ClientsChanged() == 0 {
+		return file
+	}
+	return slices.Collect(v.Clients())
+}
+
+// Introduce notes what the client calls itself, and which of several such it is, if its protocol
+// tells them apart.
+func (c *Conn) Introduce(application, seat string) {
+	c.Peer.Application, c.Peer.Seat, c.client = application, seat, Client{}
+	c.recognise()
+}
+
+// Admit says why the client gets no association; nil: it does.
+func (c *Conn) Admit() error {
+	switch {
+	case c.access.rejected.Load():
+		c.reject()
+		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: ErrStranger.Error()}
+	case c.access.unknown:
+		return errNotServing // whether it is one this node can't tell yet
+	}
+	if !c.access.admitted {
+		c.list()
+	}
+	c.access.admitted = true
+	return nil
+}
+
+// reject ends the connection of a client that nobody knows, or that belongs to other switches.
+func (c *Conn) reject() {
+	c.access.listing.close()
+	if refusal := c.client.MayUse(c.l.place.Switch); refusal != nil {
+		c.l.refuse(c, "switches", refusal.Text)
+		c.End(fmt.Errorf("%w: %s", ErrStranger, refusal.Text))
+		return
+	}
+	c.l.refuse(c, "stranger", "unknown client: "+c.Peer.HowNamed())
+	c.l.noteStranger(c.Peer)
+	c.End(ErrStranger)
+}
