@@ -86,8 +86,8 @@ func (s *Session) admitsNext() bool {
 			s.starting = s.starting[applied:]
 		}
 	}
-	if s.queued() && s.queue[0].startsMonitor() {
-		waiting = len(s.queue)
+	if s.queued() && s.requests.queue[0].startsMonitor() {
+		waiting = len(s.requests.queue)
 	}
 	window := s.applyFor(len(s.starting) + waiting)
 	return s.queued() && (waiting == 0 || len(s.starting) < window)

@@ -130,11 +130,7 @@ func (s *Session) claimFailed(err error) {
 	if !errors.Is(err, ErrHeld) {
 		s.c.Log.Warn("cannot attach the client's session", "client", s.c.client.Name, "identity", s.c.client.Identity, "error", err)
 	}
-	for _, m := range s.queue {
-		s.settled(m.Request)
-		s.refuse(m.Request, err)
-	}
-	s.queue, s.queueBytes = nil, 0
+	s.requests.clearQueue(func(r Request) { s.refuse(r, err) })
 	if s.Resume != 0 {
 		s.c.End(fmt.Errorf("%w: %w", ErrSessionEnd, err))
 	}

@@ -1,8 +1,6 @@
 package clients
 
 import (
-	"crypto/tls"
-	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -154,38 +152,3 @@ func (c *Conn) SpaceProbes(interval time.Duration) { c.confirmations.spacing.Sto
 
 // MakeResponsesOptional permits the client to respond to the first SystemStatus only.
 func (c *Conn) MakeResponsesOptional() { c.confirmations.optional.Store(true) }
-
-// delivery is what Progress records for a connection.
-type delivery struct {
-	Delivery
-	c *Conn
-}
-
-// Confirmed implements confirming.
-func (d delivery) Confirmed() (at fsm.Position, probed bool) {
-	at, _, _ = d.c.confirmations.state()
-	return at, d.c.probesEvents() && !d.c.confirmations.neverResponds() && !d.c.confirmations.ignored()
-}
-
-// CanConfirm implements confirming.
-func (d delivery) CanConfirm() bool { return !d.c.Unasking }
-
-// finalPositions is what the log records when the connection has ended. acknowledged is the position
-// that the client's TCP has acknowledged.
-func (c *Conn) finalPositions(why error, acknowledged fsm.Position) positions {
-	p, _ := positionsOf(c.Session.reports.delivery)
-	_, secured := c.nc.(*tls.Conn)
-	_, viaProxy := socketOf(c.nc)
-	switch {
-	case c.View().Level() < fsm.LevelConfirmed:
-		p.delivered, p.confirmed = acknowledged, acknowledged
-	case !c.Unasking || viaProxy:
-	case !secured && errors.Is(c.in.err, ErrGone):
-		// Without probes, FIN is the only evidence: a host that has unread bytes sends a reset instead.
-		// The end of a TLS stream precedes either.
-		p.delivered, p.confirmed = acknowledged, acknowledged
-	case endsService(why):
-		p.confirmed = p.delivered // the replay margin applies, as after a crash
-	}
-	return p
-}

@@ -89,7 +89,7 @@ func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
 		out:   newOutbox(nc, l.o.WriteTimeout, l.d.Backlog),
 		feed:  feedReader{turn: turn{of: l.d.Turns}},
 	}
-	c.Session = Session{c: c, nonce: rand.Text(), pending: make(map[uint64]Request), monitors: newMonitors()}
+	c.Session = Session{c: c, nonce: rand.Text(), monitors: newMonitors()}
 	c.dialect = l.speak(c)
 	c.relayer, _ = c.dialect.(Relayer)
 	return c

@@ -128,7 +128,7 @@ func (c *Conn) mayPark() bool {
 	switch s := &c.Session; {
 	case !s.Attached(), c.liveness.Challenged(): // its session is not settled
 		return false
-	case s.queued(), len(s.pending)+len(c.feed.atEnd)+len(c.held) > 0: // it owes a response
+	case s.queued(), len(s.requests.pending)+len(c.feed.atEnd)+len(c.held) > 0: // it owes a response
 		return false
 	case c.replay != nil, c.feed.secret.waiting, c.paused(): // it has unread records
 		return false

@@ -3,8 +3,6 @@ package clients
 import (
 	"cmp"
 	"context"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -38,7 +36,7 @@ func (c *Conn) whileLeaderKnown(ctx context.Context) (context.Context, func()) {
 // certainRefusal returns the error that any leader would give a command, if there is no leader now.
 // A pending command of the session could still create what the command names.
 func (s *Session) certainRefusal(ask *fsmpb.ClientCommand) error {
-	if !s.attachment.IsActive() || len(s.pending)+len(s.queue) > 0 || !s.c.Leaderless() {
+	if !s.attachment.IsActive() || !s.requests.empty() || !s.c.Leaderless() {
 		return nil
 	}
 	v, r := s.c.View(), ask.GetRequest()
@@ -80,25 +78,11 @@ func (s *Session) commitsBlocked() bool {
 // request may have been committed, so it gets the error for an unknown outcome. Monitor and routing
 // commands have no deadline, and keep waiting for the cluster.
 func (s *Session) failOverdue(now time.Time) {
-	if now.Before(s.requestsDue) { // later requests are due later
-		return
-	}
-	s.requestsDue = time.Time{}
-	if s.requests == 0 || !s.commitsBlocked() {
+	if !s.requests.checkDue(now) || !s.commitsBlocked() {
 		return
 	}
 	life := time.Duration(s.c.View().Settings().IntentMs) * time.Millisecond
-	for _, ordinal := range slices.Sorted(maps.Keys(s.pending)) {
-		r := s.pending[ordinal]
-		if !r.Work {
-			continue
-		}
-		if due := r.asked.Add(life); now.Before(due) {
-			s.requestsDue = due
-			return
-		}
-		delete(s.pending, ordinal)
-		s.settled(r)
+	s.requests.expire(now, life, func(r Request) {
 		s.c.dialect.Answer(r, &fsmpb.Reply{Category: "operation", Value: "generic"})
-	}
+	})
 }

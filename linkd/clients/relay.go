@@ -35,7 +35,7 @@ func (c *Conn) Local(device string) bool { return c.outside(MayControl, Object{D
 
 // Backlogged reports whether so many of the client's requests wait for the switch that it should
 // get without the switch what it can.
-func (s *Session) Backlogged() bool { return s.requests >= maxRequests/4 }
+func (s *Session) Backlogged() bool { return s.requests.work >= maxRequests/4 }
 
 // Allow reports why the client may not do something with all of some objects; nil: it may.
 // Without objects it needs the right for the whole switch.

@@ -1,0 +1,52 @@
+package clients
+
+import (
+	"crypto/tls"
+	"errors"
+
+	"github.com/holdline/holdline/fsm"
+)
+
+// This file chooses the positions that the Raft log records for a connection. Neither passes the ledger's.
+
+// joinProgress has what the client is told go into the log from here on.
+func (s *Session) joinProgress() {
+	if s.attachment.IsActive() && s.reports == nil {
+		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment.Number, s.life(), s.inherited, delivery{s.c.acknowledged(), s.c})
+	}
+}
+
+// delivery is what Progress records for a connection.
+type delivery struct {
+	Delivery
+	c *Conn
+}
+
+// Confirmed implements confirming.
+func (d delivery) Confirmed() (at fsm.Position, probed bool) {
+	at, _, _ = d.c.confirmations.state()
+	return at, d.c.probesEvents() && !d.c.confirmations.neverResponds() && !d.c.confirmations.ignored()
+}
+
+// CanConfirm implements confirming.
+func (d delivery) CanConfirm() bool { return !d.c.Unasking }
+
+// finalPositions is what the log records when the connection has ended. acknowledged is the position
+// that the client's TCP has acknowledged.
+func (c *Conn) finalPositions(why error, acknowledged fsm.Position) positions {
+	p, _ := positionsOf(c.Session.reports.delivery)
+	_, secured := c.nc.(*tls.Conn)
+	_, viaProxy := socketOf(c.nc)
+	switch {
+	case c.View().Level() < fsm.LevelConfirmed:
+		p.delivered, p.confirmed = acknowledged, acknowledged
+	case !c.Unasking || viaProxy:
+	case !secured && errors.Is(c.in.err, ErrGone):
+		// Without probes, FIN is the only evidence: a host that has unread bytes sends a reset instead.
+		// The end of a TLS stream precedes either.
+		p.delivered, p.confirmed = acknowledged, acknowledged
+	case endsService(why):
+		p.confirmed = p.delivered // the replay margin applies, as after a crash
+	}
+	return p
+}
