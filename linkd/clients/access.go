@@ -22,19 +22,19 @@ type access struct {
 	listing  listing
 }
 
-// Why a connection ends, beside what conn.go has.
+// The reasons why a client loses its access.
 var (
 	ErrStranger = errors.New("unknown client")
 	ErrChanged  = errors.New("the client's block was deleted from the configuration, or the connection now matches another client block")
 )
 
-// ServesStrangers tells whether a listener serves clients that nobody named. Without a word
-// on it in the file it doesn't, but in clusters from before clients had to be named.
+// ServesStrangers reports whether a listener serves unknown clients. By default it does so only in clusters
+// that were formed before clients had to be configured.
 func (o *Options) ServesStrangers(v *fsm.State) bool {
 	return o.Strangers == ServeStrangers || o.Strangers == "" && v.Formed() < fsm.LevelOperators
 }
 
-// recognise looks who the client is now, if that may have changed.
+// recognise identifies the client again if the configuration has changed, and enforces its access.
 func (c *Conn) recognise() {
 	v := c.View()
 	version := v.ClientsChanged()
@@ -66,8 +66,8 @@ func (c *Conn) recognise() {
 	}
 }
 
-// Recognise says who a peer is: one of the cluster's clients or, while it never had any, of those
-// that this node's file names.
+// Recognise identifies a peer among the cluster's clients. Until the cluster has had any, it uses those of
+// this node's file.
 func Recognise(v *fsm.State, file []*fsm.Client, p Peer) Client {
 	return Identify(configured(v, file), p)
 }
@@ -79,21 +79,20 @@ func configured(v *fsm.State, file []*fsm.Client) []*fsm.Client {
 	return slices.Collect(v.Clients())
 }
 
-// Introduce notes what the client calls itself, and which of several such it is, if its protocol
-// tells them apart.
+// Introduce identifies the client by its application ID and seat. Either may be empty.
 func (c *Conn) Introduce(application, seat string) {
 	c.Peer.Application, c.Peer.Seat, c.client = application, seat, Client{}
 	c.recognise()
 }
 
-// Admit says why the client gets no association; nil: it does.
+// Admit returns the reason why the client gets no association, or nil.
 func (c *Conn) Admit() error {
 	switch {
 	case c.access.rejected.Load():
 		c.reject()
 		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: ErrStranger.Error()}
 	case c.access.unknown:
-		return errNotServing // whether it is one this node can't tell yet
+		return errNotServing // this node's state may be too old to know the client
 	}
 	if !c.access.admitted {
 		c.list()
@@ -102,7 +101,7 @@ func (c *Conn) Admit() error {
 	return nil
 }
 
-// reject ends the connection of a client that nobody knows, or that belongs to other switches.
+// reject ends the connection of an unknown client, or of one that is limited to other switches.
 func (c *Conn) reject() {
 	c.access.listing.close()
 	if refusal := c.client.MayUse(c.l.place.Switch); refusal != nil {

@@ -65,8 +65,8 @@ func (c *Conn) Flush() {
 	}
 }
 
-// Alone has what send appends go out in a write of its own: some clients take one read for
-// one message while they introduce themselves.
+// Alone gives the output of send a write of its own. Some clients expect one message per read during their
+// handshake.
 func (c *Conn) Alone(send func()) {
 	c.Flush()
 	c.out.cut()
@@ -75,8 +75,8 @@ func (c *Conn) Alone(send func()) {
 	c.out.cut()
 }
 
-// unwritten is what the client has still to take, in octets.
+// unwritten returns the number of bytes of output that the socket has not accepted yet.
 func (c *Conn) unwritten() int { return len(c.Out) + c.out.pending() }
 
-// paused tells whether the client has to take some of it before it gets more.
+// paused reports whether the feed must wait for the client to read.
 func (c *Conn) paused() bool { return c.unwritten() > min(pauseAt, c.l.o.QueueBytes/2) }

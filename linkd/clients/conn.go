@@ -61,7 +61,7 @@ type Conn struct {
 	ended    error          // the first reason given to End, or nil
 }
 
-// Reasons why a connection ends, which are the labels of the counter too.
+// The reasons why a connection ends. label maps them to the values of its metric.
 var (
 	ErrGone       = errors.New("closed by the client")
 	ErrBad        = errors.New("bad input")
@@ -95,7 +95,7 @@ func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
 	return c
 }
 
-// run serves the connection until it ends, and leaves nothing behind.
+// run serves the connection until it ends. Only its session's last proposals outlast the call.
 func (c *Conn) run() {
 	defer c.tasks.cancel()
 	if err := c.handshake(); err != nil {
@@ -113,7 +113,7 @@ func (c *Conn) run() {
 		resetOnDeath(c.nc, true)
 	}
 	var workers sync.WaitGroup
-	stop := make(chan struct{}) // the loop takes no more
+	stop := make(chan struct{}) // closed when the loop has ended
 	workers.Go(func() { c.in.run(c.nc, c.dialect, stop) })
 	workers.Go(c.out.run)
 	err := c.loop()
@@ -136,14 +136,14 @@ func (c *Conn) run() {
 	c.Log.Log(level, "connection ended", "client", c.client.Name, "session", c.Session.ID, "reason", err)
 }
 
-// End makes the connection end, once the loop is through with what it does.
+// End ends the connection after the loop's present pass. The first reason counts.
 func (c *Conn) End(why error) {
 	if c.ended == nil {
 		c.ended = why
 	}
 }
 
-// View is the node's present state. What the client is told may be behind it.
+// View returns the node's present state, which may be ahead of the events that the client has received.
 func (c *Conn) View() *fsm.State { return c.l.d.Replica.View() }
 
 // WallMS is the cluster's wall time, in ms since the Unix epoch.
@@ -155,8 +155,8 @@ func (c *Conn) Bad(reason string, err error) {
 	c.l.bad(c.slot.addr, reason, err)
 }
 
-// closeGracefully says why, writes what waits, shuts the connection down and waits
-// for the client to close, all within a second.
+// closeGracefully sends the reason and the remaining output, and waits for the client to close, all within
+// closeLimit.
 func (c *Conn) closeGracefully(err error) {
 	if !errors.Is(err, ErrGone) && !errors.Is(err, ErrStopped) {
 		c.dialect.Goodbye(err)

@@ -8,53 +8,49 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// Dialect is a protocol's side of one connection: it reads the client's messages and
-// writes what the client is told, by appending to Conn.Out. All but Read is called by the
-// connection's loop, one after the other, and must not block: what takes time is a
-// Conn.Task.
+// Dialect is a protocol's side of one connection. It decodes the client's messages, and appends its own to
+// Conn.Out. The connection's loop calls all methods but Read. They must not block: use Conn.Task instead.
 type Dialect interface {
-	// Read reads the client's next message, apart from the loop.
+	// Read reads the client's next message. The reader goroutine calls it.
 	Read(*bufio.Reader) (message any, err error)
-	// Begin speaks first, if the protocol does.
+	// Begin sends the first message, if the protocol's server does that.
 	Begin()
 	// Message handles a message of the client.
 	Message(message any)
-	// Ping asks the client for a sign of life: any message is one.
+	// Ping sends a heartbeat. Any message of the client counts as its response.
 	Ping()
-	// Status tells the switch's status, in ECMA-269's words.
+	// Status sends the switch's system status, as ECMA-269 names it.
 	Status(status string)
-	// Tell tells an event to those of the client's monitors that hear it, and says to how
-	// many it was told. The slice is valid until it returns.
+	// Tell sends an event to some monitors, and returns how many have received it. The slice is valid until
+	// it returns.
 	Tell(event *fsm.Record, to []Hearer) int
-	// Answer answers a request by what became of it. Of one that the client made on an
-	// earlier connection only Invoke is known.
+	// Answer sends the response to a request. A request from an earlier connection has only Invoke.
 	Answer(r Request, reply *fsmpb.Reply)
-	// Refuse answers a request that never got into the log.
+	// Refuse rejects a request that has not reached the Raft log.
 	Refuse(r Request, why error)
-	// Notice tells what else concerns the client: that one of its monitors ended, and what
-	// it is asked or told as a router.
+	// Notice sends the end of a monitor, or a routing message.
 	Notice(*fsm.Record)
-	// Goodbye says why the connection ends.
+	// Goodbye sends the reason why the connection ends.
 	Goodbye(why error)
 }
 
 // Request is a client's request that goes into the log.
 type Request struct {
-	Invoke uint32 // what the client calls it
-	Name   string // for people
-	Work   bool   // it asks something of the switch
-	Asked  any    // whatever the dialect needs for the answer
+	Invoke uint32 // the client's invoke ID
+	Name   string // for the node log
+	Work   bool   // it goes to the switch
+	Asked  any    // the dialect's data for the response
 
-	device string    // of a MonitorStart
-	asked  time.Time // when it was submitted
+	device    string // of a MonitorStart
+	submitted time.Time
 }
 
 // Command is how a request goes into the log.
 type Command struct {
 	Request
-	Ask    *fsmpb.ClientCommand // its body: the session knows the rest
+	Ask    *fsmpb.ClientCommand // only the body; the session fills in the rest
 	secret []byte               // travels beside the log
-	Mute   bool                 // the log gives no answer
+	Mute   bool                 // no reply follows
 	size   int                  // roughly its memory while it is queued, in bytes
 }
 

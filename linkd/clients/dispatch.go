@@ -172,7 +172,8 @@ func (d *dispatcher) wake(p *parking) {
 	}
 	delete(d.parked, p)
 	for _, s := range p.subjects {
-		if d.by[s] = slices.DeleteFunc(d.by[s], func(o *parking) bool { return o == p }); len(d.by[s]) == 0 {
+		d.by[s] = slices.DeleteFunc(d.by[s], func(o *parking) bool { return o == p })
+		if len(d.by[s]) == 0 {
 			delete(d.by, s)
 		}
 	}
@@ -235,7 +236,8 @@ func (d *dispatcher) pass(l *Listener) bool {
 		return true
 	}) != nil
 	if stop || time.Since(d.woke) >= maxParked {
-		if d.wakeAll(); stop || !d.used {
+		d.wakeAll()
+		if stop || !d.used {
 			d.last = nil
 		}
 		d.woke, d.used = time.Now(), false

@@ -1,12 +1,18 @@
-// Package clients serves CTI clients, whatever protocol they speak: it accepts
-// their connections, attaches each to its session, tells it what the log brings in
-// order, once, and again what it missed while it was away, puts its requests into
-// the log, and bounds what it may cost the node. A protocol is a Dialect on it.
+// Package clients serves CTI clients of any protocol. It accepts their connections, attaches each to its
+// session, commits its requests to the Raft log, and delivers events and responses in the order of the
+// feed. A Dialect adds one protocol's messages.
 //
-// A connection reads the node's feed in order; what its client asks goes into the
-// log and is answered when its outcome comes by in the feed. So what a client hears,
-// answers included, has the order of the log, on whichever node it is connected.
+// Each connection has one loop (loop.go), which carries out the decisions of three pure packages:
 //
-// It never tells a client what is not committed, never talks to a switch, and never
-// lets one client slow down another or the log.
+//   - internal/attachment has the phases of a session on a connection (attach.go).
+//   - internal/ledger decides whether the session's position advances (batch.go), and when a loss is
+//     reported (loss.go, linkgap.go).
+//   - internal/liveness decides on heartbeats, probes and challenges (heartbeat.go).
+//
+// An event passes through feed.go, batch.go and outbox.go. A request passes through inbox.go and submit.go,
+// and its response through replies.go. progress.go commits how far each client has read, and replay.go
+// continues from there on the client's next connection, on any node. DESIGN.md explains why nothing is missed.
+//
+// The package never delivers an uncommitted event, never connects to a switch, and never lets one client
+// slow down another or the Raft log.
 package clients

@@ -140,7 +140,7 @@ func (c *Conn) lag(feed *fsm.Feed) (n uint64) {
 	return n
 }
 
-// checkLag cuts a client off that lags too far behind.
+// checkLag disconnects a client whose backlog exceeds a limit.
 func (c *Conn) checkLag() {
 	feed := c.View().Feed()
 	switch lag := c.lag(feed); {
@@ -153,8 +153,8 @@ func (c *Conn) checkLag() {
 	}
 }
 
-// fellBehind ends a session that missed records. A connection that monitors
-// nothing goes on from the present state.
+// fellBehind handles unread records that have left the feed. A connection with a session ends, so that the
+// next one reports the loss. Any other continues from the present state.
 func (c *Conn) fellBehind(v *fsm.State, err error) {
 	if errors.Is(err, fsm.ErrCursorTooOld) && !c.Session.Attached() {
 		c.startAtEnd(v)
@@ -163,7 +163,7 @@ func (c *Conn) fellBehind(v *fsm.State, err error) {
 	c.End(c.tooSlow(err.Error()))
 }
 
-// handleRecord judges one record: what of it the client hears.
+// handleRecord sends the messages that one new record has for the client.
 func (c *Conn) handleRecord(v *fsm.State, r *fsm.Record) {
 	if r.Switch != "" && r.Switch != c.l.place.Switch {
 		return
@@ -206,14 +206,14 @@ func (c *Conn) handleRecord(v *fsm.State, r *fsm.Record) {
 	}
 }
 
-// sendEvent tells an event to the monitors that hear it, of those that ok lets
-// through; nil lets all. It returns how many there were.
-func (c *Conn) sendEvent(r *fsm.Record, ok func(*Monitor) bool) int {
+// sendEvent sends an event to the monitors that it concerns, and returns their number. only restricts them,
+// and is nil for a new event.
+func (c *Conn) sendEvent(r *fsm.Record, only func(*Monitor) bool) int {
 	if r = c.l.here(r); r == nil {
 		return 0
 	}
 	typ, hearers := c.Session.monitors.hearers(r, c.relayer != nil)
-	hearers = slices.DeleteFunc(hearers, func(h Hearer) bool { return !h.Monitor.passes(typ) || ok != nil && !ok(h.Monitor) })
+	hearers = slices.DeleteFunc(hearers, func(h Hearer) bool { return !h.Monitor.passes(typ) || only != nil && !only(h.Monitor) })
 	if len(hearers) == 0 {
 		return 0
 	}
@@ -222,7 +222,7 @@ func (c *Conn) sendEvent(r *fsm.Record, ok func(*Monitor) bool) int {
 	c.traceOutput(from, r, hearers)
 	c.confirmations.add(n)
 	c.batch.countEvents(n)
-	if n > 0 && ok == nil {
+	if n > 0 && only == nil {
 		c.l.d.Failover.Told(c.l.place.Switch)
 	}
 	return n

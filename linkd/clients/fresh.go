@@ -10,16 +10,14 @@ import (
 	"github.com/holdline/holdline/linkd/replica"
 )
 
-// Fresh gives an answer about a device or a call out of the state, after the switch was
-// asked about those devices of it that are not verified, and after everything that was
-// committed before was told. refused is called instead if the client may not know, or the
-// devices can't be asked for.
-func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refused func(error)) {
+// Fresh is Present after a resync of those devices that are unverified. It calls refused instead if the client
+// may not monitor the object, or the resync is rejected.
+func (c *Conn) Fresh(about Object, devices []string, respond func(*fsm.State), refused func(error)) {
 	if err := c.allow(MayMonitor, about); err != nil {
 		refused(err)
 		return
 	}
-	give = c.afterDeferred(about.Call, devices, give)
+	respond = c.afterDeferred(about.Call, devices, respond)
 	v := c.View()
 	var stale []string
 	for _, d := range devices {
@@ -28,7 +26,7 @@ func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refu
 		}
 	}
 	if len(stale) == 0 || c.Leaderless() {
-		c.feed.whenAtEnd(give)
+		c.feed.whenAtEnd(respond)
 		return
 	}
 	c.Session.queries++
@@ -41,14 +39,14 @@ func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refu
 				refused(err)
 				return
 			}
-			c.feed.whenAtEnd(give)
+			c.feed.whenAtEnd(respond)
 		}
 	})
 }
 
 // afterDeferred postpones a response while a call, or any call of some devices, has changes whose
 // events are not in the feed yet. The client's snapshot would otherwise be ahead of its events.
-func (c *Conn) afterDeferred(call uint64, devices []string, give func(*fsm.State)) func(*fsm.State) {
+func (c *Conn) afterDeferred(call uint64, devices []string, respond func(*fsm.State)) func(*fsm.State) {
 	var try func(*fsm.State)
 	try = func(v *fsm.State) {
 		deferred := func(id uint64) bool { k, _ := v.Call(id); return len(k.GetDeferred()) > 0 }
@@ -60,16 +58,15 @@ func (c *Conn) afterDeferred(call uint64, devices []string, give func(*fsm.State
 			c.feed.whenAtEnd(try)
 			return
 		}
-		give(v)
+		respond(v)
 	}
 	return try
 }
 
-// Present gives an answer out of the state as it is when everything that was committed before was
-// told, and nothing after it.
-func (c *Conn) Present(give func(*fsm.State)) { c.feed.whenAtEnd(give) }
+// Present calls respond with a state, when the client's output has exactly the events up to that state.
+func (c *Conn) Present(respond func(*fsm.State)) { c.feed.whenAtEnd(respond) }
 
-// stale tells whether the switch has to be asked about a device, and can be.
+// stale reports whether a device needs a resync, and the link can do one.
 func (c *Conn) stale(v *fsm.State, device string) bool {
 	sw, ok := v.Switch(c.l.place.Switch)
 	if !ok || !sw.LinkUp || sw.Epoch == 0 {
@@ -82,12 +79,12 @@ func (c *Conn) stale(v *fsm.State, device string) bool {
 	return !ok || !v.Reported(d) || d.VerifiedEpoch != sw.Epoch && !v.StillVerified(d)
 }
 
-// verify has devices snapshotted and waits until that is done, long enough, or the leader is lost.
+// verify resyncs devices. It waits until that is done, ctx ends or the leader is lost.
 func (c *Conn) verify(ctx context.Context, devices []string, by string) error {
 	ctx, stop := c.whileLeaderKnown(ctx)
 	defer stop()
 	sw := c.l.place.Switch
-	asked := make(map[string]uint64, len(devices)) // resyncs that were asked for before
+	asked := make(map[string]uint64, len(devices)) // each device's resync before this request
 	for _, d := range devices {
 		if known, ok := c.l.d.Replica.View().Device(sw, d); ok {
 			asked[d] = known.Resync
@@ -100,11 +97,11 @@ func (c *Conn) verify(ctx context.Context, devices []string, by string) error {
 		case errors.As(err, &refused):
 			return err
 		case err != nil:
-			return nil // what the state holds has to do
+			return nil // the response uses the unverified state
 		}
 	}
 	_, _ = replica.WaitFor(ctx, c.l.d.Replica, func(v *fsm.State) bool { return verified(v, sw, asked, devices) })
-	return nil // if it takes too long, what the state holds has to do
+	return nil // after a timeout, the response uses the unverified state
 }
 
 func verified(v *fsm.State, sw string, asked map[string]uint64, devices []string) bool {

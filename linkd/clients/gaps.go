@@ -10,9 +10,8 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// Gaps finds in the recent part of the feed what a client that comes back missed. There
-// is one for all clients of a node. It is made when the first one claims a monitor, and
-// holds positions only: 16 bytes for each subject of a record.
+// Gaps indexes the feed by subject, to find the records that a returning client has missed. A node has one for
+// all clients. It is built on demand, and takes 16 bytes for each subject of a record.
 type Gaps struct {
 	mu         sync.Mutex
 	from, upto fsm.Position // records after from and up to upto are in at
@@ -90,7 +89,7 @@ func (x *Gaps) drop() {
 	x.at = nil
 }
 
-// subjectOf is what of the feed concerns a monitor.
+// subjectOf returns the subject under which a monitor's records are indexed.
 func (c *Conn) subjectOf(m *Monitor) fsm.Subject {
 	if m.typ == fsmpb.MonitorType_CALL_TYPE {
 		return fsm.FollowerSubject(m.Xref)

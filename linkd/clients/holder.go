@@ -14,13 +14,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Two clients of one name may be one that comes back or two T-Servers on one host. So a
-// client gets a session that nobody holds. If all are held, their connections ask their
-// clients for a sign of life: one that is there keeps its session, and the new one gets
-// one of its own. Who holds what is decided in the state (fsm/internal/sessions).
+// A second connection of one name may be a client that has reconnected, or another T-Server on the same
+// host. So it takes a free session. If all are held, it challenges their holders: a live client keeps its
+// session, and the new one gets its own. The state machine decides (fsm/internal/sessions).
 
-// How long a holder is waited for. A T-Server that starts hundreds of monitors on a busy
-// machine may take more than a second to answer, and must not lose its session for it.
+// The waits for a challenged holder. A T-Server that starts hundreds of monitors on a busy host may take over
+// a second to respond, and must not lose its session for that.
 const (
 	challengeLimit = 3 * time.Second
 	exitedLimit    = 100 * time.Millisecond // if its node's Raft port is refused
@@ -33,24 +32,24 @@ type Manner int
 
 // The manners.
 const (
-	Ask   Manner = iota // those that are there keep it, and the client gets one of its own
-	Take                // they are this client, on connections that it left
-	Yield               // those that are there keep it, and the client gets none: ErrHeld
+	Ask   Manner = iota // live holders keep their sessions, and the client gets a new one
+	Take                // the holders are this client's abandoned connections, and lose the session
+	Yield               // live holders keep their sessions, and the client gets ErrHeld
 )
 
-// ErrHeld says why a client that yields has no session.
+// ErrHeld is the error for a client with Yield whose session is held.
 var ErrHeld = errors.New("another connection holds the client's session")
 
 // Nodes is what is known of the other nodes' processes.
 type Nodes interface {
-	// Ended tells, without asking, whether a node's process is known to have ended.
+	// Ended reports, without a probe, whether a node's process is known to have exited.
 	Ended(id string) bool
-	// Vital asks it for a sign of life.
+	// Vital probes it.
 	Vital(ctx context.Context, id string) crash.Vital
 }
 
-// awaitRegistration waits until the log knows this process: what the last one held is free then,
-// and nobody takes what this one holds for it. And until the cluster has the calls of an island.
+// awaitRegistration waits until the Raft log has this process's registration, which frees the previous
+// process's sessions. It also waits until the cluster has the calls of a returning island.
 func (l *Listener) awaitRegistration(ctx context.Context) error {
 	if l.d.Boot == "" {
 		return nil
@@ -88,8 +87,9 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 		if err := cmp.Or(l.awaitHolders(conn, open, probed), context.Cause(conn)); err != nil {
 			return 0, err
 		}
-		if others == Yield { // to those, too, that came meanwhile
-			if open.Since = 0; len(fsm.Holders(l.d.Replica.View(), open)) > 0 {
+		if others == Yield { // also to holders that have attached meanwhile
+			open.Since = 0
+			if len(fsm.Holders(l.d.Replica.View(), open)) > 0 {
 				return 0, ErrHeld
 			}
 		}
@@ -124,10 +124,10 @@ func (l *Listener) nodeLost(ctx context.Context, s *fsm.Session) bool {
 	return lost && ctx.Err() == nil
 }
 
-// freeEvery is the time between two looks whether a session is free.
+// freeEvery is how often Freed checks the holders.
 const freeEvery = 250 * time.Millisecond
 
-// Freed has f called once nobody holds a session of the client's name and seat any more.
+// Freed has the loop call f once no connection holds a session of the client's name and seat.
 func (s *Session) Freed(f func()) {
 	c, open := s.c, s.openCommand()
 	held := func(o *fsm.Session) bool { return !c.l.nodeExited(c.tasks.ctx, o.Node) }
@@ -148,10 +148,10 @@ func (s *Session) Freed(f func()) {
 	})
 }
 
-// nodeExited tells whether a node's process has ended. It is asked once for all who want to know.
+// nodeExited reports whether a node's process has exited. All connections share one probe per freeEvery.
 func (l *Listener) nodeExited(ctx context.Context, node string) bool {
-	l.asking.Lock()
-	defer l.asking.Unlock()
+	l.probing.Lock()
+	defer l.probing.Unlock()
 	known, ok := l.vital[node]
 	if !ok || time.Since(known.at) >= freeEvery {
 		known = vital{l.d.Nodes.Vital(ctx, node) == crash.Ended, time.Now()}
@@ -160,15 +160,15 @@ func (l *Listener) nodeExited(ctx context.Context, node string) bool {
 	return known.ended
 }
 
-// vital is what was last heard of a node.
+// vital is the result of a node's last probe.
 type vital struct {
 	ended bool
 	at    time.Time
 }
 
-// awaitHolders waits for the holders that were asked. Those that haven't answered when their
-// time is over are gone. It returns early, so that the next proposal probes it, for a holder that
-// attached meanwhile: once per attachment, which it notes in probed, because this node's state may lag.
+// awaitHolders waits for the challenged holders, and has open replace those that do not respond in time. It
+// returns early for a holder that has attached meanwhile, so that the next proposal challenges it. probed
+// limits that to once per attachment, because this node's state may lag.
 func (l *Listener) awaitHolders(ctx context.Context, open *fsmpb.OpenSession, probed map[uint64]bool) error {
 	limit, cancel := l.d.Pressure.withTimeout(context.WithoutCancel(ctx), challengeLimit)
 	defer cancel()
@@ -195,7 +195,7 @@ func (l *Listener) awaitHolders(ctx context.Context, open *fsmpb.OpenSession, pr
 			if slices.ContainsFunc(held, func(s *fsm.Session) bool { return l.d.Nodes.Vital(ctx, s.Node) != crash.Ended }) {
 				continue
 			}
-		case <-look: // a node that the majority does without cannot answer for its clients
+		case <-look: // an excluded node cannot respond for its clients
 			if l.d.Excluded == nil || v.Index() < open.Since || slices.ContainsFunc(held, func(s *fsm.Session) bool { return !l.d.Excluded(ctx, s.Node) }) {
 				look = time.After(excludedEvery)
 				continue

@@ -10,7 +10,7 @@ import (
 	"github.com/holdline/holdline/linkd/clients/internal/attachment"
 )
 
-// Stop ends the session, as the client wishes, and then says so.
+// Stop ends the session at the client's request. It then calls stopped, and ends the connection.
 func (s *Session) Stop(stopped func()) {
 	if s.observe(attachment.StopRequested) != attachment.ProposeEnd {
 		return
@@ -29,7 +29,7 @@ func (s *Session) Stop(stopped func()) {
 	})
 }
 
-// expire ends a session whose client didn't say in time that it needs it.
+// expire ends a session whose timer the client has not reset.
 func (s *Session) expire() {
 	s.c.l.proposeLater(s.ID, endSession(&fsmpb.EndSession{Session: s.ID, Reason: "session timer expired"}))
 	s.c.End(ErrTimer)
@@ -68,8 +68,8 @@ func (s *Session) commitPositions(ctx context.Context, p positions) bool {
 	}}})
 }
 
-// leave tells the log how far the client got, and that it is gone.
-// An explicit session that was never used ends.
+// leave commits the final positions of a closed connection, and detaches its session. at is the acknowledged
+// position. An explicit session that was never used ends.
 func (s *Session) leave(why error, at fsm.Position) {
 	if s.stream == nil && (s.ID == 0 || s.ID == s.Resume) {
 		return
@@ -82,9 +82,9 @@ func (s *Session) leave(why error, at fsm.Position) {
 	}
 	if errors.Is(why, ErrSuperseded) || errors.Is(why, ErrSessionEnd) || errors.Is(why, ErrStopped) {
 		s.closeStream()
-		return // the log knows
+		return // the Raft log has ended the attachment already
 	}
-	// Who closes by itself and hears late answers may have asked for something right before.
+	// A client that accepts late responses may close right after a request, which must still take effect.
 	finishes := s.Late && errors.Is(why, ErrGone)
 	if !finishes {
 		s.closeStream()
@@ -106,7 +106,7 @@ func (s *Session) leave(why error, at fsm.Position) {
 	})
 }
 
-// awaitApplied waits until what the client asked for has taken effect.
+// awaitApplied waits until this node has applied the commands that were sent.
 func (s *Session) awaitApplied(ctx context.Context) {
 	for s.stream != nil && s.stream.Err() == nil {
 		changed := s.c.l.d.Replica.Changed()
@@ -128,8 +128,8 @@ func (s *Session) closeStream() {
 	}
 }
 
-// proposeLater puts into the log what is left to say of a session when its connection has ended,
-// with which its context is over, and perhaps the node's.
+// proposeLater proposes a session's last command in the background, even if its connection has ended or the
+// node is stopping.
 func (l *Listener) proposeLater(session uint64, cmd *fsmpb.Command) {
 	l.tasks.Go(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), cleanupLimit)
@@ -138,7 +138,7 @@ func (l *Listener) proposeLater(session uint64, cmd *fsmpb.Command) {
 	})
 }
 
-// propose tells whether it is in the log.
+// propose reports whether a command was committed.
 func (l *Listener) propose(ctx context.Context, session uint64, cmd *fsmpb.Command) bool {
 	_, err := l.d.Log.Propose(ctx, cmd)
 	if err != nil {

@@ -27,7 +27,7 @@ import (
 type Deps struct {
 	Node     string // this node's ID
 	Site     string // where it is
-	Edge     bool   // it is an edge: see edge.go
+	Edge     bool   // it is an edge: see leaderless.go
 	Boot     string // this process's; empty: nobody asks which one holds a session
 	Log      proposer.Log
 	Replica  Replica
@@ -75,18 +75,17 @@ type Listener struct {
 
 	dispatcher *dispatcher
 
-	asking sync.Mutex // held while a node is asked for a sign of life
-	vital  map[string]vital
+	probing sync.Mutex // guards vital, and is held during a node's probe
+	vital   map[string]vital
 
 	mu        sync.Mutex
 	conns     map[*Conn]struct{}
-	refused   map[string]refusal               // strangers, and when they last came
+	refused   map[string]refusal               // unknown clients, with their last attempt
 	delivered *lru.Cache[uint64, fsm.Position] // by session: up to where this node delivered, to count what is repeated
 }
 
-// New makes a Listener whose clients speak a protocol: what speak makes of a connection. serve is
-// on which nodes it does. said
-// reads what a trace keeps of them, for people; nil: it keeps nothing. Serve it.
+// New returns a Listener for a protocol. speak creates each connection's Dialect, and serve selects the nodes
+// that serve. said decodes the protocol's traces; with nil, none are recorded.
 func New(protocol string, at Place, serve Serve, o Options, d Deps, said *trace.Protocol, speak func(*Conn) Dialect) (*Listener, error) {
 	delivered, _ := lru.New[uint64, fsm.Position](4096) // sessions
 	count, err := NewCount(d.Metrics, protocol, at.Name)
@@ -104,8 +103,7 @@ func New(protocol string, at Place, serve Serve, o Options, d Deps, said *trace.
 	return l, l.secure()
 }
 
-// Serve accepts clients until ctx ends, then tells them, closes their
-// connections and waits for all that it started. It closes ln.
+// Serve accepts clients until ctx ends. It then closes ln and their connections, and waits for its goroutines.
 func (l *Listener) Serve(ctx context.Context, ln net.Listener) error {
 	ln = l.place.Proxies.Wrap(ln, func(peer string, err error) { l.bad(peer, "PROXY header", err) })
 	defer ln.Close()
@@ -136,8 +134,7 @@ func (l *Listener) Serve(ctx context.Context, ln net.Listener) error {
 	}
 }
 
-// accept starts a connection. At a limit the oldest one whose client said nothing yet makes
-// room; without such a one the new one is turned away.
+// accept starts a connection. At a limit, it evicts another or rejects the new one.
 func (l *Listener) accept(ctx context.Context, nc net.Conn) {
 	l.count.connections.Inc()
 	if l.tls != nil {
@@ -187,7 +184,7 @@ func (l *Listener) refuse(c *Conn, reason, why string) {
 	}
 }
 
-// peerOf says what is known of the other end before it speaks.
+// peerOf returns what is known of a peer before its first message.
 func (l *Listener) peerOf(nc net.Conn) Peer {
 	p := Peer{Listener: l.place.Name, Switch: l.place.Switch}
 	if a, err := netip.ParseAddrPort(nc.RemoteAddr().String()); err == nil {

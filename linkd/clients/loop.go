@@ -80,7 +80,7 @@ func (c *Conn) writeFailure() error {
 	return fmt.Errorf("write: %w", err)
 }
 
-// tooSlow cuts a client off that can't keep up.
+// tooSlow logs that the client does not keep up, and returns the error that ends its connection.
 func (c *Conn) tooSlow(why string) error {
 	c.Log.Warn("slow client disconnected", "client", c.client.Name, "reason", why, "waiting_octets", c.out.pending())
 	return fmt.Errorf("%w: %s", ErrSlow, why)

@@ -61,21 +61,21 @@ type Options struct {
 	// MaxPerAddress keeps one host from taking all places.
 	MaxPerAddress int `hcl:"max_per_address" range:"1..10000" default:"100"`
 	// QueueRecords and QueueBytes bound what waits for one client: records of the feed, and
-	// octets to be written. Beyond, it is cut off.
+	// bytes to be written. Beyond, it is cut off.
 	QueueRecords int           `hcl:"queue_records" range:"100..1000000" default:"20000"`
 	QueueBytes   int           `hcl:"queue_bytes" range:"131072..1073741824" default:"16777216"`
 	WriteTimeout time.Duration `hcl:"write_timeout" range:"100ms..5m" default:"10s"` // for one write to make progress
 	TLS          *TLS          `hcl:"tls,block"`
 }
 
-// What is no setting.
+// Limits that are not settings.
 const (
-	holdAnswers   = time.Second      // an answer waits so long for a leader, a link or the end of a takeover
-	holdTakeover  = 10 * time.Second // a takeover may last so long before clients that were served hear of it
+	holdLimit     = time.Second      // a response waits this long for a leader, a link or the end of a failover
+	failoverLimit = 10 * time.Second // a failover may last this long before it is reported to clients
 	awaitSnapshot = time.Second      // a request waits so long for an unverified device
 	openLimit     = 10 * time.Second // for a session to be opened and attached
 	closeLimit    = time.Second      // for what is still to be written, and for the client to close
 	cleanupLimit  = 5 * time.Second  // for what is proposed after a connection ended
-	maxBacklog    = 1 << 30          // octets that wait for all clients of a node: no less than the largest queue_bytes
+	maxBacklog    = 1 << 30          // bytes that wait for all clients of a node: no less than the largest queue_bytes
 	maxRequests   = 1024             // calls, features and snapshots that one connection waits for
 )

@@ -10,33 +10,32 @@ import (
 	"github.com/holdline/holdline/fsm"
 )
 
-// outbox is what waits to be written to one client, and how much of what was
-// written reached it.
+// outbox holds a connection's unwritten output, and tracks how much the client's TCP has acknowledged. The
+// loop, the writer and Progress share it.
 type outbox struct {
 	nc         net.Conn
 	timeout    time.Duration
 	wake       chan struct{}                   // for the writer
-	drained    chan struct{}                   // for the session: less waits than did
+	drained    chan struct{}                   // signals each completed write to the loop
 	ended      chan struct{}                   // closed when the writer ends
 	unacked    func() (octets int, known bool) // written and not acknowledged by the peer's TCP
 	all        *Backlog                        // of the node
-	overflowed chan struct{}                   // closed when too much waits there, most of it here
+	overflowed chan struct{}                   // closed when the backlog is full, and this outbox has the largest share
 
 	mu      sync.Mutex
 	queue   *bytes.Buffer // for the writer; nil: nothing waits
 	cuts    []int         // in queue: where a write has to end
-	waiting int           // octets in queue and being written
+	waiting int           // bytes in queue and being written
 	counted bool          // in the node's backlog, too
-	total   uint64        // octets ever pushed
-	written uint64        // octets handed to TCP
-	marks   []mark        // that haven't arrived, ascending
+	total   uint64        // bytes ever pushed
+	written uint64        // bytes handed to TCP
+	marks   []mark        // those not yet acknowledged, ascending
 	acked   fsm.Position  // everything up to here reached the client
 	closed  bool
 	err     error
 }
 
-// mark says that what the feed holds up to position is told once the octets up
-// to off have arrived.
+// mark means that the records up to at are delivered once the first off bytes of output are acknowledged.
 type mark struct {
 	off uint64
 	at  fsm.Position
@@ -49,24 +48,22 @@ func newOutbox(nc net.Conn, timeout time.Duration, all *Backlog) *outbox {
 	}
 }
 
-// Sizes of what is written and kept, in octets.
+// Sizes of what is written and kept, in bytes.
 const (
 	writeLimit = 64 << 10    // of one write
 	bufferKept = 2 * flushAt // of a session's buffer
 )
 
-// queues are for clients to whom something is written. Most have nothing to be told at a moment.
+// queues shares buffers among connections, most of which have no output at any moment.
 var queues = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// push hands over octets to be written, together with those that wait, and the
-// marks of the records in them. told is the position that the session has come
-// to with them.
-func (o *outbox) push(chunk []byte, marks []mark, told fsm.Position) {
-	o.all.add(o.take(chunk, marks, told))
+// push queues output with its marks. end is the position that its last byte completes.
+func (o *outbox) push(chunk []byte, marks []mark, end fsm.Position) {
+	o.all.add(o.take(chunk, marks, end))
 }
 
-// take is push; it gives how many octets more wait for the node.
-func (o *outbox) take(chunk []byte, marks []mark, told fsm.Position) (more int) {
+// take queues the output of push, and returns the growth of the node's backlog.
+func (o *outbox) take(chunk []byte, marks []mark, end fsm.Position) (more int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.closed {
@@ -75,9 +72,9 @@ func (o *outbox) take(chunk []byte, marks []mark, told fsm.Position) (more int) 
 	o.marks = append(o.marks, marks...)
 	o.total += uint64(len(chunk))
 	if n := len(o.marks); n > 0 && o.marks[n-1].off == o.total {
-		o.marks[n-1].at = told
+		o.marks[n-1].at = end
 	} else {
-		o.marks = append(o.marks, mark{o.total, told})
+		o.marks = append(o.marks, mark{o.total, end})
 	}
 	if len(chunk) > 0 {
 		if o.queue == nil {
@@ -90,7 +87,7 @@ func (o *outbox) take(chunk []byte, marks []mark, told fsm.Position) (more int) 
 	return o.share(len(chunk))
 }
 
-// share is what of some octets is in the node's backlog. The caller holds mu.
+// share is what of some bytes is in the node's backlog. The caller holds mu.
 func (o *outbox) share(octets int) int {
 	if !o.counted {
 		return 0
@@ -127,7 +124,7 @@ func (o *outbox) close() {
 	signal(o.wake)
 }
 
-// pending is the number of octets that wait for TCP to take them.
+// pending is the number of bytes that wait for TCP to take them.
 func (o *outbox) pending() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -220,7 +217,7 @@ func (o *outbox) Delivered() (fsm.Position, bool) {
 	return o.acked, len(o.marks) > 0
 }
 
-// arrived tells whether the client's machine has taken all that was pushed.
+// arrived reports whether the client's TCP has acknowledged all output.
 func (o *outbox) arrived() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 
 // This file chooses the positions that the Raft log records for a connection. Neither passes the ledger's.
 
-// joinProgress has what the client is told go into the log from here on.
+// joinProgress starts to commit the positions, once the attachment is active.
 func (s *Session) joinProgress() {
 	if s.attachment.IsActive() && s.reports == nil {
 		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment.Number, s.life(), s.inherited, delivery{s.c.acknowledged(), s.c})

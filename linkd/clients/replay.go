@@ -47,9 +47,9 @@ func (c *Conn) continueReplay() bool {
 	return true
 }
 
-// startReplay tells a monitor that was claimed what it missed between from and the record that
-// claimed it. With the first one, or without any, the client hears what became of the requests that
-// it made on earlier connections. Nothing else is told meanwhile.
+// startReplay owes a restarted monitor its events after from, up to the record of its restart. The first
+// replay of a Late session also has the responses to earlier connections' requests. With a nil monitor, it has
+// only those.
 func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 	var lists [][]fsm.Position
 	missed := func(subject fsm.Subject) bool {
@@ -84,8 +84,8 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 }
 
 // replayEvent replays one record for some monitors.
-func (c *Conn) replayEvent(r *fsm.Record, ok func(*Monitor) bool) {
-	n := c.sendEvent(r, ok)
+func (c *Conn) replayEvent(r *fsm.Record, only func(*Monitor) bool) {
+	n := c.sendEvent(r, only)
 	c.Count.replayed.Add(float64(n))
 	upto, _ := c.l.delivered.Get(c.Session.ID)
 	if n > 0 && !upto.Before(fsm.PositionOf(r.Position)) {
@@ -93,9 +93,8 @@ func (c *Conn) replayEvent(r *fsm.Record, ok func(*Monitor) bool) {
 	}
 }
 
-// resumeByID takes up a session that the client asked for by its ID: its monitors
-// are known to it, so everything after what it was told follows, answers to
-// requests in flight included.
+// resumeByID continues a session that the client has requested by its ID. The client does not restart its
+// monitors, so one replay has all their events and the outstanding responses.
 func (c *Conn) resumeByID(v *fsm.State, s *fsm.Session, to fsm.Position) {
 	after := make(map[uint64]fsm.Position) // by monitor: where its replay starts
 	hasGap := c.l.o.Resume == Snapshot     // even if its monitors have ended
@@ -154,10 +153,10 @@ func (c *Conn) replaySession(feed fsm.Feed, from, to fsm.Position, after map[uin
 	return nil
 }
 
-// restoreEndingMonitors takes up monitors that followed a call which ended right after the client came back: the
-// view has them no more, and their last events follow.
+// restoreEndingMonitors adds the call monitors that have ended since the attachment's record. The state no
+// longer has them, but their last events are still to be sent.
 func (c *Conn) restoreEndingMonitors(v *fsm.State, s *fsm.Session, to fsm.Position) {
-	_ = v.Feed().After(to, func(r *fsm.Record) bool { // nothing of it is gone yet
+	_ = v.Feed().After(to, func(r *fsm.Record) bool { // cannot fail: to is a record of this state
 		if k := r.GetMonitorEnded(); k != nil && k.Session == s.Id {
 			c.Session.monitors.put(endedMonitor(k.Xref))
 		}
@@ -165,13 +164,13 @@ func (c *Conn) restoreEndingMonitors(v *fsm.State, s *fsm.Session, to fsm.Positi
 	})
 }
 
-// endedMonitor stands for a monitor that followed a call and ended with it
-// inside a gap: its last events are still to be told. Its filter is gone.
+// endedMonitor stands in for a monitor that has ended with its call, until its last events are sent. Its
+// filter is no longer known.
 func endedMonitor(xref uint64) *Monitor {
 	return &Monitor{Xref: xref, ID: strconv.FormatUint(xref, 10), typ: fsmpb.MonitorType_CALL_TYPE, filter: ^uint64(0)}
 }
 
-// replaySessionRecord judges a record inside the gap of a session that was taken up again.
+// replaySessionRecord sends one record of replaySession.
 func (c *Conn) replaySessionRecord(r *fsm.Record, after map[uint64]fsm.Position) {
 	at := fsm.PositionOf(r.Position)
 	switch k := r.Kind.(type) {
@@ -186,7 +185,7 @@ func (c *Conn) replaySessionRecord(r *fsm.Record, after map[uint64]fsm.Position)
 	}
 }
 
-// Missed yields what the feed remembers of a monitor's events, oldest first, while the client is told what it missed.
+// Missed yields all of a monitor's events that the feed has, oldest first. It yields none outside a replay.
 func (c *Conn) Missed(m *Monitor) iter.Seq[*fsm.Record] {
 	return func(yield func(*fsm.Record) bool) {
 		if c.replay == nil {

@@ -6,14 +6,14 @@ import (
 	"github.com/holdline/holdline/linkd/clients/internal/attachment"
 )
 
-// replyRead judges an answer to one of the session's commands. What it brings is told after
-// it: a monitor's events, first those that the client missed.
+// replyRead takes a command's reply from the feed, and sends the response. A monitor's events follow the
+// response that starts it.
 func (s *Session) replyRead(r *fsm.Record, k *fsmpb.Reply) {
 	if k.Session != s.ID || !s.attachment.IsActive() {
 		return
 	}
 	if k.Attachment != s.attachment.Number {
-		if s.Resume == s.ID || s.attachment.Phase == attachment.CaughtUp && k.GetDone() != nil { // asked on an earlier connection of this client
+		if s.Resume == s.ID || s.attachment.Phase == attachment.CaughtUp && k.GetDone() != nil { // the request came on an earlier connection
 			s.sendLateResponse(k)
 		}
 		return
@@ -37,8 +37,7 @@ func (s *Session) replyRead(r *fsm.Record, k *fsmpb.Reply) {
 	}
 }
 
-// sendLateResponse tells a resumed client the answer to a request that it made on
-// an earlier connection, if the answer itself says what was asked.
+// sendLateResponse sends the response to a request from an earlier connection.
 func (s *Session) sendLateResponse(k *fsmpb.Reply) {
 	switch b := k.Body.(type) {
 	case *fsmpb.Reply_Monitor:
@@ -62,8 +61,8 @@ func (s *Session) countResponse() {
 	}
 }
 
-// monitorStarted has a monitor's events told from here on; if the client had it before,
-// first those that it missed.
+// monitorStarted starts a monitor's delivery. For a restarted monitor, the state machine has decided where the
+// replay starts, and whether messagesLost follows.
 func (s *Session) monitorStarted(k *fsmpb.MonitorStarted, r *fsm.Record) {
 	if k.Monitor == nil {
 		return
@@ -99,12 +98,13 @@ func (s *Session) filterChanged(k *fsmpb.FilterChanged) {
 	}
 }
 
-// monitorEnded tells the end of a monitor that the client didn't stop itself.
+// monitorEnded removes a monitor, and reports its end unless the client has stopped it.
 func (s *Session) monitorEnded(r *fsm.Record, k *fsmpb.MonitorEnded) {
 	if k.Session != s.ID {
 		return
 	}
-	switch claimed := s.monitors.drop(k.Xref); {
+	claimed := s.monitors.drop(k.Xref)
+	switch {
 	case k.ByClient:
 	case claimed:
 		s.c.dialect.Notice(r)

@@ -109,7 +109,7 @@ func (q *requests) expire(now time.Time, life time.Duration, fail func(Request))
 		if !r.Work {
 			continue
 		}
-		if due := r.asked.Add(life); now.Before(due) {
+		if due := r.submitted.Add(life); now.Before(due) {
 			q.due = due
 			return
 		}

@@ -181,7 +181,7 @@ func Covers(v *fsm.State, sw string, dns []string, device string) bool {
 	})
 }
 
-// authoriseCommand says why the client may not ask for something; nil: it may.
+// authoriseCommand returns the reason why the client may not send a command, or nil.
 func (c *Conn) authoriseCommand(ask *fsmpb.ClientCommand) error {
 	switch b := ask.Body.(type) {
 	case *fsmpb.ClientCommand_StartMonitor:
@@ -235,7 +235,7 @@ func objects(r *fsmpb.Request) (all []Object) {
 	return all
 }
 
-// enforceRights ends what the client may no longer hear.
+// enforceRights ends the monitors and route registrations that the client may no longer have.
 func (s *Session) enforceRights() {
 	if !s.attachment.IsBound() {
 		return
@@ -246,7 +246,7 @@ func (s *Session) enforceRights() {
 	s.enforceRouteRights()
 }
 
-// enforceCallRights ends a client's monitors on a call in which none of its DNs has a part any more.
+// enforceCallRights ends the client's monitors on a call that its last DN has left.
 func (s *Session) enforceCallRights(k *fsmpb.CallChange) {
 	if !s.attachment.IsBound() || s.c.client.Setup == nil || len(s.c.client.Setup.Dns) == 0 {
 		return
@@ -271,7 +271,7 @@ func (s *Session) enforceRouteRights() {
 	}
 }
 
-// enforceMonitorRights tells whether the client may have a monitor, which ends if not.
+// enforceMonitorRights reports whether the client may keep a monitor, and ends the monitor otherwise.
 func (s *Session) enforceMonitorRights(m *Monitor) bool {
 	if !s.c.forbids(MayMonitor, Object{Call: m.Call, Device: m.Device}) {
 		return true

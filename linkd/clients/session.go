@@ -59,10 +59,10 @@ type Session struct {
 // Unanswered returns this connection's requests that have no response yet, oldest first.
 func (s *Session) Unanswered() []Request { return s.requests.all() }
 
-// Monitors are the client's, by cross reference ID.
+// Monitors returns the client's monitors, ordered by cross reference ID.
 func (s *Session) Monitors() []*Monitor { return s.monitors.sorted() }
 
-// openCommand is what finds or makes the client's session.
+// openCommand returns the command that finds or creates the client's session.
 func (s *Session) openCommand() *fsmpb.OpenSession {
 	l := s.c.l
 	o := &fsmpb.OpenSession{
@@ -78,11 +78,10 @@ func (s *Session) openCommand() *fsmpb.OpenSession {
 	return o
 }
 
-// life is how long the session outlives the client's last sign of life.
+// life returns how long the session outlives its last committed heartbeat.
 func (s *Session) life() time.Duration { return max(s.c.l.o.SessionLife, s.Life) }
 
-// Resumable gives the session that a client asks to take up again, if there is
-// one and it is its own.
+// Resumable returns id if that session exists and is this client's, and otherwise 0.
 func (s *Session) Resumable(id uint64) uint64 {
 	l := s.c.l
 	if was, ok := s.c.View().Session(id); ok && was.Switch == l.place.Switch && was.Identity == s.c.client.Identity {
@@ -91,8 +90,8 @@ func (s *Session) Resumable(id uint64) uint64 {
 	return 0
 }
 
-// Open finds or makes the client's session, and leaves it to the client's first request to
-// attach it. One that is open already is kept alive.
+// Open finds or creates the client's session without attaching it. If it is open already, its life starts
+// again.
 func (s *Session) Open(opened func(error)) {
 	c, open, had, others := s.c, s.openCommand(), s.ID, s.Others
 	c.sessionTask(func(ctx context.Context) (done, undo func()) {

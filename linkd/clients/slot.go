@@ -23,13 +23,13 @@ func (s *slot) markIdle(identity string) { s.idle.Store(&identity) }
 
 func (s *slot) markBusy() { s.idle.Store(nil) }
 
-// established tells whether the client keeps its place: it has said something, and is served.
+// established reports whether the client has sent a message and is not rejected. Any goroutine may call it.
 func (c *Conn) established() bool { return c.in.started.Load() && !c.access.rejected.Load() }
 
-// room says which connection has to go for another one from a host, or why there is no
-// room for that.
+// room checks the limits for a new connection from a host. At a limit it returns an error, and the connection
+// to evict if there is one.
 func (l *Listener) room(from string) (old *Conn, full error) {
-	var first, firstThere *Conn // of those that can go
+	var first, firstThere *Conn // the oldest that are not established
 	there := 0
 	older := func(a, b *Conn) *Conn {
 		if a.established() || b != nil && b.in.opened.Before(a.in.opened) {
@@ -56,11 +56,11 @@ func (l *Listener) room(from string) (old *Conn, full error) {
 	return nil, nil
 }
 
-// fewIdle is how many connections a client may have in any case on which it asked for nothing: T-Servers keep some to
-// change to.
+// fewIdle is how many connections without a session each client may keep. T-Servers keep some as spares.
 const fewIdle = 4
 
-// idlest is such a connection of the client that has the most of them; nil: nobody has many. The caller holds mu.
+// idlest returns the oldest idle connection of the client that has the most, or nil if it has few. The caller
+// holds mu.
 func (l *Listener) idlest() *Conn {
 	idle := make(map[string][]*Conn)
 	most := ""

@@ -8,29 +8,28 @@ import (
 	"github.com/holdline/holdline/linkd/clients/internal/liveness"
 )
 
-// SwitchStatus is what the client knows of its switch, in ECMA-269's words.
+// SwitchStatus is the system status of ECMA-269, as one client sees it.
 type SwitchStatus struct {
-	l      *Listener
-	now    string    // the switch's, at the position that the session has come to
-	Told   string    // to the client last; empty: nothing, and it is told of no change
-	Quiet  bool      // it is told of none until it has said something
-	dipped time.Time // since when the link behind it is lost or being taken over
+	l        *Listener
+	now      string    // the switch's status as of the feed's cursor
+	Told     string    // the last status that was sent; while it is empty, no change is sent
+	Quiet    bool      // no change is sent before the client's first message
+	degraded time.Time // since when a worse status is delayed, or zero
 }
 
-// heldResponse waits until a leader is known and no takeover runs, or until it
-// has waited long enough: so a T-Server's link selection succeeds
-// at its first try.
+// heldResponse waits for the end of a failover, so that a T-Server's first attempt to select the link
+// succeeds.
 type heldResponse struct {
-	until time.Time
-	give  func()
+	until   time.Time
+	respond func()
 }
 
-// Hold gives an answer as soon as there is something to say.
-func (c *Conn) Hold(give func()) {
-	c.held = append(c.held, heldResponse{time.Now().Add(holdAnswers), give})
+// Hold calls respond once the status has settled, or after a second.
+func (c *Conn) Hold(respond func()) {
+	c.held = append(c.held, heldResponse{time.Now().Add(holdLimit), respond})
 }
 
-// Holds tells whether an answer waits so.
+// Holds reports whether a response from Hold is waiting.
 func (c *Conn) Holds() bool { return len(c.held) > 0 }
 
 // releaseHeld sends the held responses once the status has settled, or their time is up.
@@ -39,7 +38,7 @@ func (c *Conn) releaseHeld(p pass) {
 	c.held = nil
 	for _, h := range held {
 		if p.settled || !p.now.Before(h.until) {
-			h.give()
+			h.respond()
 		} else {
 			c.held = append(c.held, h)
 		}
@@ -57,7 +56,7 @@ func (c *Conn) heldDue() time.Time {
 // reportStatus sends a messagesLost that is due, and then the switch's status if the client has another.
 func (c *Conn) reportStatus(p pass) {
 	s := &c.Switch
-	delayed := s.passing(p.status, p.now)
+	delayed := s.delays(p.status, p.now)
 	c.stepLinkGap(p.served(), !delayed && s.Told != p.status)
 	c.reportLoss()
 	if delayed || s.Quiet || s.Told == "" {
@@ -70,10 +69,10 @@ func (c *Conn) reportStatus(p pass) {
 
 func (c *Conn) statusDue() time.Time {
 	reports := liveness.Earlier(c.ledger.GapDue(), c.ledger.LossDue())
-	return liveness.Earlier(reports, c.Switch.passes())
+	return liveness.Earlier(reports, c.Switch.delayEnd())
 }
 
-// TellStatus has the client told of a status.
+// TellStatus sends a system status to the client.
 func (c *Conn) TellStatus(status string) {
 	c.Switch.Told = status
 	if status == fsm.StatusMessagesLost {
@@ -91,7 +90,7 @@ func statusIn(v *fsm.State, sw string) string {
 	return fsm.StatusDisabled
 }
 
-// Serving tells whether this node may say normal.
+// Serving reports whether this node serves the listener's clients.
 func (s *SwitchStatus) Serving() bool {
 	role := s.l.d.Role
 	if role.Leading() || s.l.serve != ServeAny || !role.Live() {
@@ -101,21 +100,19 @@ func (s *SwitchStatus) Serving() bool {
 	return !self.GetDrained()
 }
 
-// Normal is the status that the client is told, and whether it will stay so: not while no
-// leader is known, a link is lost, a takeover runs or the log is too far behind for another
-// client.
+// Normal returns the status for the client. It is not settled during an election, a link's loss or failover,
+// or an overload that rejects new sessions.
 func (s *SwitchStatus) Normal() (status string, settled bool) {
 	known := s.l.d.Role.LeaderKnown()
 	if !s.Serving() {
 		return fsm.StatusDisabled, known
 	}
-	return s.pressed(), known && s.now != fsm.StatusInitializing && s.now != fsm.StatusPartiallyDisabled &&
+	return s.withOverload(), known && s.now != fsm.StatusInitializing && s.now != fsm.StatusPartiallyDisabled &&
 		!s.l.d.Pressure.Refuses(Attaching)
 }
 
-// Welcome is the status that an association begins with. T-Servers take no link that
-// begins with another one than normal, and an overload may last: so it is told after
-// that, unless the client would be refused now.
+// Welcome returns the first status of an association. T-Servers accept only normal, so an overload is reported
+// afterwards, unless it would reject the client.
 func (s *SwitchStatus) Welcome() string {
 	status, _ := s.Normal()
 	if works(status) && !s.l.d.Pressure.Refuses(Attaching) {
@@ -124,9 +121,8 @@ func (s *SwitchStatus) Welcome() string {
 	return status
 }
 
-// pressed is the status of a switch that works, as this node lets its clients use it:
-// the log may be further behind than the switch is.
-func (s *SwitchStatus) pressed() string {
+// withOverload returns the switch's status, including this node's own overload.
+func (s *SwitchStatus) withOverload() string {
 	switch level := s.l.d.Pressure.Level(); {
 	case level == OverloadReached && works(s.now):
 		return fsm.StatusOverloadReached
@@ -136,82 +132,79 @@ func (s *SwitchStatus) pressed() string {
 	return s.now
 }
 
-// Present is the status for a client that asks: one that may pass isn't told in this way
-// either.
+// Present returns the status for a client that requests it. A delayed status is not revealed.
 func (s *SwitchStatus) Present() string {
 	status, _ := s.Normal()
-	if s.passing(status, time.Now()) {
+	if s.delays(status, time.Now()) {
 		return s.Told
 	}
 	return status
 }
 
-// passing tells whether a status may pass before a client has to hear of it.
-func (s *SwitchStatus) passing(status string, now time.Time) bool {
-	limit := s.limit(status)
+// delays reports whether a status is still withheld, and starts or clears that delay.
+func (s *SwitchStatus) delays(status string, now time.Time) bool {
+	limit := s.maxDelay(status)
 	if limit == 0 {
-		s.dipped = time.Time{}
+		s.degraded = time.Time{}
 		return false
 	}
-	if s.dipped.IsZero() {
-		s.dipped = now
+	if s.degraded.IsZero() {
+		s.degraded = now
 	}
-	return now.Sub(s.dipped) < limit
+	return now.Sub(s.degraded) < limit
 }
 
-// passes is when the client has to hear of what may pass now; zero: nothing does.
-func (s *SwitchStatus) passes() time.Time {
-	if s.dipped.IsZero() || s.Quiet {
+// delayEnd returns when the delayed status must be sent, or zero.
+func (s *SwitchStatus) delayEnd() time.Time {
+	if s.degraded.IsZero() || s.Quiet {
 		return time.Time{}
 	}
 	status, _ := s.Normal()
-	if limit := s.limit(status); limit > 0 {
-		return s.dipped.Add(limit)
+	if limit := s.maxDelay(status); limit > 0 {
+		return s.degraded.Add(limit)
 	}
 	return time.Time{}
 }
 
-// limit is how long a status may last before a client that was told another one has to
-// hear of it: that the link was lost, and that the next one is being taken over. A client
-// that is told of it at once leaves, and finds the same node normal again. A link that says
-// disabled is left for a spare; a node that doesn't serve says it for itself, at once.
-func (s *SwitchStatus) limit(status string) time.Duration {
+// maxDelay returns how long a status is withheld. A link's loss or failover is usually brief, and its report
+// would make the client leave. A node that does not serve reports that at once.
+func (s *SwitchStatus) maxDelay(status string) time.Duration {
 	switch {
 	case status == fsm.StatusDisabled && !s.Serving():
 	case (status == fsm.StatusPartiallyDisabled || status == fsm.StatusDisabled) && works(s.Told):
-		return holdAnswers
+		return holdLimit
 	case status == fsm.StatusInitializing && (works(s.Told) || s.Told == fsm.StatusPartiallyDisabled):
-		return holdTakeover
+		return failoverLimit
 	}
 	return 0
 }
 
-// works tells whether the switch does its work while it says a status: it goes
-// on with requests and events when it is overloaded (ECMA-269 12.2.28).
+// works reports whether a switch with some status handles requests and events. An overloaded one does
+// (ECMA-269 12.2.28).
 func works(status string) bool {
 	return status == fsm.StatusNormal || status == fsm.StatusOverloadImminent || status == fsm.StatusOverloadReached
 }
 
-// Leaves tells whether a client that is told a status may close its connection
-// without reading what follows, as a T-Server does with a link that isn't normal.
+// Leaves reports whether a status may make a client close its connection without reading further, as a
+// T-Server does.
 func Leaves(told string) bool {
 	return told == fsm.StatusDisabled || told == fsm.StatusPartiallyDisabled || told == fsm.StatusInitializing
 }
 
-// statusChanged judges a change of the switch's status. A status that stays is
-// told by settle.
+// statusChanged takes a change of the switch's status from the feed. It sends only the end of an overload;
+// reportStatus sends lasting statuses.
 func (c *Conn) statusChanged(k *fsmpb.StatusChange) {
 	s := &c.Switch
-	tell := s.Told != "" && s.Serving()
+	reports := s.Told != "" && s.Serving()
 	switch k.Status {
 	case fsm.StatusOverloadRelieved:
 		s.now = fsm.StatusNormal
-		if tell && !s.Quiet {
+		if reports && !s.Quiet {
 			c.TellStatus(k.Status)
-			s.Told = fsm.StatusNormal // it says so
+			s.Told = fsm.StatusNormal // overloadRelieved implies it
 		}
 	case fsm.StatusNormal:
-		if s.now == k.Status && tell && s.Told == k.Status { // the switch says it after overloadRelieved
+		if s.now == k.Status && reports && s.Told == k.Status { // the switch sends it after overloadRelieved
 			c.TellStatus(k.Status)
 		}
 		s.now = k.Status

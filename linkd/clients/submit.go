@@ -13,13 +13,13 @@ import (
 
 // This file takes a request from the dialect into the Raft log. replies.go takes its outcome back.
 
-// maxUnwritten is how many octets may wait for a client that asks for more.
+// maxUnwritten is the output, in bytes, at which the client's requests are no longer read.
 const maxUnwritten = 1 << 20
 
 // streamLimit is how many commands of a connection may wait to be applied.
 const streamLimit = 1024
 
-// Refusals of requests that don't get into the log.
+// The errors for requests that do not reach the Raft log.
 var (
 	errTooMany    = &fsm.Refusal{Category: "subscribedResourceAvailability", Value: "outstandingReqLimitExceeded", Text: "the client has reached its limit of pending requests"}
 	errBusy       = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "resourceBusy", Text: "overload: Raft log commits are too far behind"}
@@ -27,8 +27,8 @@ var (
 	errNotServing = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "networkOutOfService", Text: "this node is not serving clients"}
 )
 
-// Admit says why the client may not ask for something now that needs a right; nil: it may.
-// reads says that the state, or the switch's view, is all that it wants.
+// Admit returns the reason why a request that needs a right is rejected now, or nil. reads means that the
+// request changes nothing.
 func (s *Session) Admit(r Right, reads bool) error {
 	if err := s.c.Admit(); err != nil {
 		return err
@@ -57,8 +57,7 @@ func (s *Session) Admit(r Right, reads bool) error {
 	return nil
 }
 
-// Submit puts a request into the log, after those before it, if the client may make it. The
-// first one opens and attaches the session.
+// Submit authorises a request, and queues it for the Raft log. The first one attaches the session.
 func (s *Session) Submit(m Command) {
 	s.noteMonitorStart(&m)
 	s.c.unmask(m.Ask)
@@ -69,8 +68,7 @@ func (s *Session) Submit(m Command) {
 	s.submit(m)
 }
 
-// Control has the switch do something, if the client may ask for that. What is secret of it travels
-// beside the log.
+// Control submits a request to the switch. Its secret values travel outside the Raft log.
 func (s *Session) Control(asked Request, r *fsmpb.Request, apart secret.Secret) {
 	asked.Work = true
 	m := Command{Request: asked, Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: r}}}
@@ -80,11 +78,11 @@ func (s *Session) Control(asked Request, r *fsmpb.Request, apart secret.Secret) 
 	s.Submit(m)
 }
 
-// Need has the session attached, and answers a request once it is.
+// Need attaches the session, and then responds to a request.
 func (s *Session) Need(r Request) { s.submit(Command{Request: r}) }
 
 func (s *Session) submit(m Command) {
-	m.asked = time.Now()
+	m.submitted = time.Now()
 	if s.stranded() && !m.Mute {
 		s.refuse(m.Request, errNotServing)
 		return
@@ -154,9 +152,9 @@ func (s *Session) send(m Command) {
 	}
 }
 
-// busy tells whether no further message of the client is to be taken now: a short one may have a
-// long answer, so who doesn't read isn't read either.
+// busy reports whether the client's next message must wait. A short request may have a long response, so that
+// includes a client that does not read.
 func (s *Session) busy() bool { return s.requests.full() || s.c.out.pending() >= maxUnwritten }
 
-// queued tells whether commands wait for room in the stream.
+// queued reports whether commands wait for admission or for room in the stream.
 func (s *Session) queued() bool { return len(s.requests.queue) > 0 && s.attachment.IsBound() }

@@ -14,9 +14,8 @@ type outputTrace struct {
 	events []byte
 }
 
-// traceOutput has the trace keep what was written to Out: as it is up to from, and behind that an event,
-// by what the feed calls it. nil: there is none, and all is kept. Events of a protocol that can't write
-// them anew are kept as they are, too.
+// traceOutput traces Out. The bytes after from are one event, which is traced by its position if the protocol
+// can encode it again. A nil event completes the trace of the batch.
 func (c *Conn) traceOutput(from int, event *fsm.Record, hearers []Hearer) {
 	if c.Trace == nil || event != nil && c.Trace.Protocol.Event == nil {
 		return

@@ -9,7 +9,7 @@ import (
 )
 
 // Serve or disconnect. A T-Server starts its monitors once per connection. If one is refused for a
-// passing reason, such as a lost link or leader, the client would stay connected at normal without
+// temporary reason, such as a lost link or leader, the client would stay connected at normal without
 // it. So the connection ends once the node serves again, unless the client has retried by then.
 
 // retryGrace is how long a client has to repeat a refused MonitorStart after service is back.
@@ -20,7 +20,7 @@ const maxUnserved = 1 << 16
 
 var errUnserved = errors.New("monitors were refused during an outage")
 
-// unserved are the devices whose last MonitorStart was refused for a passing reason.
+// unserved are the devices whose last MonitorStart was refused for a temporary reason.
 type unserved struct {
 	devices map[string]bool
 	due     time.Time // when the connection ends; zero while the node does not serve
@@ -28,7 +28,8 @@ type unserved struct {
 
 // noteMonitorStart notes a MonitorStart for a device in its request.
 func (s *Session) noteMonitorStart(m *Command) {
-	if m.device = m.Ask.GetStartMonitor().GetDevice(); m.device != "" {
+	m.device = m.Ask.GetStartMonitor().GetDevice()
+	if m.device != "" {
 		delete(s.unserved.devices, m.device)
 	}
 }
@@ -42,7 +43,7 @@ func (s *Session) Shed(device string, why error) {
 	}
 }
 
-// refuse answers a request that never got into the log.
+// refuse rejects a request that has not reached the Raft log.
 func (s *Session) refuse(r Request, why error) {
 	var refusal *fsm.Refusal
 	if errors.As(why, &refusal) {
