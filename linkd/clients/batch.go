@@ -10,10 +10,15 @@ type batch struct {
 	marks []mark
 	// events counts the batch's events, and responses its other messages that a replay would repeat.
 	events, responses int
-	trace             outputTrace
+	// eventBytes is the size of those events.
+	eventBytes int
+	trace      outputTrace
 }
 
-func (b *batch) countEvents(n int) { b.events += n }
+func (b *batch) countEvents(n, size int) {
+	b.events += n
+	b.eventBytes += size
+}
 
 func (b *batch) countResponse() { b.responses++ }
 
@@ -31,7 +36,7 @@ func (b *batch) mark(size int, at fsm.Position) {
 func (b *batch) next(size int) {
 	b.offset += uint64(size)
 	b.marks = b.marks[:0]
-	b.events, b.responses, b.trace.recorded = 0, 0, 0
+	b.events, b.responses, b.eventBytes, b.trace.recorded = 0, 0, 0, 0
 }
 
 // advance moves the session's position to the last record that was read, if the ledger allows it.
@@ -54,9 +59,7 @@ func (c *Conn) Flush() {
 	c.out.push(c.Out, b.marks, c.ledger.Position())
 	if n := b.events + b.responses; n > 0 {
 		c.Count.events.Add(float64(b.events))
-		if s.reports != nil {
-			s.reports.Sent(n)
-		}
+		c.reportSent(n, b.responses == 0 && b.eventBytes == len(c.Out))
 	}
 	b.next(len(c.Out))
 	c.Out = c.Out[:0]

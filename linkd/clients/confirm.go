@@ -50,6 +50,9 @@ func (k *confirmations) minInterval() time.Duration { return time.Duration(k.spa
 // ignored reports whether the client is of a kind that responds to the first SystemStatus only.
 func (k *confirmations) ignored() bool { return k.optional.Load() && k.responses.Load() <= 1 }
 
+// responds reports whether the client has responded, and is expected to do so again.
+func (k *confirmations) responds() bool { return k.responses.Load() > 0 && !k.ignored() }
+
 // overdue reports whether a heartbeat, or more than one SystemStatus, has no response.
 func (k *confirmations) overdue(heartbeatSent bool) bool {
 	k.mu.Lock()

@@ -221,7 +221,7 @@ func (c *Conn) sendEvent(r *fsm.Record, only func(*Monitor) bool) int {
 	n := c.sendMasked(r, hearers)
 	c.traceOutput(from, r, hearers)
 	c.confirmations.add(n)
-	c.batch.countEvents(n)
+	c.batch.countEvents(n, len(c.Out)-from)
 	if n > 0 && only == nil {
 		c.l.d.Failover.Told(c.l.place.Switch)
 	}

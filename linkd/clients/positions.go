@@ -16,6 +16,24 @@ func (s *Session) joinProgress() {
 	}
 }
 
+// reportSent has the positions committed after a batch of n messages. Events alone need no commit for a
+// client that confirms: its replay would not start at their delivered position.
+func (c *Conn) reportSent(n int, onlyEvents bool) {
+	switch r := c.Session.reports; {
+	case r == nil:
+	case onlyEvents && c.resumesFromConfirmed():
+		r.sentDeferred(n)
+	default:
+		r.Sent(n)
+	}
+}
+
+// resumesFromConfirmed reports whether the client has shown that it confirms, and would resume from its
+// confirmed position however the connection ended.
+func (c *Conn) resumesFromConfirmed() bool {
+	return c.probesEvents() && c.confirmations.responds() && c.View().Level() >= fsm.LevelOneReplayRule
+}
+
 // delivery is what Progress records for a connection.
 type delivery struct {
 	Delivery

@@ -11,17 +11,16 @@ import (
 	"github.com/holdline/holdline/linkd/proposer"
 )
 
-// When delivered positions go into the log, for all clients of a
-// node in one command.
+// The schedule of the commits. One command has the positions of all clients of a node.
 const (
-	ProgressEvery = 50 * time.Millisecond // at most so long after a client was told something
+	ProgressEvery = 50 * time.Millisecond // the longest delay after Report.Sent
 	ProgressBurst = 64                    // or after so many events of one client
-	SignOfLife    = 10 * time.Second      // each session's at least, changed or not
-	lifeTick      = time.Second           // between looks for signs of life that are due
+	SignOfLife    = 10 * time.Second      // the longest time between a session's commits, which keep it alive
+	lifeTick      = time.Second           // between checks for those
 	progressLimit = 5 * time.Second       // for one proposal
 )
 
-// Delivery says how far one client has been told.
+// Delivery tracks how much of the feed has reached one client.
 type Delivery interface {
 	// Delivered is the position up to which everything reached the client.
 	// pending says that more is on its way.
@@ -55,7 +54,7 @@ func positionsOf(d Delivery) (p positions, pending bool) {
 	return p, pending
 }
 
-// Progress puts the delivered positions of this node's clients into the log.
+// Progress commits the positions of this node's clients to the Raft log.
 type Progress struct {
 	log    proposer.Log
 	logger hclog.Logger
@@ -83,9 +82,10 @@ type Report struct {
 	every               time.Duration // between signs of life
 
 	// Guarded by p.mu.
-	last  positions // in the log
-	sent  int       // events since last
-	alive time.Time // last sign of life
+	last     positions // in the log
+	sent     int       // events since last that need a commit
+	deferred int       // other events since last; below ProgressBurst
+	alive    time.Time // last sign of life
 }
 
 // Join reports a session's deliveries until Leave. at is what the log has; the
@@ -107,7 +107,7 @@ func (r *Report) Leave() {
 	delete(r.p.active, r)
 }
 
-// Sent says that events went out to the client.
+// Sent notes that events were sent to the client, and schedules the commit of its positions.
 func (r *Report) Sent(events int) {
 	r.p.mu.Lock()
 	r.sent += events
@@ -120,6 +120,18 @@ func (r *Report) Sent(events int) {
 		signal(r.p.now)
 	} else {
 		signal(r.p.soon)
+	}
+}
+
+// sentDeferred notes events whose position can wait for the session's next commit, unless they add up to
+// ProgressBurst.
+func (r *Report) sentDeferred(events int) {
+	r.p.mu.Lock()
+	total := r.deferred + events
+	r.deferred = total % ProgressBurst
+	r.p.mu.Unlock()
+	if total >= ProgressBurst {
+		r.Sent(total)
 	}
 }
 
@@ -161,8 +173,8 @@ func (p *Progress) Run(ctx context.Context) {
 	}
 }
 
-// items collects what the log lacks of some reports. more says that they must be looked
-// at again soon.
+// items collects the positions of some reports that need a commit. more means that output is still
+// unacknowledged, so they must be checked again soon.
 func (p *Progress) items(among map[*Report]struct{}, now time.Time) (items []*fsmpb.SessionProgress_Item, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -185,7 +197,7 @@ func (p *Progress) items(among map[*Report]struct{}, now time.Time) (items []*fs
 		if !at.delivered.Before(r.last.delivered) {
 			r.last = at
 		}
-		r.alive, r.sent = now, 0
+		r.alive, r.sent, r.deferred = now, 0, 0
 		if pending {
 			r.sent, p.active[r] = 1, struct{}{}
 		}
@@ -201,8 +213,7 @@ func (r *Report) item(p positions) *fsmpb.SessionProgress_Item {
 	}
 }
 
-// propose may fail: positions go with the next proposal then, as they are kept
-// by their owners.
+// propose commits positions. After a failure, the next proposal includes their sessions again.
 func (p *Progress) propose(ctx context.Context, items []*fsmpb.SessionProgress_Item) error {
 	ctx, cancel := context.WithTimeout(ctx, progressLimit)
 	defer cancel()

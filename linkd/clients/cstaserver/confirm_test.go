@@ -377,3 +377,44 @@ func TestBERClientConfirms(t *testing.T) {
 		d.expect(probe)
 	})
 }
+
+func TestEventsAloneCommitNoPositionOfAClientThatConfirms(t *testing.T) {
+	for name, test := range map[string]struct {
+		level    uint32
+		responds bool
+		calls    int
+		commits  bool
+	}{
+		"confirms":        {fsm.MaxLevel, true, 1, false},
+		"burst":           {fsm.MaxLevel, true, clients.ProgressBurst, true},
+		"no response yet": {fsm.MaxLevel, false, 1, true},
+		"older level":     {fsm.LevelOneReplayRule - 1, true, 1, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				cl := newClusterAt(t, test.level, "1000")
+				n := start(t, cl, probing)
+				c := n.client(4)
+				n.monitored(c, "1000")
+				if test.responds {
+					c.expectEvents(cl.calls("1000", "1", 1))
+					c.confirm()
+				}
+				time.Sleep(time.Second)
+				before := cl.View().Feed().Last()
+				c.expectEvents(cl.calls("1000", "1", test.calls))
+				time.Sleep(3 * time.Second)
+				s, _ := cl.View().Session(1)
+				if got := before.Before(fsm.PositionOf(s.Delivered)); got != test.commits {
+					t.Errorf("position committed before the confirmation: %t, want %t", got, test.commits)
+				}
+				c.confirm()
+				time.Sleep(2 * clients.ProgressEvery)
+				s, _ = cl.View().Session(1)
+				if end := cl.View().Feed().Last(); fsm.PositionOf(s.Delivered) != end || fsm.PositionOf(s.Confirmed) != end {
+					t.Errorf("after the confirmation: delivered %v and confirmed %v, want %v", s.Delivered, s.Confirmed, end)
+				}
+			})
+		})
+	}
+}
