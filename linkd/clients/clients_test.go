@@ -61,11 +61,13 @@ func TestKnownSurvivesTheState(t *testing.T) {
 	for _, f := range fields {
 		if f.Value.Kind() == reflect.Slice {
 			f.SetList([]string{f.Name, "x"})
+		} else if f.Value.Kind() == reflect.Bool {
+			f.Value.SetBool(true)
 		} else if err := f.Set("east"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if len(fields) != 10 {
+	if len(fields) != 11 {
 		t.Errorf("%d settings", len(fields))
 	}
 	if diff := cmp.Diff(k, clients.KnownAs(k.Setup())); diff != "" {
