@@ -72,6 +72,9 @@ func (e *eventIDs) Open(before *fsm.State, c Claim) (o Opening) {
 	if !reportsGaps && e.lacksEvents(before, c) && before.Level() >= fsm.LevelContinuity && sw.GetEpoch() != 0 {
 		o.Backlog = []*fsmpb.Fact{driver.MissedFact("", "no standby connection overlapped the last active link")}
 	}
+	if e.lacksEvents(before, c) && sw.GetEpoch() != 0 {
+		o.Gaps = wantedMonitors(before, e.link.Switch)
+	}
 	e.overlapped.Store(true)
 	return o
 }
