@@ -66,6 +66,7 @@ func (m *Manager) sideLink(c *config, via string) *driver.Link {
 	l := &driver.Link{
 		Name: c.Name, Switch: c.Switch, Address: c.Address, Options: options(c.sw, c.Link), Limits: c.settings.limits(),
 		Password: func() (string, error) { return m.password(c.Switch) },
+		LoggedIn: func(err error) { m.noteLogin(c.Name, err) },
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)
 			defer cancel()

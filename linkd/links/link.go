@@ -55,6 +55,8 @@ type link struct {
 	active atomic.Bool
 	// rejection belongs to the goroutine.
 	rejection rejection
+	// rejectedLogin is nil unless the switch has rejected this node's password: see credentials.go.
+	rejectedLogin atomic.Pointer[rejectedLogin]
 	// isServer is true for a carrier's link to one server, and servers has a carrier's links: see servers.go.
 	isServer bool
 	servers  atomic.Pointer[map[string]*link]

@@ -70,6 +70,7 @@ func (l *link) loginDue() time.Time {
 
 // RetryFailed has the links that are down log in at once, because the node's credentials may have changed.
 func (m *Manager) RetryFailed() {
+	m.retestNow(func(string) bool { return true })
 	for _, l := range m.all() {
 		if l.failedNow() {
 			l.hurry(despiteLogins)

@@ -110,6 +110,9 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 		own.TokenFile = l.m.o.TokenFile(c.Switch)
 	}
 	conn, err := d.Open(ctx, own)
+	if err == nil {
+		l.m.noteLogin(l.name, nil)
+	}
 	if err != nil && !reached.Load() && !errors.As(err, new(passwordError)) {
 		return nil, fmt.Errorf("%w: %w", errNotReached, err)
 	}

@@ -33,6 +33,7 @@ func discover(ctx context.Context, l *driver.Link, contexts []string) (none driv
 		return none, err
 	}
 	rows, err := inventory.Read(ctx, conn, o)
+	l.ReportLogin(err, ami.ErrDenied)
 	if err != nil {
 		return none, err
 	}

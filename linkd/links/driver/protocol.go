@@ -2,6 +2,7 @@ package driver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net"
@@ -141,10 +142,23 @@ type Link struct {
 	Shared *sync.Map
 	// Reached reports that a shared connection has reached the switch without this link's Dial. May be nil.
 	Reached func()
+	// LoggedIn receives the result of Discover's login: nil, or an error that is ErrDenied if the switch
+	// has rejected it. May be nil.
+	LoggedIn func(error)
 	// Via is the node through which Dial tunnels; empty: none.
 	Via string
 	// Relay is for a driver that relays messages. Nil: it relays none.
 	Relay Relay
+}
+
+// ReportLogin passes a result to LoggedIn. rejection is the protocol's error for a wrong password.
+func (l *Link) ReportLogin(err, rejection error) {
+	if errors.Is(err, rejection) {
+		err = ErrDenied
+	}
+	if l.LoggedIn != nil {
+		l.LoggedIn(err)
+	}
 }
 
 // Relay is what a driver needs to relay a switch's messages to clients.

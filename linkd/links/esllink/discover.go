@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/setting"
 	ami "github.com/holdline/holdline/transport/ami/inventory"
+	"github.com/holdline/holdline/transport/esl"
 	"github.com/holdline/holdline/transport/esl/inventory"
 )
 
@@ -33,6 +34,7 @@ func discover(ctx context.Context, l *driver.Link, _ []string) (found driver.Inv
 	}
 	own := setting.Of[Settings](l.Options)
 	tenant, err := inventory.Read(ctx, conn, inventory.Options{Password: password, Domain: own.Domain, Context: own.Context})
+	l.ReportLogin(err, esl.ErrPassword)
 	if err != nil {
 		return found, err
 	}
