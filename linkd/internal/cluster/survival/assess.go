@@ -16,7 +16,29 @@ func (l *Layout) Assess() (outcomes []Outcome) {
 	for _, site := range l.sites() {
 		outcomes = append(outcomes, l.worstAfter(l.ofSite(site)))
 	}
+	for i := range outcomes {
+		o := &outcomes[i]
+		o.WithoutLogin, o.Stranded = l.withoutLogin(o.Loss), l.stranded(o.Loss)
+	}
 	return outcomes
+}
+
+// heirs lists the nodes that could be elected after a loss. It is empty if the leader remains.
+func (l *Layout) heirs(loss Loss) (ids []string) {
+	if !slices.Contains(loss.Nodes, l.Leader) {
+		return nil
+	}
+	for _, n := range l.Nodes {
+		if n.MayLead() && !slices.Contains(loss.Nodes, n.ID) {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
+
+// withoutLogin lists the heirs that lack a password. Each counts, because an election does not know of passwords.
+func (l *Layout) withoutLogin(loss Loss) []string {
+	return slices.DeleteFunc(l.heirs(loss), func(id string) bool { return len(l.Node(id).NoLogin) == 0 })
 }
 
 // sites lists the sites of the nodes and links.

@@ -9,6 +9,9 @@
 // A node counts by its work: one that responds but does not store the Raft log has no vote and covers
 // nothing. One that is only slow counts, and the sentence for status names the loss that it would delay.
 //
+// Assess also counts the clients that a loss would leave without a listener, and the successors without
+// a working password. Neither affects the standbys, or the wait before a stop or a switchover.
+//
 // A link that names no site may be at any. The loss of a site is then judged by its worst case: it
 // takes one such link of each switch with it, but never a switch's last link.
 //

@@ -14,6 +14,8 @@ type Layout struct {
 	Leader   string // empty: there is none
 	Nodes    []Node // without edges
 	Switches []Switch
+	// Clients are those that a voter or spare serves now.
+	Clients []Client
 }
 
 // Node is a member of the cluster.
@@ -31,6 +33,8 @@ type Node struct {
 	Lag time.Duration
 	// Unreached lists the nodes to which this one has no direct connection.
 	Unreached []string
+	// NoLogin lists the switches for which the node lacks a working password.
+	NoLogin []string
 }
 
 // MayLead reports whether leadership could move to the node and stay there.

@@ -31,9 +31,15 @@ func Observed(v *fsm.State, r *apipb.StatusResponse) *Layout {
 		for _, other := range m.Unreached {
 			n.Unreached = append(n.Unreached, other.Id)
 		}
+		for _, l := range r.Links {
+			if l.Node == m.Id && l.LoginError != "" && !slices.Contains(n.NoLogin, l.Switch) {
+				n.NoLogin = append(n.NoLogin, l.Switch)
+			}
+		}
 		nodes = append(nodes, n)
 	}
 	layout.Nodes = nodes
+	layout.Clients = observedClients(r)
 	for i := range layout.Switches {
 		layout.Switches[i].observe(r)
 	}

@@ -41,6 +41,13 @@ type Outcome struct {
 	Quorum bool
 	// Gaps has the switches that would lose events under the best next leader. Without a quorum, it has all.
 	Gaps []Gap
+
+	// Only Assess sets the remaining fields.
+
+	// WithoutLogin lists the nodes that could succeed a lost leader, but lack a working password.
+	WithoutLogin []string
+	// Stranded lists the clients that would have no listener.
+	Stranded []Client
 }
 
 // Gap is a loss of events on one switch.
@@ -51,7 +58,9 @@ type Gap struct {
 }
 
 // Survived reports whether the loss would change nothing.
-func (o Outcome) Survived() bool { return o.Quorum && len(o.Gaps) == 0 }
+func (o Outcome) Survived() bool {
+	return o.Quorum && len(o.Gaps)+len(o.WithoutLogin)+len(o.Stranded) == 0
+}
 
 // Devices counts the devices that would have a gap.
 func (o Outcome) Devices() int { return devices(o.Gaps) }

@@ -35,7 +35,7 @@ func (l *Layout) Sentence(outcomes []Outcome) string {
 		}
 	}
 	first := failed[0]
-	warning := fmt.Sprintf("loss of %s %s would %s: %s.", first.Kind, first.Name, first.effect(), l.Remedy(first))
+	warning := fmt.Sprintf("loss of %s %s would %s: %s.", first.Kind, first.Name, first.Effect(), l.Remedy(first))
 	if len(survived) == 0 {
 		return "The " + warning
 	}
@@ -74,11 +74,26 @@ func (n Node) slowness() string {
 	return n.ID + " is behind with the Raft log"
 }
 
-// effect completes "the loss would ...".
-func (o Outcome) effect() string {
-	if !o.Quorum {
+// Effect completes "the loss would ...". It is empty if the loss is survived.
+func (o Outcome) Effect() string {
+	switch clients := o.StrandedNames(); {
+	case !o.Quorum:
 		return "leave no quorum"
+	case len(o.Gaps) > 0:
+		return o.gapEffect()
+	case len(o.WithoutLogin) > 0:
+		return "let " + list(o.WithoutLogin, "or") + " lead without a working password"
+	case len(clients) > 3:
+		return fmt.Sprintf("leave %d clients without a listener", len(clients))
+	case len(clients) > 1:
+		return "leave clients " + list(clients, "and") + " without a listener"
+	case len(clients) == 1:
+		return "leave client " + clients[0] + " without a listener"
 	}
+	return ""
+}
+
+func (o Outcome) gapEffect() string {
 	text := "lose events"
 	switch n := o.Devices(); {
 	case n == 1:
@@ -105,8 +120,17 @@ func (l *Layout) Remedy(o Outcome) string {
 	case len(o.Gaps) > 0:
 		i := slices.IndexFunc(l.Switches, func(sw Switch) bool { return sw.Name == o.Gaps[0].Switch })
 		return l.gapRemedy(&l.Switches[i], o.Loss)
+	case len(o.WithoutLogin) > 0:
+		node := o.WithoutLogin[0]
+		return passwordRemedy(l.Node(node).NoLogin[0], node)
+	case len(o.Stranded) > 0:
+		return l.listenerRemedy(o.Stranded[0], o.Loss)
 	}
 	return ""
+}
+
+func passwordRemedy(sw string, nodes ...string) string {
+	return fmt.Sprintf("run linkd edit --set-password %s on %s", sw, list(nodes, "and"))
 }
 
 func (l *Layout) quorumRemedy(loss Loss) string {
@@ -148,6 +172,7 @@ func (l *Layout) gapRemedy(sw *Switch, loss Loss) string {
 		}
 	}
 	stuck := slices.DeleteFunc(slices.Clone(followers), func(id string) bool { return l.Node(id).works() })
+	noLogin := slices.DeleteFunc(slices.Clone(followers), func(id string) bool { return !slices.Contains(l.Node(id).NoLogin, sw.Name) })
 	var links []string
 	for _, link := range sw.linksAfter(loss) {
 		links = append(links, link.Name)
@@ -170,6 +195,8 @@ func (l *Layout) gapRemedy(sw *Switch, loss Loss) string {
 		return "undrain another node"
 	case len(stuck) > 0:
 		return "find out why the Raft log does not advance on " + list(stuck, "and")
+	case len(noLogin) > 0:
+		return passwordRemedy(sw.Name, noLogin...)
 	case incomplete >= 0:
 		c := sw.Standbys[incomplete]
 		return fmt.Sprintf("wait for the standby of %s on link %s, or check the switch's limit on monitors", c.Node, c.Link)

@@ -58,7 +58,12 @@ func TestAssess(t *testing.T) {
 			func(_ *Layout, sw *Switch) { sw.Standbys[2].Uncovered = 1 },
 			"east", "of 1 device on switch pbx: wait for the standby of n3 on link b",
 		},
-		"witness": {func(l *Layout, _ *Switch) { l.Nodes[1].Drained = true }, "", promise},
+		"successor without a password": {
+			func(l *Layout, _ *Switch) { l.Nodes[2].NoLogin = []string{"pbx"} },
+			"n1 east", "would let n3 lead without a working password: run linkd edit --set-password pbx on n3.",
+		},
+		"witness without a password": {func(l *Layout, _ *Switch) { l.Nodes[1].Drained, l.Nodes[1].NoLogin = true, []string{"pbx"} }, "", promise},
+		"witness":                    {func(l *Layout, _ *Switch) { l.Nodes[1].Drained = true }, "", promise},
 		"witness, links without sites": {
 			func(l *Layout, sw *Switch) {
 				l.Nodes[1].Drained = true
