@@ -20,13 +20,15 @@ type Replica interface {
 	WaitFor(ctx context.Context, ok func(*fsm.State) bool) (*fsm.State, error)
 }
 
-// Options of a node's alarms. All must be set, but Send.
+// Options of a node's alarms. All must be set, but Send and Failovers.
 type Options struct {
 	Node    string // this node's ID
 	Replica Replica
 	Propose func(context.Context, *fsmpb.Command) (fsm.Result, error)
 	// Judge says how the cluster is, by what every member says just now.
 	Judge func(context.Context) (*apipb.StatusResponse, error)
+	// Failovers returns the history of failovers, with the latest measurements of all reachable nodes.
+	Failovers func(context.Context) []*apipb.PastFailover
 	// Isolated: no leader has been heard of for some seconds. Changed is closed when that may
 	// have changed.
 	Isolated func() bool
@@ -63,9 +65,12 @@ func (a *Alarms) Lead(ctx context.Context, term uint64) error {
 		return nil
 	}
 	changed := make(chan struct{}, 1)
-	var telling sync.WaitGroup
-	defer telling.Wait()
-	telling.Go(func() { a.tell(ctx, term, changed) })
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	tasks.Go(func() { a.tell(ctx, term, changed) })
+	if a.o.Failovers != nil {
+		tasks.Go(func() { a.recordFailovers(ctx, term) })
+	}
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
 	for w := new(watch); ; {

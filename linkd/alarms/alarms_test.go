@@ -233,3 +233,16 @@ func (s *pbx) stuckCall() {
 	}}})
 	s.snapshot()
 }
+
+func TestClientHasTimeToReconnectBeforeItsAlarm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		defer r.stopAll()
+		r.lead()
+		r.found(&apipb.Finding{Name: "client_absent", Object: "ts", Health: operator.Degraded, Client: true})
+		time.Sleep(15 * time.Second)
+		r.want("after 15 s")
+		time.Sleep(5 * time.Second)
+		r.want("after 20 s", "client_absent ts minor")
+	})
+}

@@ -12,6 +12,8 @@ import (
 const (
 	lookEvery = 5 * time.Second
 	lasting   = 2 // looks in a row with a finding until it is an alarm
+	// lastingForClients replaces lasting for a client, which needs some seconds to reconnect when its node restarts.
+	lastingForClients = 4
 	// What is over at once is told at the latest so long after it began, though more of it comes.
 	summed = 5 * time.Minute
 	calm   = 6 // looks in a row without it until that is over: what comes and goes is one alarm
@@ -68,10 +70,18 @@ func (w *watch) look(s *apipb.StatusResponse, v *fsm.State) *fsmpb.ChangeAlarms 
 		if !now[about] || !worse || found[about] > 0 {
 			continue
 		}
-		if found[about] = w.found[about] + 1; found[about] >= lasting {
+		found[about] = w.found[about] + 1
+		if found[about] >= looksUntilAlarm(f) {
 			c.Raise = append(c.Raise, &fsm.Alarm{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo, Node: f.Node})
 		}
 	}
 	w.found, w.rests = found, rests
 	return c
+}
+
+func looksUntilAlarm(f *apipb.Finding) int {
+	if f.Client {
+		return lastingForClients
+	}
+	return lasting
 }

@@ -30,7 +30,10 @@ func (s *Service) DrainMember(ctx context.Context, req *connect.Request[apipb.Dr
 		return nil, err
 	}
 	r := &apipb.DrainMemberResponse{Id: req.Msg.Id, Leader: s.o.NodeID}
-	known, _ := v.Node(r.Id)
+	known, ok := v.Node(r.Id)
+	if !ok {
+		return nil, unknownNode(v, r.Id)
+	}
 	r.Already = known.GetDrained() != req.Msg.Back
 	if !r.Already && !req.Msg.Back {
 		if err := s.checkSuccessor(ctx, v, r.Id); err != nil {

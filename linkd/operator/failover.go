@@ -6,31 +6,47 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/cluster/failoverlog"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
 
 // Failover implements the call of this name: the newest takeover that any node
-// remembers.
+// remembers, and on request the history.
 func (s *Service) Failover(ctx context.Context, req *connect.Request[apipb.FailoverRequest]) (*connect.Response[apipb.FailoverResponse], error) {
 	v := s.o.Replica.View()
 	r := &apipb.FailoverResponse{Applied: s.applied(v), Failover: s.lastFailover()}
+	if req.Msg.History {
+		r.History = s.ownFailovers()
+	}
 	if req.Msg.Local {
 		return connect.NewResponse(r), nil
 	}
 	s.coreOthers(ctx, v, func(ctx context.Context, id string, node apipbconnect.OperatorClient) func() {
-		answer, err := node.Failover(ctx, connect.NewRequest(&apipb.FailoverRequest{Local: true}))
+		answer, err := node.Failover(ctx, connect.NewRequest(&apipb.FailoverRequest{Local: true, History: req.Msg.History}))
 		return func() {
-			switch {
-			case err != nil:
+			if err != nil {
 				r.Unreachable = append(r.Unreachable, id)
-			case answer.Msg.Failover.GetTerm() > r.Failover.GetTerm():
+				return
+			}
+			r.History = append(r.History, answer.Msg.History...)
+			if answer.Msg.Failover.GetTerm() > r.Failover.GetTerm() {
 				r.Failover = answer.Msg.Failover
 			}
 		}
 	})
 	slices.Sort(r.Unreachable)
+	if req.Msg.History {
+		r.History = failoverlog.Merge(v, r.History)
+	}
 	return connect.NewResponse(r), nil
+}
+
+func (s *Service) ownFailovers() []*apipb.PastFailover {
+	if s.o.Failovers == nil {
+		return nil
+	}
+	return failoverlog.Summarise(s.o.NodeID, s.o.Failovers())
 }
 
 // electedMS returns when this node was elected for a term, or 0 if that is unknown.

@@ -73,6 +73,10 @@ const (
 	archiveBehind
 	archiveMissing
 	tokenRejected
+	clientAbsent
+	clientUnprotected
+	loginFailing
+	switchPending
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -113,6 +117,10 @@ var kinds = [...]struct{ name, cause string }{
 	tokenRejected:        {"token_rejected", "authenticationFailure"},
 	ListenerUseless:      {"listener_useless", "configurationOrCustomizationError"},
 	ClientRefused:        {"client_refused", "configurationOrCustomizationError"},
+	clientAbsent:         {"client_absent", "communicationsSubsystemFailure"},
+	clientUnprotected:    {"client_unprotected", "configurationOrCustomizationError"},
+	loginFailing:         {"login_failing", "authenticationFailure"},
+	switchPending:        {"switch_pending", "configurationOrCustomizationError"},
 	LimitReached:         {"limit_reached", "resourceAtOrNearingCapacity"},
 	SiteCutOff:           {"site_cut_off", "communicationsSubsystemFailure"},
 	AlarmsWait:           {"alarms_wait", "communicationsSubsystemFailure"},
@@ -171,3 +179,5 @@ func Cause(name string) string {
 func (k Kind) Finding(health, object, todo, text string, args ...any) *apipb.Finding {
 	return &apipb.Finding{Name: kinds[k].name, Object: object, Health: health, Todo: todo, Text: fmt.Sprintf(text, args...)}
 }
+
+func (k Kind) matches(f *apipb.Finding) bool { return f.Name == kinds[k].name }

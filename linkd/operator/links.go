@@ -59,7 +59,7 @@ func (s *Service) ChangeLink(ctx context.Context, req *connect.Request[apipb.Cha
 	if q.Action == apipb.ChangeLinkRequest_RESTART && q.Node != "" && q.Node != s.o.NodeID {
 		n, ok := s.o.Replica.View().Node(q.Node)
 		if !ok || n.ApiAddress == "" {
-			return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown node %q: see `linkctl members`", q.Node))
+			return nil, unknownNode(s.o.Replica.View(), q.Node)
 		}
 		return s.o.Dial(n).ChangeLink(ctx, connect.NewRequest(q))
 	}

@@ -3,7 +3,6 @@ package operator
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -21,7 +20,7 @@ func (s *Service) LogLevel(ctx context.Context, req *connect.Request[apipb.LogLe
 	q, r := req.Msg, &apipb.LogLevelResponse{}
 	v := s.o.Replica.View()
 	if _, known := v.Node(q.Node); q.Node != "" && q.Node != s.o.NodeID && !known {
-		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown node %q: see `linkctl members`", q.Node))
+		return nil, unknownNode(s.o.Replica.View(), q.Node)
 	}
 	if err := logbook.Check(cmp.Or(q.Level, logbook.OfFile)); err != nil {
 		return nil, connect.NewError(connect.CodeInvalidArgument, err)

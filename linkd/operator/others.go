@@ -2,11 +2,13 @@ package operator
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"slices"
 	"sync"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
@@ -65,4 +67,13 @@ func (s *Service) known(v *fsm.State) (others []*fsm.Node) {
 		}
 	}
 	return others
+}
+
+// unknownNode is the error for a mistyped node ID.
+func unknownNode(v *fsm.State, id string) error {
+	var ids []string
+	for n := range v.Nodes() {
+		ids = append(ids, n.Id)
+	}
+	return connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown node %q: `linkctl members` lists %s", id, enumerateFew(ids)))
 }

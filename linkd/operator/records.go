@@ -26,47 +26,56 @@ func fill(items, bytes uint64, limit uint32) float64 {
 	return float64(max(items, bytes/bytesPerRecord)) / float64(max(limit, 1))
 }
 
-// records reports journals that are too small for a day, and archives that risk losing calls.
-func (j *judgement) records(v *fsm.State, nowMS int64) {
-	limit := cmp.Or(v.Settings().CallRecords, fsm.DefaultCallRecords)
-	for sw := range v.Switches() {
-		journal, _ := v.Journal(sw.Name)
+func (s *snapshot) recordLimit() uint32 {
+	return cmp.Or(s.state.Settings().CallRecords, fsm.DefaultCallRecords)
+}
+
+// shortRecords notes the journals that are too small for a day.
+func shortRecords(s *snapshot) (found findings) {
+	limit := s.recordLimit()
+	for sw := range s.state.Switches() {
+		journal, _ := s.state.Journal(sw.Name)
 		kept := journal.GetEnded()
-		reach := time.Duration(nowMS-journal.GetCoveredMs()) * time.Millisecond
+		reach := time.Duration(s.wallMS()-journal.GetCoveredMs()) * time.Millisecond
 		if kept.GetFloor() > 0 && fill(kept.Last-kept.Floor, kept.Bytes, limit) > 0.9 && reach < 24*time.Hour {
-			j.say("", recordsShort.Finding(OK, sw.Name, "raise call_records in the limits block: linkctl export FILE, edit it, then linkctl apply FILE",
+			found = append(found, recordsShort.Finding(OK, sw.Name, raiseLimit("call_records"),
 				"the call records of switch %s cover less than a day, because limits.call_records is %d: daily figures are incomplete", sw.Name, limit))
 		}
 	}
-	for w := range v.Archives() {
-		if risk := archiveRisk(v, w, limit, nowMS); risk != "" {
-			j.say("", archiveBehind.Finding(Degraded, w.Archive.Client+"@"+w.Switch, "check linkctl archive and its database; if the archive is retired, remove its client",
+	return found
+}
+
+// laggingArchives reports the archives that risk losing calls.
+func laggingArchives(s *snapshot) (found findings) {
+	for w := range s.state.Archives() {
+		if risk := archiveRisk(s.state, w, s.recordLimit(), s.wallMS()); risk != "" {
+			found = append(found, archiveBehind.Finding(Degraded, w.Archive.Client+"@"+w.Switch, "check linkctl archive and its database; if the archive is retired, remove its client",
 				"the archive of client %s is behind on switch %s: %s", w.Archive.Client, w.Switch, risk))
 		}
 	}
-	j.missingArchives(v, limit, nowMS)
+	return found
 }
 
 // missingArchives reports the archives that have never stored a page, and the recorded switches that no
 // archive reads. A cluster without an archive's client has neither.
-func (j *judgement) missingArchives(v *fsm.State, limit uint32, nowMS int64) {
-	archivers := archiversOf(v)
+func missingArchives(s *snapshot) (found findings) {
+	archivers := archiversOf(s.state)
 	if len(archivers) == 0 {
-		return
+		return nil
 	}
 	hasWorked, isRead := make(map[string]bool), make(map[string]bool)
-	for w := range v.Archives() {
+	for w := range s.state.Archives() {
 		hasWorked[w.Archive.Client], isRead[w.Switch] = true, true
 	}
-	for sw := range v.Switches() {
-		journal, recorded := v.Journal(sw.Name)
+	for sw := range s.state.Switches() {
+		journal, recorded := s.state.Journal(sw.Name)
 		if !recorded {
 			continue
 		}
 		excluded := func(c *fsm.Client) bool { return clients.Client{Setup: c}.MayUse(sw.Name) != nil }
 		permitted := slices.DeleteFunc(slices.Clone(archivers), excluded)
 		if len(permitted) == 0 {
-			j.say("", archiveMissing.Finding(OK, sw.Name, "to archive it, add it to the switches of an archive's client",
+			found = append(found, archiveMissing.Finding(OK, sw.Name, "to archive it, add it to the switches of an archive's client",
 				"no archive reads switch %s", sw.Name))
 		}
 		for _, c := range permitted {
@@ -74,9 +83,10 @@ func (j *judgement) missingArchives(v *fsm.State, limit uint32, nowMS int64) {
 				continue
 			}
 			unread := &fsmpb.Webhook{Switch: sw.Name, Archive: &fsmpb.ArchiveProgress{EndedEpoch: journal.EndedEpoch}}
-			j.say("", neverArchived(c.Name, sw.Name, hasWorked[c.Name], archiveRisk(v, unread, limit, nowMS)))
+			found = append(found, neverArchived(c.Name, sw.Name, hasWorked[c.Name], archiveRisk(s.state, unread, s.recordLimit(), s.wallMS())))
 		}
 	}
+	return found
 }
 
 // archiversOf returns the clients that have the right archive.

@@ -97,10 +97,10 @@ func TestStatusWarnsBeforeRecordsExpire(t *testing.T) {
 		} {
 			p.Must(&fsmpb.Command{Kind: &fsmpb.Command_ArchiveProgress{ArchiveProgress: &fsmpb.ArchiveProgress{Client: "db", Switch: instant.Switch, Backlog: 20, Calls: step.archived}}})
 			missCalls(p, step.calls)
-			j := &judgement{new(apipb.StatusResponse)}
-			j.records(p.View(), p.View().TimeMS()+step.later.Milliseconds())
-			if !slices.EqualFunc(j.Findings, step.want, func(f *apipb.Finding, want string) bool { return strings.Contains(f.Text, want) }) {
-				t.Errorf("%+v: findings %v", step, j.Findings)
+			s := &snapshot{state: p.View(), nowMS: p.View().TimeMS() + step.later.Milliseconds()}
+			found := slices.Concat(shortRecords(s), laggingArchives(s), missingArchives(s))
+			if !slices.EqualFunc(found, step.want, func(f *apipb.Finding, want string) bool { return strings.Contains(f.Text, want) }) {
+				t.Errorf("%+v: findings %v", step, found)
 			}
 		}
 	})
@@ -111,10 +111,9 @@ func TestStatusNamesWhatNoArchiveReads(t *testing.T) {
 		p := recordingPBX(t, &fsmpb.Settings{CallRecords: 10})
 		want := func(findings ...string) {
 			t.Helper()
-			j := &judgement{new(apipb.StatusResponse)}
-			j.missingArchives(p.View(), 10, p.View().TimeMS())
-			if !slices.EqualFunc(j.Findings, findings, func(f *apipb.Finding, want string) bool { return strings.HasPrefix(f.Health+": "+f.Text, want) }) {
-				t.Errorf("findings %v, want %q", j.Findings, findings)
+			found := missingArchives(&snapshot{state: p.View(), nowMS: p.View().TimeMS()})
+			if !slices.EqualFunc(found, findings, func(f *apipb.Finding, want string) bool { return strings.HasPrefix(f.Health+": "+f.Text, want) }) {
+				t.Errorf("findings %v, want %q", found, findings)
 			}
 		}
 		putClient := func(name string, switches ...string) {

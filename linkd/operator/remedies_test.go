@@ -14,11 +14,11 @@ func TestExpiringTokenNamesItsRenewal(t *testing.T) {
 }
 
 func TestDownLinkNamesTheCommandThatRetries(t *testing.T) {
-	j := &judgement{well()}
-	down(j.StatusResponse, "b")
-	j.links()
+	r := well()
+	down(r, "b")
+	found := lostLinks(newSnapshot(r, nil, 0))
 	const want = "correct the cause, then retry at once: linkctl links restart --node n1 b; linkctl links restart --node n2 b"
-	if len(j.Findings) != 1 || j.Findings[0].Todo != want {
-		t.Errorf("findings: %v", j.Findings)
+	if len(found) != 1 || found[0].Todo != want {
+		t.Errorf("findings: %v", found)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
@@ -13,7 +14,7 @@ import (
 
 // Resync implements the call of this name: it asks for it, unless it is only to
 // be followed, and reports until nothing waits for a snapshot. Without a switch it
-// is about all of them, followed one after the other.
+// is about all of them.
 func (s *Service) Resync(ctx context.Context, req *connect.Request[apipb.ResyncRequest], out *connect.ServerStream[apipb.ResyncProgress]) error {
 	q := req.Msg
 	v := s.o.Replica.View()
@@ -26,28 +27,23 @@ func (s *Service) Resync(ctx context.Context, req *connect.Request[apipb.ResyncR
 	if q.Switch != "" && len(runs) == 0 {
 		return connect.NewError(connect.CodeNotFound, fmt.Errorf("switch %q is not configured", q.Switch))
 	}
-	if !q.FollowOnly {
+	if q.FollowOnly {
+		runs = slices.DeleteFunc(runs, func(r *resync) bool { return r.waiting(v) == 0 })
+	} else {
 		for _, r := range runs {
 			if err := s.request(ctx, v, r); err != nil {
 				return err
 			}
 		}
 	}
-	for _, r := range runs {
-		if q.FollowOnly && r.progress(s.o.Replica.View()).Finished {
-			continue // nothing runs
-		}
-		if err := s.follow(ctx, r, out.Send); err != nil {
-			return err
-		}
-	}
-	return nil
+	return s.follow(ctx, runs, out.Send)
 }
 
 // request puts the resync into the log, and waits until this node's own copy has
 // it: only then can it be followed.
 func (s *Service) request(ctx context.Context, v *fsm.State, r *resync) error {
 	asked := r.requests(v)
+	r.total = r.concerned(v)
 	if _, err := s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: r.sw, Device: r.device, By: "operator"}}}); err != nil {
 		return connect.NewError(connect.CodeFailedPrecondition, fmt.Errorf("resync %s %s: %w", r.sw, r.device, err))
 	}
@@ -59,14 +55,24 @@ func (s *Service) request(ctx context.Context, v *fsm.State, r *resync) error {
 	return nil
 }
 
-// follow reports on one switch until nothing of it waits.
-func (s *Service) follow(ctx context.Context, r *resync, send func(*apipb.ResyncProgress) error) error {
+// follow reports on each switch until none of its devices waits.
+func (s *Service) follow(ctx context.Context, runs []*resync, send func(*apipb.ResyncProgress) error) error {
 	for {
 		changed := s.o.Replica.Changed()
-		p := r.progress(s.o.Replica.View())
-		if err := send(p); err != nil || p.Finished {
-			return err
+		var unfinished []*resync
+		for _, r := range runs {
+			p := r.progress(s.o.Replica.View())
+			if err := send(p); err != nil {
+				return err
+			}
+			if !p.Finished {
+				unfinished = append(unfinished, r)
+			}
 		}
+		if len(unfinished) == 0 {
+			return nil
+		}
+		runs = unfinished
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -85,6 +91,17 @@ type resync struct {
 
 func (r *resync) about(v *fsm.State, device string) bool {
 	return r.device == "" || device == v.DeviceID(r.sw, r.device)
+}
+
+// concerned counts the devices that a resync checks. The waiting ones cannot show that number, because
+// a fast switch responds before they are first counted.
+func (r *resync) concerned(v *fsm.State) (n uint64) {
+	for d := range v.Devices(r.sw) {
+		if r.about(v, d.Id) && (v.Reported(d) || v.Wanted(d)) {
+			n++
+		}
+	}
+	return n
 }
 
 // requests counts the resyncs that were asked for the devices concerned.

@@ -54,6 +54,9 @@ func TestResyncWaitsForMonitors(t *testing.T) {
 	snapshot("1000")
 	snapshot("1001")
 	want("both are compared", 0, 0)
+	if n := (&resync{sw: "pbx"}).concerned(m.View()); n != 2 {
+		t.Errorf("a resync counts %d devices while none waits, want 2", n)
+	}
 	monitor(&fsmpb.UpstreamMonitor{Device: "1001", Ended: true})
 	want("the switch ended a monitor", 1, 1)
 

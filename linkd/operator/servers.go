@@ -2,9 +2,7 @@ package operator
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -17,13 +15,6 @@ const (
 	serverStateDown       = "down"
 	serverStateDuplicate  = "duplicate"
 	serverStateDisabled   = "disabled"
-)
-
-const (
-	// pausePatience is how long servers may disagree about a pause, as they do while a request reaches each.
-	pausePatience = 30 * time.Second
-	// maxPausesNamed bounds the agents that a finding names.
-	maxPausesNamed = 5
 )
 
 // serversOf lists a switch's separate servers by descending priority; nil if it has none.
@@ -91,88 +82,4 @@ func coveredBy(standby *apipb.LinkInfo, sw *apipb.SwitchStatus, all []*apipb.Lin
 		}
 	}
 	return covered
-}
-
-// isLostServer reports whether a link's server is down while its switch serves through another. If all
-// are down, the findings are those of any switch without a link.
-func (j *judgement) isLostServer(link string) bool {
-	for _, sw := range j.Switches {
-		for _, s := range sw.Servers {
-			if s.Link == link {
-				return s.State == serverStateDown && len(linksUp(sw.Servers)) > 0
-			}
-		}
-	}
-	return false
-}
-
-// servers reports the separate servers that are lost or configured twice.
-func (j *judgement) servers() {
-	for _, sw := range j.Switches {
-		for _, s := range sw.Servers {
-			switch {
-			case j.isLostServer(s.Link):
-				todo := "start the server or restore the network to it; during maintenance, run linkctl links disable " + s.Link
-				j.say("", serverLost.Finding(Degraded, s.Link, todo,
-					"server %s of switch %s is down, and its calls are not reported%s", s.Link, sw.Name, because(j.linkError(s.Link, sw.Node))))
-			case s.State == serverStateDuplicate:
-				todo := "correct the address with linkctl links move, or run linkctl links disable " + s.Link
-				j.say("", serverDuplicate.Finding(Degraded, s.Link, todo,
-					"links %s and %s of switch %s lead to the same server: only %[1]s is read", s.SameAs, s.Link, sw.Name))
-			}
-		}
-	}
-}
-
-// linkError returns the last error of a node's connection on a link.
-func (j *judgement) linkError(link, node string) string {
-	for _, l := range j.Links {
-		if l.Name == link && l.Node == node {
-			return l.LastError
-		}
-	}
-	return ""
-}
-
-// pauses reports the agents about whose pause the servers have long disagreed. nowMS is log time.
-func (j *judgement) pauses(v *fsm.State, nowMS int64) {
-	for _, sw := range j.Switches {
-		up := linksUp(sw.Servers)
-		if len(up) < 2 {
-			continue
-		}
-		var agents []string
-		for d := range v.Devices(sw.Name) {
-			if d.PauseDiffersMs != 0 && nowMS-d.PauseDiffersMs >= pausePatience.Milliseconds() {
-				agents = append(agents, fmt.Sprintf("%s (paused on %s)", d.Id, enumerate(pausedOn(d, up))))
-			}
-		}
-		if len(agents) > maxPausesNamed {
-			agents = append(agents[:maxPausesNamed], fmt.Sprint(len(agents)-maxPausesNamed, " more"))
-		}
-		if len(agents) > 0 {
-			j.say("", pauseDiffers.Finding(Degraded, sw.Name, "set each agent ready or not ready from a CTI client, whose request goes to every server",
-				"the servers of switch %s disagree about a pause, so calls are still offered to %s", sw.Name, enumerate(agents)))
-		}
-	}
-}
-
-// pausedOn names those of the given servers that have a device paused in a queue in which another has not.
-func pausedOn(d *fsm.Device, servers []string) (paused []string) {
-	unpaused := make(map[string]bool) // by queue
-	for _, view := range d.Views {
-		for _, m := range view.Queues {
-			if !m.Paused && slices.Contains(servers, view.Server) {
-				unpaused[m.Queue] = true
-			}
-		}
-	}
-	for _, view := range d.Views {
-		for _, m := range view.Queues {
-			if m.Paused && unpaused[m.Queue] && slices.Contains(servers, view.Server) {
-				paused = append(paused, view.Server)
-			}
-		}
-	}
-	return slices.Compact(paused)
 }

@@ -121,9 +121,7 @@ func TestNoServerIsUpWhileTheSwitchIsDown(t *testing.T) {
 func TestOnlyALastingPauseDifferenceIsReported(t *testing.T) {
 	p := newServerPair(t)
 	findingsAfter := func(ms int64) []*apipb.Finding {
-		j := &judgement{p.status()}
-		j.pauses(p.View(), 1+ms)
-		return j.Findings
+		return differingPauses(newSnapshot(p.status(), p.View(), 1+ms))
 	}
 	p.pause("a", false)
 	p.pause("b", true)

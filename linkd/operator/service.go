@@ -88,11 +88,15 @@ type Options struct {
 	DiskStalled func() *apipb.AlarmInfo
 	// Links are the node's own links as they are now.
 	Links func() []*apipb.LinkInfo
+	// Listeners are the node's listeners for clients. May be nil.
+	Listeners func() []*apipb.ListenerInfo
 	// SwitchLink has a link of its switch driven, RestartLink opens its connection on
 	// this node anew.
 	SwitchLink, RestartLink func(link string) error
 	// Failover is the trace of the node's last takeover.
 	Failover func() (failover.Trace, bool)
+	// Failovers are the traces of its latest takeovers. May be nil.
+	Failovers func() []failover.Trace
 	// Trace has what was said on the node's links and to its clients, Logbook the last
 	// lines of its log.
 	Trace   *trace.Ring

@@ -28,8 +28,11 @@ func (s *Service) sessions(v *fsm.State, q *apipb.SessionsRequest) (*apipb.Sessi
 		if seat == c.Name { // a stranger is called by what it says of itself
 			seat = ""
 		}
+		node, _ := v.Node(c.Node)
+		lost := c.Attachment != 0 && node.GetCutOff()
 		r.Sessions = append(r.Sessions, &apipb.SessionInfo{
-			Id: c.Id, Switch: c.Switch, Identity: c.Identity, Name: c.Name, Seat: seat, Edition: c.Edition, Explicit: c.Explicit, Node: c.Node, Peer: c.Peer, Attached: c.Attachment != 0,
+			Id: c.Id, Switch: c.Switch, Identity: c.Identity, Name: c.Name, Seat: seat, Edition: c.Edition, Explicit: c.Explicit, Node: c.Node, Peer: c.Peer,
+			Attached: c.Attachment != 0 && !lost, NodeUnreachable: lost,
 			Delivered: fsm.PositionOf(c.Delivered).String(), Behind: uint64(v.Feed().Behind(fsm.PositionOf(c.Delivered))), Resumed: c.Resumed, Monitors: v.MonitorsOf(c.Id), OpenedMs: v.WallMS(c.OpenedMs), EndsMs: v.WallMS(c.DueMs),
 		})
 	}

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/survival"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
@@ -19,12 +21,42 @@ func (s *Service) Sites(ctx context.Context, req *connect.Request[apipb.SitesReq
 
 func (s *Service) sites(v *fsm.State, _ *apipb.SitesRequest) (*apipb.SitesResponse, error) {
 	r := &apipb.SitesResponse{Applied: s.applied(v), Sites: sitesOf(v, true)}
+	r.Sites = withLinks(v, r.Sites)
+	for sw := range v.Switches() {
+		r.DnsWithoutSite += uint32(v.Census(sw.Name).Devices)
+	}
+	for _, site := range r.Sites {
+		r.DnsWithoutSite -= min(site.Dns, r.DnsWithoutSite)
+	}
+	for c := range v.Calls() {
+		if len(v.SitesOf(c)) == 0 {
+			r.CallsWithoutSite++
+		}
+	}
 	if s.cutOff() { // nobody here knows how the others are
 		for _, i := range r.Sites {
 			i.CutOff, i.OutOfService = true, i.Dns
 		}
 	}
 	return r, nil
+}
+
+// withLinks adds the enabled links to their sites, which stay sorted by name.
+func withLinks(v *fsm.State, sites []*apipb.SiteInfo) []*apipb.SiteInfo {
+	byName := func(site *apipb.SiteInfo, name string) int { return cmp.Compare(site.Name, name) }
+	for _, sw := range survival.Configured(v).Switches {
+		for _, link := range sw.Links {
+			if link.Site == "" {
+				continue
+			}
+			i, listed := slices.BinarySearchFunc(sites, link.Site, byName)
+			if !listed {
+				sites = slices.Insert(sites, i, &apipb.SiteInfo{Name: link.Site})
+			}
+			sites[i].Links = append(sites[i].Links, link.Name)
+		}
+	}
+	return sites
 }
 
 // sitesOf are the sites that the state speaks of, by name. Counting their calls reads all calls.

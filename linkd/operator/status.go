@@ -30,6 +30,7 @@ func (s *Service) Status(ctx context.Context, req *connect.Request[apipb.StatusR
 	}
 	r := s.gather(ctx)
 	addCover(r)
+	r.Clients = clientsOf(s.o.Replica.View(), r)
 	s.judge(r)
 	r.Survival = survivalOf(s.o.Replica.View(), r)
 	return connect.NewResponse(r), nil
@@ -44,8 +45,10 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 	asked.Wait()
 	r := said[s.o.NodeID]
 	var streams uint64
+	var uses []*apipb.ClientStatus
 	for _, other := range said {
 		streams += other.Streams
+		uses = append(uses, other.Clients...)
 		if worth(other) > worth(r) {
 			r = other
 		}
@@ -84,7 +87,7 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 			m.Behind = foremost - m.Applied
 		}
 	}
-	r.Links, r.Streams = links, streams
+	r.Links, r.Streams, r.Clients = links, streams, uses
 	return r
 }
 
@@ -169,7 +172,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 	_, leader := s.o.Raft().LeaderWithID()
 	r := &apipb.StatusResponse{
 		Applied: s.applied(v), Leader: string(leader), Calls: uint64(v.CallCount()), Level: v.Level(), Version: s.o.Version,
-		Switches: switches(v), Counters: counters(v), NotReady: s.o.Ready(), Streams: s.o.Activity.Streams(),
+		Switches: switches(v), Counters: counters(v), NotReady: s.o.Ready(), Streams: s.o.Activity.Streams(), Clients: s.ownUses(),
 	}
 	if v.ClusterID() == "" {
 		r.Level = 0 // unknown
@@ -216,6 +219,9 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 			m.SinceMs = cmp.Or(m.SinceMs, s.started.UnixMilli()) // the state has none for the node that formed the cluster
 			m.Timing, m.Placement, m.PreferredSite = s.o.Timing, s.o.Placement, s.o.PreferredSite
 			m.Edge, m.Findings = s.o.Edge, append(s.o.Findings(), s.rejectedTokens(v)...)
+			if s.o.Listeners != nil {
+				m.Listeners, m.ListenersKnown = s.o.Listeners(), true
+			}
 			if probe {
 				m.Unreached = s.unreached(ctx)
 			}

@@ -23,7 +23,8 @@ func survivalOf(v *fsm.State, r *apipb.StatusResponse) *apipb.Survival {
 	for _, o := range outcomes {
 		loss := &apipb.Loss{
 			Kind: string(o.Kind), Name: o.Name, Survived: o.Survived(), Quorum: o.Quorum,
-			Devices: uint64(o.Devices()), Remedy: layout.Remedy(o),
+			Devices: uint64(o.Devices()), Effect: o.Effect(), Remedy: layout.Remedy(o),
+			Clients: o.StrandedNames(), WithoutLogin: o.WithoutLogin,
 		}
 		for _, gap := range o.Gaps {
 			loss.Switches = append(loss.Switches, gap.Switch)

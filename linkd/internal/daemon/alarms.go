@@ -10,10 +10,10 @@ import (
 )
 
 // newAlarms builds the alarms, which the leader raises from the findings in the cluster's status.
-func newAlarms(env *environment, cluster *group.Group, status statusFunc) *alarms.Alarms {
+func newAlarms(env *environment, cluster *group.Group, status statusFunc, failovers failoversFunc) *alarms.Alarms {
 	hostname, _ := os.Hostname() // RFC 5424 allows none
 	o := alarms.Options{
-		Node: env.id, Replica: cluster.Replica(), Propose: cluster.Log().Propose, Judge: status,
+		Node: env.id, Replica: cluster.Replica(), Propose: cluster.Log().Propose, Judge: status, Failovers: failovers,
 		Isolated: cluster.Role().Isolated, Changed: cluster.Role().Changed,
 		Host: hostname, Facility: syslog.Daemon, Logger: env.Logger.Named("alarms"),
 	}

@@ -90,8 +90,9 @@ func (d *daemon) build(ctx context.Context, dial names.Dialer) (err error) {
 
 	// Operators. Alarms are raised from the status, which also lists them, so status is bound late.
 	status := func(ctx context.Context) (*apipb.StatusResponse, error) { return d.operators.status(ctx) }
+	failovers := func(ctx context.Context) []*apipb.PastFailover { return d.operators.failovers(ctx) }
 	d.readiness = newReadiness(env.Config, n, d.serving.isIsland)
-	d.alarms = newAlarms(env, n.Group, status)
+	d.alarms = newAlarms(env, n.Group, status, failovers)
 	d.checks = newChecks(env, checksDeps{
 		node: n, store: res.data.store, disk: d.disk.monitor, resolver: d.resolver, serving: d.serving,
 		readiness: d.readiness, alarms: d.alarms, webhooks: d.apps.webhooks,

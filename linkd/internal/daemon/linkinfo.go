@@ -15,6 +15,10 @@ func linkInfos(nodeID string, manager *links.Manager) (out []*apipb.LinkInfo) {
 		for _, b := range manager.BrokenAssumptions(l.Name) {
 			broken = append(broken, &apipb.BrokenAssumption{Name: b.Name, Text: strings.ToValidUTF8(b.Text, "?"), Todo: b.Remedy})
 		}
+		loginError := ""
+		if err := manager.LoginError(l.Name); err != nil {
+			loginError = strings.ToValidUTF8(err.Error(), "?")
+		}
 		out = append(out, &apipb.LinkInfo{
 			Name: l.Name, Switch: l.Switch, Node: nodeID, Site: l.Site, Address: l.Address, Via: l.Via, Priority: l.Priority,
 			State: string(l.State), Epoch: l.Epoch, SinceMs: l.Since.UnixMilli(), SystemStatus: l.SystemStatus,
@@ -22,7 +26,7 @@ func linkInfos(nodeID string, manager *links.Manager) (out []*apipb.LinkInfo) {
 			RoundTripUs: l.RoundTrip.Microseconds(), SilentMs: l.Silent.Milliseconds(),
 			Standby: string(l.Standby), Covered: uint64(l.Covered), CoversAll: l.CoversAll,
 			LastError: strings.ToValidUTF8(l.LastError, "?"), FailedMs: unixMilliOrZero(l.Failed),
-			Losses: l.Losses, Mismatches: l.Mismatches, BrokenAssumptions: broken,
+			Losses: l.Losses, Mismatches: l.Mismatches, BrokenAssumptions: broken, LoginError: loginError,
 		})
 	}
 	return out

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/diagnose"
+	"github.com/holdline/holdline/linkd/internal/listeners"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/operator"
@@ -21,6 +22,9 @@ import (
 
 // statusFunc queries all members for the cluster's status.
 type statusFunc = func(context.Context) (*apipb.StatusResponse, error)
+
+// failoversFunc queries all members for the history of failovers.
+type failoversFunc = func(context.Context) []*apipb.PastFailover
 
 // operatorAPI serves linkctl and the web UI.
 type operatorAPI struct {
@@ -83,12 +87,16 @@ func operatorOptions(env *environment, res *resources, deps operatorDeps) operat
 
 		// Configuration.
 		Timing: c.Node.Timing, Placement: c.Cluster.Placement, PreferredSite: c.Cluster.PreferredSite, EntryBytes: c.Limits.EntryBytes,
-		Reload:     deps.reloader.request,
+		Reload: deps.reloader.request,
+		Listeners: func() []*apipb.ListenerInfo {
+			return listeners.Describe(listeners.Blocks(env.currentConfig()), s.View())
+		},
 		NotApplied: func(file *config.Shared) []string { return env.currentConfig().NotApplied(file) },
 
 		// Diagnostics.
 		Ready: deps.readiness.notReady, Findings: deps.checks.Findings, NoLeader: deps.alarms.NoLeader, DiskStalled: deps.alarms.DiskStalled,
-		Failover: res.failover.Last, Trace: deps.history.trace, Logbook: deps.history.logbook, Activity: deps.activity,
+		Failover: res.failover.Last, Failovers: res.failover.Recent,
+		Trace: deps.history.trace, Logbook: deps.history.logbook, Activity: deps.activity,
 		Files: func() map[string][]byte {
 			return map[string][]byte{"metrics.txt": metricsText(res.metrics), "settings.hcl": []byte(env.currentConfig().String())}
 		},
@@ -118,4 +126,12 @@ func (o *operatorAPI) status(ctx context.Context) (*apipb.StatusResponse, error)
 		return nil, err
 	}
 	return r.Msg, nil
+}
+
+func (o *operatorAPI) failovers(ctx context.Context) []*apipb.PastFailover {
+	r, err := o.service.Failover(ctx, connect.NewRequest(&apipb.FailoverRequest{History: true}))
+	if err != nil {
+		return nil
+	}
+	return r.Msg.History
 }

@@ -58,7 +58,12 @@ func down(r *apipb.StatusResponse, link string) {
 	}
 }
 
-func TestJudgement(t *testing.T) {
+func leaderLacksPassword(r *apipb.StatusResponse) {
+	r.Switches[0].Status, r.Links = "disabled", r.Links[:2]
+	r.Links[0].State, r.Links[0].LoginError = "down", "no password"
+}
+
+func TestRules(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*apipb.StatusResponse)
 		health string
@@ -174,6 +179,14 @@ func TestJudgement(t *testing.T) {
 		"all links are disabled": {func(r *apipb.StatusResponse) {
 			r.Switches[0].Status, r.Links = "disabled", r.Links[4:]
 		}, "unhealthy", []string{"switch_out_of_service pbx: switch pbx is out of service (system status: disabled) (linkctl links enable c)"}},
+		"a rejected password with open links": {func(r *apipb.StatusResponse) { r.Links[1].LoginError, r.Links[3].LoginError = "rejected", "rejected" }, "degraded",
+			[]string{"login_failing pbx@n2: n2 has no working password for switch pbx, so its next login will fail: rejected"}},
+		"a new switch that only a follower can use": {func(r *apipb.StatusResponse) { leaderLacksPassword(r) }, "degraded", []string{
+			"switch_pending pbx: new switch pbx is not in service yet, and awaits its password on n1", "link_lost a: link a of switch pbx on n1 is down"}},
+		"a used switch that only a follower can use": {func(r *apipb.StatusResponse) { leaderLacksPassword(r); r.Switches[0].Epoch = 1 }, "unhealthy", []string{
+			"switch_out_of_service pbx: switch pbx is out of service (system status: disabled)", "link_lost a: link a of switch pbx on n1 is down"}},
+		"a new switch that no node can use": {func(r *apipb.StatusResponse) { leaderLacksPassword(r); r.Members = r.Members[:1] }, "unhealthy", []string{
+			"switch_out_of_service pbx: switch pbx is out of service (system status: disabled)", "link_lost a: link a of switch pbx on n1 is down"}},
 		"the worst of several": {func(r *apipb.StatusResponse) { r.Switches[0].Status = "disabled"; lost(r, 2) }, "unhealthy",
 			[]string{"switch_out_of_service pbx: switch pbx is out of service (system status: disabled)", "node_unreachable n3: n3 is unreachable: connection refused"}},
 	} {
@@ -199,14 +212,6 @@ func TestJudgement(t *testing.T) {
 	}
 }
 
-// later is a replica at some moment.
-type later struct {
-	fixed
-	now time.Duration
-}
-
-func (l later) NowMS() int64 { return l.now.Milliseconds() }
-
 // A token is spoken of in the last tenth of its time, a long one for 30 days.
 func TestTokensThatEnd(t *testing.T) {
 	const day = 24 * time.Hour
@@ -223,10 +228,8 @@ func TestTokensThatEnd(t *testing.T) {
 	for now, want := range map[time.Duration][]string{
 		day: nil, 7*day - 16*time.Hour: {"week"}, 7 * day: nil, 10*day - time.Hour: nil, 334 * day: nil, 336 * day: {"year"}, 3619 * day: nil, 3621 * day: {"decade"},
 	} {
-		j := &judgement{new(apipb.StatusResponse)}
-		j.tokens(later{fixed{m}, now}, nil)
 		var got []string
-		for _, f := range j.Findings {
+		for _, f := range expiringTokens(&snapshot{state: m.View(), nowMS: now.Milliseconds()}) {
 			got = append(got, f.Object)
 		}
 		if !slices.Equal(got, want) {
@@ -246,10 +249,14 @@ func TestChangeGoesOn(t *testing.T) {
 		if r, err := m.ApplyEntry(uint64(100+i), 1, &fsmpb.Entry{Commands: []*fsmpb.Command{c}}); err != nil || r[0].Err != nil {
 			t.Fatalf("%v: %v, %v", c, r, err)
 		}
-		j := &judgement{&apipb.StatusResponse{Health: OK}}
-		j.plan(m.View())
+		found := unfinishedChange(&snapshot{state: m.View()})
+		health := worstHealth(found, func(*apipb.Finding) bool { return true })
 		want := []string{"", "2 of 2 steps remain", "1 of 2 steps remain", ""}[i]
-		if got := fmt.Sprint(j.Findings); (want == "") != (len(j.Findings) == 0) || !strings.Contains(got, want) || j.Health != OK {
+		added := unservedSwitches(&snapshot{state: m.View(), switches: []*apipb.SwitchStatus{{Name: "west", Status: "disabled"}}})
+		if switchPending.matches(added[0]) != (want != "") {
+			t.Errorf("after %v, a new switch has %v", c, added)
+		}
+		if got := fmt.Sprint(found); (want == "") != (len(found) == 0) || !strings.Contains(got, want) || health != OK {
 			t.Errorf("after %v: %s, want %q", c, got, want)
 		}
 	}
@@ -263,9 +270,8 @@ func TestLimitsThatAreReached(t *testing.T) {
 	apply(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Settings: settings}}})
 	apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx"}}}})
 	found := func() (all []string) {
-		j := &judgement{new(apipb.StatusResponse)}
-		j.limits(m.View())
-		for _, f := range j.Findings {
+		s := &snapshot{state: m.View()}
+		for _, f := range append(sessionLimit(s), monitorLimits(s)...) {
 			all = append(all, f.Name+" "+f.Object)
 		}
 		return all

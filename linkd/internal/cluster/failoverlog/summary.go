@@ -1,0 +1,53 @@
+package failoverlog
+
+import (
+	"time"
+
+	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// Span is how long a failover is measured. A switch that is claimed later had an outage of its own.
+const Span = time.Minute
+
+// formingTerm is the Raft term of a new cluster's first election.
+const formingTerm = 2
+
+// Summarise returns the history entries of a node's traces.
+func Summarise(node string, traces []failover.Trace) (all []*apipb.PastFailover) {
+	for _, t := range traces {
+		if t.Kind != failover.Start || t.Term > formingTerm {
+			all = append(all, summary(node, t))
+		}
+	}
+	return all
+}
+
+func summary(node string, t failover.Trace) *apipb.PastFailover {
+	began := t.Marks[0].At
+	f := &apipb.PastFailover{Node: node, Term: t.Term, Kind: string(t.Kind), BeganMs: began.UnixMilli(), Previous: t.Previous}
+	var pause time.Duration
+	for _, g := range t.Gaps {
+		f.Gaps = append(f.Gaps, &apipb.FailoverGap{Switch: g.Switch, Devices: uint64(g.Devices)})
+		pause = max(pause, pauseOf(t, g))
+	}
+	switch led := t.Succeeded.Sub(began); {
+	case t.Kind == failover.Start: // the trace does not show since when there was no leader
+	case len(t.Gaps) > 0:
+		f.PauseUs = pause.Microseconds()
+	case !t.Succeeded.IsZero() && led <= Span:
+		f.PassedOnUs = led.Microseconds()
+	}
+	return f
+}
+
+// pauseOf returns when a switch's events resumed: with the claim, or after a gap with the new monitors.
+func pauseOf(t failover.Trace, g failover.Gap) (pause time.Duration) {
+	for _, m := range t.Marks {
+		resumes := m.Step == failover.Claimed || m.Step == failover.Normal && g.Devices > 0
+		if after := m.At.Sub(t.Marks[0].At); resumes && m.Switch == g.Switch && after <= Span {
+			pause = max(pause, after)
+		}
+	}
+	return pause
+}

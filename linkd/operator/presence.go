@@ -1,0 +1,105 @@
+package operator
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/transport/api/apipb"
+	"google.golang.org/protobuf/proto"
+)
+
+// The values of ClientStatus.State that ClientInfo.State lacks.
+const (
+	clientSilent      = string(activity.Silent)
+	clientUnreachable = "unreachable"
+)
+
+// ownUses returns this node's observations of clients.
+func (s *Service) ownUses() (all []*apipb.ClientStatus) {
+	for _, u := range s.o.Activity.Uses() {
+		all = append(all, &apipb.ClientStatus{
+			Name: u.Name, Configured: u.Configured, Kind: string(u.Kind), State: string(u.Presence), Node: s.o.NodeID, Listener: u.Listener, Proxied: u.Proxied,
+		})
+	}
+	return all
+}
+
+func isServed(c *apipb.ClientStatus) bool {
+	return c.State == clientConnected || c.State == clientActive
+}
+
+func isServedSession(c *apipb.ClientStatus) bool { return isServed(c) && hasSessions(c) }
+
+func hasSessions(c *apipb.ClientStatus) bool {
+	return c.Kind == string(activity.CSTA) || c.Kind == string(activity.Cisco)
+}
+
+// expectedClients returns the names of the client blocks whose absence is reported.
+func expectedClients(v *fsm.State) map[string]bool {
+	names := make(map[string]bool)
+	for c := range v.Clients() {
+		if !c.Optional {
+			names[c.Name] = true
+		}
+	}
+	return names
+}
+
+// clientsOf completes the members' observations in r, and sorts them by name.
+//
+// An expected client that has gone gets one row, from any trace of it: its session, which soon expires;
+// a node's memory, which a restart erases; or its alarm, which lasts for as long as the row does.
+func clientsOf(v *fsm.State, r *apipb.StatusResponse) (all []*apipb.ClientStatus) {
+	candidates := slices.Concat(unobservedSessions(v, r), r.Clients, alarmedClients(v))
+	missing := expectedClients(v)
+	for _, c := range candidates {
+		if c.State == clientAway {
+			continue
+		}
+		all = append(all, c)
+		if c.Configured && hasSessions(c) {
+			delete(missing, c.Name)
+		}
+	}
+	for _, c := range candidates {
+		if c.State == clientAway && c.Configured && missing[c.Name] {
+			delete(missing, c.Name)
+			all = append(all, &apipb.ClientStatus{Name: c.Name, Configured: true, Kind: c.Kind, State: clientAway})
+		}
+	}
+	slices.SortFunc(all, func(a, b *apipb.ClientStatus) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Listener, b.Listener), cmp.Compare(a.State, b.State))
+	})
+	return slices.CompactFunc(all, func(a, b *apipb.ClientStatus) bool { return proto.Equal(a, b) })
+}
+
+// unobservedSessions returns what the sessions add to the members' observations.
+func unobservedSessions(v *fsm.State, r *apipb.StatusResponse) (all []*apipb.ClientStatus) {
+	for s := range v.Sessions() {
+		c := clientOfSession(s)
+		row := &apipb.ClientStatus{Name: c.Name, Configured: c.Configured, Kind: string(c.Kind), Node: s.Node}
+		switch node := member(r, s.Node); {
+		case s.Attachment == 0:
+			row.State = clientAway
+		case node.ListenersKnown: // it has reported its connections
+			continue
+		case node.Error != "" || node.State == "": // the latter has been removed
+			row.State = clientUnreachable
+		default:
+			row.State = clientConnected
+		}
+		all = append(all, row)
+	}
+	return all
+}
+
+func alarmedClients(v *fsm.State) (all []*apipb.ClientStatus) {
+	for a := range v.Alarms() {
+		if a.ClearedMs == 0 && a.Name == kinds[clientAbsent].name {
+			all = append(all, &apipb.ClientStatus{Name: a.Object, Configured: true, State: clientAway})
+		}
+	}
+	return all
+}

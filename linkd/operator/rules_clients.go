@@ -1,0 +1,101 @@
+package operator
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// absentClients reports each expected client that no reachable node serves. A node without a leader
+// cannot know that, because the others may serve it.
+func absentClients(s *snapshot) (found findings) {
+	if s.leader == "" {
+		return nil
+	}
+	missing := expectedClients(s.state)
+	for _, c := range s.clients {
+		if c.Configured && isServedSession(c) {
+			delete(missing, c.Name)
+		}
+	}
+	for _, c := range s.clients {
+		if !c.Configured || !missing[c.Name] || isServed(c) {
+			continue
+		}
+		delete(missing, c.Name)
+		f := absence(c)
+		f.Client = true
+		found = append(found, f)
+	}
+	return found
+}
+
+func absence(c *apipb.ClientStatus) *apipb.Finding {
+	switch c.State {
+	case clientSilent:
+		return clientAbsent.Finding(Degraded, c.Name, "check the client's host and the network to it", "client %s has stopped responding to node %s", c.Name, c.Node)
+	case clientUnreachable:
+		return clientAbsent.Finding(Degraded, c.Name, "bring back that node, or have the client connect to another one",
+			"client %s has not reconnected since its node %s became unreachable", c.Name, c.Node)
+	}
+	todo := "check the client; if it may be absent, run linkctl client set --optional " + c.Name + "; if it is retired, linkctl client remove " + c.Name
+	return clientAbsent.Finding(Degraded, c.Name, todo, "client %s has disconnected, and receives no events", c.Name)
+}
+
+// unprotectedClients notes the clients that only their own keepalive would move off a dead host.
+func unprotectedClients(s *snapshot) findings {
+	if len(s.members) < 2 { // they have no other node to move to
+		return nil
+	}
+	var names []string
+	for _, c := range s.clients {
+		direct := c.Listener != "" && !c.Proxied // an older release reports neither
+		if direct && isServedSession(c) && s.member(c.Node) != nil {
+			names = append(names, c.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	f := clientUnprotected.Finding(OK, "", "run an edge on each client's host, or connect it through HAProxy with the PROXY protocol (docs/guides/tserver.md)",
+		"if their node's host dies, these clients receive nothing until their own keepalive expires: %s", enumerateFew(slices.Compact(names)))
+	f.Client = true
+	return findings{f}
+}
+
+func sessionLimit(s *snapshot) findings {
+	most := s.state.Settings().Sessions
+	if len(slices.Collect(s.state.Sessions())) < int(most) {
+		return nil
+	}
+	return findings{LimitReached.Finding(Degraded, "sessions", raiseLimit("sessions"), "the limit of %d sessions is reached: further clients are refused", most)}
+}
+
+// monitorLimits reports each full session, and each client whose sessions are full together.
+func monitorLimits(s *snapshot) (found findings) {
+	perSession := s.state.MaxMonitors()
+	perClient := fsm.SessionsFull * perSession
+	totals := make(map[string]uint32)
+	for session := range s.state.Sessions() {
+		client, _, _ := strings.Cut(session.Switch+" "+session.Identity, fsm.Seat)
+		own, before := s.state.MonitorsOf(session.Id), totals[client]
+		totals[client] += own
+		if own >= perSession || before < perClient && totals[client] >= perClient {
+			found = append(found, LimitReached.Finding(Degraded, session.Name, raiseLimit("monitors_per_session"),
+				"client %s has reached its limit of %d monitors: further monitors are refused", session.Name, totals[client]))
+		}
+	}
+	return found
+}
+
+// openGroups notes the clients whose dns does not keep them out of any queue.
+func openGroups(s *snapshot) findings {
+	condition, remedy := clients.OpenGroups(slices.Collect(s.state.Clients()), s.state.Queues())
+	if condition == "" || s.state.Level() < fsm.LevelClientGroups {
+		return nil
+	}
+	return findings{GroupsOpen.Finding(OK, "", remedy+", and run linkctl apply", "%s", condition)}
+}

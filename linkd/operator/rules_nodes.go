@@ -1,0 +1,205 @@
+package operator
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+func unreachableNodes(s *snapshot) (found findings) {
+	for _, m := range s.members {
+		if text := s.contactFault(m); text != "" {
+			todo := remedy(text, "check that linkd is running there, and that the nodes can reach each other's Raft and API ports")
+			found = append(found, ofNode(m.Id, NodeUnreachable.Finding(Degraded, m.Id, todo, "%s", text)))
+		}
+	}
+	return found
+}
+
+// contactFault describes a member's broken connections, from its own report and those of the leader's
+// followers. It is empty if there are none.
+func (s *snapshot) contactFault(m *apipb.Member) string {
+	var from []string
+	var last *apipb.Unreached
+	for _, o := range s.members {
+		for _, u := range o.Unreached {
+			if u.Id == m.Id && o.Leader == s.leader {
+				from, last = append(from, o.Id), u
+			}
+		}
+	}
+	own := s.ownContactFault(m)
+	if last == nil {
+		return own
+	}
+	text := fmt.Sprintf("%s; %s cannot reach it at %s", cmp.Or(own, "responds"), enumerate(from), last.Address)
+	if last.Error != m.Error {
+		text += because(last.Error)
+	}
+	return text
+}
+
+func (s *snapshot) ownContactFault(m *apipb.Member) string {
+	switch {
+	case m.Error != "":
+		return "is unreachable: " + m.Error
+	case s.leader == "", m.Leader == s.leader, m.Term == 0: // an older release reports no term and no leader
+		return ""
+	case m.Leader == "":
+		return "has no contact with a leader"
+	}
+	return "follows " + m.Leader + ", not " + s.leader
+}
+
+// remedy returns the advice for a failed connection between two nodes.
+func remedy(failure, otherwise string) string {
+	if strings.Contains(failure, "secret") {
+		return "compare the nodes' secrets, for example with sha256sum on the secret files"
+	}
+	return otherwise
+}
+
+// reportsOfNodes passes on each member's findings about itself.
+func reportsOfNodes(s *snapshot) (found findings) {
+	for _, m := range s.members {
+		for _, f := range m.Findings {
+			found = append(found, ofNode(m.Id, f))
+		}
+	}
+	return found
+}
+
+const watchCatchUp = "linkctl members shows whether it is catching up"
+
+func laggingNodes(s *snapshot) (found findings) {
+	for _, m := range s.members {
+		switch lag := time.Duration(m.LagMs) * time.Millisecond; {
+		case m.Error != "":
+		case m.Behind >= survival.FarBehind:
+			found = append(found, ofNode(m.Id, NodeBehind.Finding(Degraded, m.Id, watchCatchUp, "is %d entries behind", m.Behind)))
+		case lag >= survival.MaxLag && s.contactFault(m) == "":
+			found = append(found, ofNode(m.Id, NodeBehind.Finding(Degraded, m.Id, watchCatchUp+"; if not, check its disk and the MTU of the line to it",
+				"responds, but is %s behind in storing the Raft log", lag.Truncate(time.Second))))
+		}
+	}
+	return found
+}
+
+func lostQuorum(s *snapshot) findings {
+	voters, lost := s.voters()
+	if voters == 0 || 2*lost < voters {
+		return nil
+	}
+	return findings{NoMajority.Finding(Unhealthy, "", "start them; only if their data is permanently lost, see docs/guides/backup-restore.md",
+		"%d of %d voters are unreachable: quorum may be lost", lost, voters)}
+}
+
+// voters counts the voters, and those of them that are unreachable.
+func (s *snapshot) voters() (all, lost int) {
+	for _, m := range s.members {
+		if m.Voter {
+			all++
+		}
+		if m.Voter && m.Error != "" {
+			lost++
+		}
+	}
+	return all, lost
+}
+
+func missingLeader(s *snapshot) findings {
+	if s.leader != "" {
+		return nil
+	}
+	return findings{NoLeader.Finding(Unhealthy, "", "start the nodes that are down, or restore the network between them",
+		"no leader: changes are blocked until a quorum of voters is up")}
+}
+
+// divergedStates names two members whose states differ, unless a member reports that itself.
+func divergedStates(s *snapshot) findings {
+	for _, m := range s.members {
+		if slices.ContainsFunc(m.Findings, StatesDiffer.matches) {
+			return nil
+		}
+	}
+	for _, a := range s.members {
+		for _, b := range s.members {
+			if mismatch := hashMismatch(a, b); mismatch != "" {
+				return findings{StatesDiffer.Finding(Unhealthy, "", "", "state hash mismatch: %s", mismatch)}
+			}
+		}
+	}
+	return nil
+}
+
+// hashMismatch compares two members. Equal Raft logs give equal hashes after the same entries, so it is
+// also a mismatch if a has applied an entry after which only b took a hash.
+func hashMismatch(a, b *apipb.Member) string {
+	switch {
+	case a.Hash == "" || b.Hash == "" || a.Version != b.Version:
+	case a.HashIndex == b.HashIndex && a.Hash != b.Hash:
+		return fmt.Sprintf("%s and %s after entry %d", a.Id, b.Id, a.HashIndex)
+	case a.HashIndex < b.HashIndex && b.HashIndex <= a.Applied:
+		return fmt.Sprintf("%s and %s have no common checkpoint (entries %d and %d)", a.Id, b.Id, a.HashIndex, b.HashIndex)
+	}
+	return ""
+}
+
+// commonSettings must be equal on all nodes.
+var commonSettings = []struct {
+	name, harm string
+	of         func(*apipb.Member) string
+}{
+	{"timing", "a node with shorter timeouts can depose a healthy leader", (*apipb.Member).GetTiming},
+	{"placement", "leader placement depends on which node leads", (*apipb.Member).GetPlacement},
+	{"preferred_site", "leadership can move back and forth", (*apipb.Member).GetPreferredSite},
+}
+
+func differingSettings(s *snapshot) (found findings) {
+	for _, setting := range commonSettings {
+		var each []string
+		values := make(map[string]bool)
+		for _, m := range s.members {
+			if m.Timing != "" { // it responded, and its release reports the settings
+				each = append(each, fmt.Sprintf("%s has %q", m.Id, setting.of(m)))
+				values[setting.of(m)] = true
+			}
+		}
+		if setting.name == "timing" && values["standard"] {
+			delete(values, "metro") // they have the same lease
+		}
+		if len(values) > 1 {
+			todo := "set the same " + setting.name + " in every node's file, and restart the changed nodes one at a time"
+			found = append(found, SettingsDiffer.Finding(Degraded, setting.name, todo,
+				"%s differs between nodes (%s): %s", setting.name, strings.Join(each, ", "), setting.harm))
+		}
+	}
+	return found
+}
+
+// lostSites reports the sites of which the leader reaches no node. A site with only edges counts only
+// if it has DNs out of service, because edges do not affect the cluster's health.
+func lostSites(s *snapshot) (found findings) {
+	const todo = "start the site's nodes or restore the network to them; see linkctl sites"
+	isCutOff := func(n *fsm.Node) bool { return n.CutOff && s.state.CutOff(s.state.SiteOfNode(n.Id)) }
+	if !slices.ContainsFunc(slices.Collect(s.state.Nodes()), isCutOff) { // sitesOf visits every device
+		return nil
+	}
+	unreachable := func(id string) bool { return s.member(id).GetError() != "" }
+	for _, site := range sitesOf(s.state, false) {
+		switch {
+		case !site.CutOff:
+		case site.OutOfService > 0:
+			found = append(found, SiteCutOff.Finding(Degraded, site.Name, todo, "site %s is partitioned: %d of its DNs are out of service", site.Name, site.OutOfService))
+		case slices.ContainsFunc(site.Nodes, unreachable):
+			found = append(found, SiteCutOff.Finding(Degraded, site.Name, todo, "site %s is down or partitioned: none of its nodes is reachable", site.Name))
+		}
+	}
+	return found
+}

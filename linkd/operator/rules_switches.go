@@ -1,0 +1,112 @@
+package operator
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// unservedSwitches reports each switch whose ECMA-269 system status is not normal.
+func unservedSwitches(s *snapshot) (found findings) {
+	impaired := []string{"initializing", "enabled", "messagesLost", "overloadImminent", "overloadReached", "overloadRelieved"}
+	for _, sw := range s.switches {
+		switch awaited := s.awaitedByNewSwitch(sw); {
+		case sw.Status == "normal":
+		case slices.Contains(impaired, sw.Status):
+			found = append(found, SwitchImpaired.Finding(Degraded, sw.Name, "linkctl links", "switch %s is %s%s", sw.Name, sw.Status, because(sw.Reason)))
+		case awaited != "":
+			found = append(found, switchPending.Finding(Degraded, sw.Name, "if it needs a password, run linkd edit --add-switch on every voter's host",
+				"new switch %s is not in service yet, and awaits %s", sw.Name, awaited))
+		default:
+			found = append(found, SwitchOutOfService.Finding(Unhealthy, sw.Name, s.outageRemedy(sw.Name),
+				"switch %s is out of service (system status: %s)%s", sw.Name, cmp.Or(sw.Status, "without a status"), because(sw.Reason)))
+		}
+	}
+	return found
+}
+
+// awaitedByNewSwitch names the remaining step of adding a switch that has never been in service. It is
+// empty if there is none, or if no node can log in, which is a fault.
+func (s *snapshot) awaitedByNewSwitch(sw *apipb.SwitchStatus) string {
+	if sw.Epoch != 0 {
+		return ""
+	}
+	if plan, _ := s.state.Plan(); plan.GetSteps() > 0 {
+		return "the rest of its configuration"
+	}
+	var lacking []string
+	for _, l := range s.linksOf(sw.Name) {
+		if l.LoginError != "" && !slices.Contains(lacking, l.Node) {
+			lacking = append(lacking, l.Node)
+		}
+	}
+	if len(lacking) == 0 || len(lacking) == len(s.members) {
+		return ""
+	}
+	return "its password on " + enumerate(lacking)
+}
+
+// outageRemedy returns the command that helps a switch without an active link.
+func (s *snapshot) outageRemedy(sw string) string {
+	links := s.linksOf(sw)
+	if len(links) == 0 || slices.ContainsFunc(links, func(l *apipb.LinkInfo) bool { return l.State != "disabled" }) {
+		return "linkctl links"
+	}
+	return "linkctl links enable " + links[len(links)-1].Name
+}
+
+func differingServers(s *snapshot) (found findings) {
+	const todo = "if the servers are one PBX, set separate_servers = true (docs/guides/redundant-pbx.md); otherwise configure each as its own switch"
+	for _, sw := range s.switches {
+		links := s.linksOf(sw.Name)
+		if i := slices.IndexFunc(links, leadsElsewhere); i >= 0 {
+			found = append(found, ServersDiffer.Finding(Degraded, sw.Name, todo, "switch %s has %s; a link change between them clears all calls", sw.Name, links[i].LastError))
+		}
+	}
+	return found
+}
+
+func leadsElsewhere(l *apipb.LinkInfo) bool {
+	return strings.HasPrefix(l.LastError, driver.DifferentServers)
+}
+
+func unreportedDevices(s *snapshot) (found findings) {
+	incomplete := func(l *apipb.LinkInfo) bool { return l.State == "active" && l.LastError != "" && !leadsElsewhere(l) }
+	for _, sw := range s.switches {
+		links := s.linksOf(sw.Name)
+		switch i := slices.IndexFunc(links, incomplete); {
+		case len(sw.Unheard) > 0:
+			found = append(found, DevicesUnheard.Finding(Degraded, sw.Name, "linkctl dn show "+sw.Unheard[0],
+				"switch %s does not report on %s: the state of calls there is unknown", sw.Name, strings.Join(sw.Unheard, ", ")))
+		case i >= 0:
+			found = append(found, DevicesUnheard.Finding(Degraded, sw.Name, "linkctl links restart "+links[i].Name,
+				"switch %s does not report all events: %s", sw.Name, links[i].LastError))
+		}
+	}
+	return found
+}
+
+// adviceKinds are the findings for the settings that a driver finds missing.
+var adviceKinds = map[string]Kind{driver.AliasMissing: AliasMissing, driver.PublicNumbersMissing: PublicNumbersMissing, driver.ModuleMissing: ModuleMissing}
+
+// brokenAssumptions notes each assumption of the guarantees that a switch breaks, and each advice of its
+// driver, once per switch.
+func brokenAssumptions(s *snapshot) (found findings) {
+	noted := make(map[[2]string]bool)
+	for _, l := range s.links {
+		for _, b := range l.BrokenAssumptions {
+			kind, key := AssumptionBroken, [2]string{l.Switch, b.Name}
+			if advice, ok := adviceKinds[b.Name]; ok {
+				kind, key[1] = advice, b.Text
+			}
+			if !noted[key] {
+				noted[key] = true
+				found = append(found, kind.Finding(OK, l.Switch, b.Todo, "switch %s %s", l.Switch, b.Text))
+			}
+		}
+	}
+	return found
+}
