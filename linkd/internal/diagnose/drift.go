@@ -132,7 +132,8 @@ func firstFew(all []string) string {
 func (d *Checks) ignoredSettings() (out []*apipb.Finding) {
 	v := d.Node.Replica().View()
 	for sw := range v.Switches() {
-		for _, x := range provision.Ignored(v, sw, d.running().Files(sw.Name)) {
+		check := func() []config.Ignored { return provision.Ignored(v, sw, d.running().Files(sw.Name)) }
+		for _, x := range d.ignored.get(d.configVersion(v), sw.Name, check) {
 			if x.PerNode || d.Node.Role().Leading() {
 				out = append(out, operator.SettingIgnored.Finding(operator.OK, sw.Name+" "+x.Setting, x.Remedy, "reports that %s", x.Text))
 			}

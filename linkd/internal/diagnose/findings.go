@@ -39,6 +39,8 @@ type Checks struct {
 	Overload  func() clients.Overload
 
 	compared comparison
+	ignored  switchCache[[]config.Ignored]
+	siteless switchCache[int]
 }
 
 // running is the configuration that is in effect.

@@ -21,7 +21,8 @@ func (d *Checks) listenerFindings() (out []*apipb.Finding) {
 		if l.Scope != clients.LocalScope {
 			continue
 		}
-		if n := siteless(v, l.Switch); n > 0 {
+		n := d.siteless.get(d.configVersion(v), l.Switch, func() int { return siteless(v, l.Switch) })
+		if n > 0 {
 			out = append(out, operator.ListenerUseless.Finding(operator.Degraded, l.Name, "set site in switch \""+l.Switch+"\", or in its dn_range or dn blocks, and run linkctl apply",
 				"has listener %s with scope = \"local\", but %d DNs of switch %s have no site: its clients receive no events for them", l.Name, n, l.Switch))
 		}
