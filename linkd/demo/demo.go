@@ -51,6 +51,9 @@ func Calm(o *drill.SceneOptions) {
 func Show(ctx context.Context, s *drill.Scene, l net.Listener, out io.Writer) error {
 	d := &Demo{scene: s, out: out, away: map[string]string{}}
 	token, err := d.createWallboardToken(ctx)
+	if err == nil {
+		err = d.nameAgents(ctx)
+	}
 	if ctx.Err() != nil {
 		return nil
 	} else if err != nil {

@@ -38,6 +38,7 @@ func TestPage_Details(t *testing.T) {
 	visit("dn/pbx/1001", "DN 1001", "active, resynced", "Cross reference")
 	visit("clients", "Last rejection", "cisco", "connected", "Reconnects")
 	b.picture(picture(t, "clients"))
+	visit("history", "Failovers", "Alarms")
 	visit("calls/?connected", "Connections")
 	if rows := b.eval(`[...view.querySelectorAll("tbody tr")].filter(r => !r.innerText.includes("connected")).length`); rows != "0" {
 		t.Errorf("%s calls without a connected party pass the filter", rows)

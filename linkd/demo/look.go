@@ -52,6 +52,7 @@ type edge struct {
 // agent is a person with a phone, as T-Servers know them.
 type agent struct {
 	DN    string `json:"dn"`
+	Name  string `json:"name,omitempty"`
 	State string `json:"state"` // of the call, or else of the agent, as linkctl has it
 	Call  uint64 `json:"call,omitempty"`
 	With  string `json:"with,omitempty"`
@@ -170,7 +171,7 @@ func ask(ctx context.Context, from apipbconnect.OperatorClient) (s scenery, held
 		if d.Id != you && !shown(d.Id) {
 			continue
 		}
-		a := agent{DN: d.Id}
+		a := agent{DN: d.Id, Name: d.DisplayName}
 		for _, g := range d.Agents {
 			a.State = cmp.Or(a.State, g.State)
 		}

@@ -61,12 +61,12 @@ export async function ask(method, question = {}) {
   return said;
 }
 
-const known = {}; // what doesn't change every second, by question
+const known = {}; // what doesn't change every second, by method
 
 /** seldom is ask for what may be some seconds old. */
-export async function seldom(method) {
+export async function seldom(method, question) {
   const old = known[method];
-  if (!old || performance.now() - old.at > 9000) known[method] = {at: performance.now(), said: await ask(method)};
+  if (!old || performance.now() - old.at > 9000) known[method] = {at: performance.now(), said: await ask(method, question)};
   return known[method].said;
 }
 

@@ -2,6 +2,7 @@
 // address selects it: #view/subject?state?cursor.
 import {showCall} from "./call.js";
 import {dn, node} from "./detail.js";
+import {history} from "./history.js";
 import {audit, calls, clients, dns, ended} from "./lists.js";
 import {overview} from "./overview.js";
 import {$, el} from "./page.js";
@@ -9,7 +10,7 @@ import {$, el} from "./page.js";
 // Each view has its refresh interval in ms (0: none), and its tab if that has another name.
 const views = {
   "": [overview, 2000], node: [node, 2000, ""], calls: [calls, 3000], call: [showCall, 0, "calls"], ended: [ended, 30000],
-  dns: [dns, 5000], dn: [dn, 3000, "dns"], clients: [clients, 3000], audit: [audit, 10000],
+  dns: [dns, 5000], dn: [dn, 3000, "dns"], clients: [clients, 3000], history: [history, 5000], audit: [audit, 10000],
 };
 
 /** decoded tolerates an address that was typed with a bare %. */

@@ -3,14 +3,12 @@
 import {$, clock, el, every} from "./page.js";
 import {topology} from "./topology.js";
 
-const names = ["Ada", "Ben", "Chloé", "Deniz", "Emil", "Fatou", "Goran", "Hana", "Ines", "Jonas", "Kofi", "Lena",
-  "Marek", "Nadia", "Omar", "Pia", "Quinn", "Rosa", "Sami", "Tove", "Uma", "Viktor", "Wanda", "Yusuf"];
-const nameOf = dn => names[dn - 1000];
+let names = new Map(); // of the shown agents, by DN
 
 /** who is somebody's number as people read it. */
 function who(number) {
   if (/^7\d{3}$/.test(number)) return "a queue";
-  return nameOf(number) || number.replace(/^\+1(\d{3})(\d{3})(\d{4})$/, "+1 $1 $2 $3");
+  return names.get(number) || number.replace(/^\+1(\d{3})(\d{3})(\d{4})$/, "+1 $1 $2 $3");
 }
 
 const states = {
@@ -33,11 +31,12 @@ function doing(agent) {
 }
 
 function showAgents(agents) {
+  names = new Map(agents.map(agent => [agent.dn, agent.name]));
   const rows = $("agents").children;
   agents.forEach((agent, i) => {
     const row = rows[i] ?? $("agents").appendChild(el("li", {}, el("b"), el("span", {"data-timer": true}), el("small")));
     row.className = agent.stuck ? "stuck" : !agent.call ? "idle" : agent.with?.startsWith("+1900") ? "yours" : "";
-    row.children[0].textContent = nameOf(agent.dn);
+    row.children[0].textContent = agent.name || agent.dn;
     row.children[1].began = timer(agent);
     row.children[2].textContent = doing(agent);
   });
@@ -59,7 +58,8 @@ const clientName = ({name = ""}) => (name.startsWith("application") ? "Cisco app
 function showCluster({nodes, edge, links, sessions = []}) {
   const members = [...nodes, ...(edge ? [{id: "e1", edge: true, state: edge.state}] : [])]
     .map(n => ({...n, state: nodeStates[n.state], error: !["leads", "ready"].includes(n.state)}));
-  const cluster = {members, switches: [{name: "pbx"}], links, sessions: sessions.map(s => ({...s, name: clientName(s)}))};
+  const clients = sessions.filter(s => s.attached || s.node_unreachable).map(s => ({name: clientName(s), node: s.node, lost: !s.attached}));
+  const cluster = {members, switches: [{name: "pbx"}], links, clients};
   $("drawing").replaceChildren(topology(cluster, $("drawing").clientWidth));
   $("edge").textContent = edge ? `T-Server on the edge: ${edge.reconnects} reconnects, ${edge.duplicates} duplicates` : "";
 }

@@ -23,7 +23,7 @@ export async function node(id) {
       (status.links ?? []).filter(l => l.node == id).map(l => [
         l.name, l.switch, l.address, l.state, l.roundTripUs && `${(number(l.roundTripUs) / 1000).toFixed(1)} ms`, l.monitors ?? 0, l.lastError,
       ]), "No links.")),
-    el("section", {}, el("h2", {}, "Clients"), sessionTable(sessions.filter(s => s.attached && s.node == id), applied.nowMs, "No CSTA or Cisco client is connected to this node.")),
+    el("section", {}, el("h2", {}, "Clients"), sessionTable(sessions.filter(s => (s.attached || s.nodeUnreachable) && s.node == id), applied.nowMs, "No CSTA or Cisco client is connected to this node.")),
   ];
 }
 

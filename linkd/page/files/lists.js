@@ -91,15 +91,20 @@ export async function dns(what, state) {
 /** sessionTable lists client sessions. now is the cluster's time in ms. */
 export function sessionTable(sessions, now, none) {
   return table(["Client", "Switch", "Node", "Backlog", "Monitors", "Reconnects"], sessions.map(s => [
-    `${s.name} ${s.seat ?? ""}`, s.switch, s.attached ? nodeLink(s.node) : `disconnected; the session expires in ${ago(number(s.endsMs) - number(now))}`,
+    `${s.name} ${s.seat ?? ""}`, s.switch, s.attached ? nodeLink(s.node) : absence(s, now),
     number(s.behind) ? count(s.behind, "event") : "none", s.monitors ?? 0, s.resumed ?? 0,
   ]), none);
+}
+
+function absence(session, now) {
+  const cause = session.nodeUnreachable ? `${session.node} is unreachable` : "disconnected";
+  return el("span", {class: "bad"}, `${cause}; the session expires in ${ago(number(session.endsMs) - number(now))}`);
 }
 
 function clientTable({clients = [], applied}) {
   const expiry = t => el("div", {class: t.state != "valid" && "bad"}, {valid: new Date(number(t.endsMs)).toLocaleDateString(), ended: "expired"}[t.state] ?? t.state);
   return table(["Client", "Kind", "State", "Node", "Open", "Lag", "Token expires", "Last rejection"], clients.map(c => [
-    c.name, c.kind, el("span", {class: ["rejected", "failing"].includes(c.state) && "bad"}, c.state), c.node && nodeLink(c.node), c.connections ?? 0, number(c.lag),
+    c.name, c.kind, el("span", {class: ["rejected", "failing", "away", "unknown"].includes(c.state) && "bad"}, c.state), c.node && nodeLink(c.node), c.connections ?? 0, number(c.lag),
     (c.tokens ?? []).map(expiry), c.rejection && `${ago(Math.max(0, number(applied.nowMs) - number(c.rejectedMs)))} ago: ${c.rejection}`,
   ]), "No client is configured or connected. Add one with linkctl client add.");
 }

@@ -1,5 +1,6 @@
-// The overview: health, a drawing of the cluster, findings, nodes, switches and the last failover.
+// The overview: health, a drawing of the cluster, findings, nodes, switches and the latest failovers.
 import {ask, hear, know, mayAct, seldom} from "./api.js";
+import {causes, failoverTable, span} from "./history.js";
 import {$, ago, count, el, nodeLink, number, table, time} from "./page.js";
 import {topology} from "./topology.js";
 
@@ -13,7 +14,7 @@ function healthOf({health, leader, members}) {
 }
 
 export async function overview() {
-  const [status, {failover}, rates, {sites = []}, {sessions}] = await Promise.all([ask("Status"), ...["Failover", "Rates", "Sites", "Sessions"].map(seldom)]);
+  const [status, {failover, history = []}, rates, sites] = await Promise.all([ask("Status"), seldom("Failover", {history: true}), seldom("Rates"), seldom("Sites")]);
   const may = mayAct();
   know(status.members.map(m => m.apiAddress));
   const health = healthOf(status);
@@ -22,13 +23,21 @@ export async function overview() {
       el("h1", {}, verdicts[health] ?? health),
       status.survival && el("p", {class: "survival"}, status.survival.text),
       el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}, ${count(status.streams, "event stream")}`)),
-    el("section", {}, topology({...status, sessions}, $("view").clientWidth)),
-    (status.findings ?? []).map(finding),
+    (status.findings ?? []).filter(f => f.health != "ok").map(finding),
+    el("section", {}, topology({...status, clients: drawnClients(status)}, $("view").clientWidth)),
+    (status.findings ?? []).filter(f => f.health == "ok").map(finding),
     el("section", {}, el("h2", {}, "Nodes"), nodes(status, may)),
     (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),
-    sites.length > 1 && el("section", {}, el("h2", {}, "Sites"), table([], sites.map(aSite))),
+    sites.sites?.length > 1 && siteList(sites),
     failover && failover.kind != "start" && lastFailover(failover),
+    history.length > 1 && el("section", {}, el("h2", {}, "Latest failovers"), failoverTable(history.slice(-3)),
+      el("p", {class: "more"}, el("a", {href: "#history"}, "All failovers and alarms"))),
   ];
+}
+
+/** drawnClients selects the CSTA and Cisco clients. One that has been away for long has no kind. */
+function drawnClients({clients = []}) {
+  return clients.filter(c => ["csta", "cisco", undefined].includes(c.kind)).map(c => ({...c, lost: c.state != "connected"}));
 }
 
 export function finding(f) {
@@ -45,13 +54,23 @@ function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {
       !s.monitored && " The switch reports no calls until a CTI client starts a monitor, or monitor_all = true is set for its provisioned DNs."),
     el("div", {class: "plots"}, plot("calls/s", r.calls, over), plot("events/s", r.events, over), plot("ms round trip to the switch", r.roundTrip, over)),
     s.servers ? servers(s, links, status) : table([], Object.entries(links).map(([name, on]) => [
-      "Link " + name, s.link == name ? (status.health == "no_leader" ? "last active" : "active") : on.some(l => /^(spare|idle|standby)$/.test(l.state)) ? "standby" : on.every(l => l.state == "disabled") ? "disabled" : "down",
-      on.map(connection),
-      may && s.link != name && act("Make active", `Make ${name} the active link of switch ${s.name}?`,
+      "Link " + name, linkState(s, on, status), on.map(connection),
+      may && status.leader && linkState(s, on, status) == "standby" && act("Make active", `Make ${name} the active link of switch ${s.name}?`,
         "Holdline switches over now. Clients stay connected and calls are not affected.", "ChangeLink", {link: name, action: "SWITCH"}),
     ])),
     may && act("Resync", `Resync all calls with switch ${s.name}?`,
       "Holdline requests a snapshot of every monitored device. Calls that the switch no longer has are cleared, and clients receive the events.", "Resync", {switch: s.name}));
+}
+
+/** linkState sums up the nodes' connections on one link. An idle link counts as a standby unless a node has failed on it. */
+function linkState(s, connections, {health}) {
+  const has = states => connections.some(l => states.includes(l.state) && !l.silentMs);
+  if (has(["active"])) return "active";
+  if (s.link == connections[0].name && health == "no_leader") return "last active";
+  if (has(["disabled"])) return "disabled";
+  if (has(["spare", "standby"])) return "standby";
+  if (connections.some(l => l.silentMs)) return "silent";
+  return has(["idle"]) && !has(["down", "connecting"]) ? "standby" : "down";
 }
 
 function connection(l) {
@@ -70,9 +89,16 @@ function serverState({state, sameAs, sinceMs}, now) {
   return el("span", {class: state == "down" && "bad"}, sinceMs ? `${state} for ${ago(now - number(sinceMs))}` : state);
 }
 
-function aSite(s) {
-  return [s.name, el("span", {class: s.cutOff && "bad"}, s.cutOff ? "partitioned" : (s.nodes ?? ["no node"]).join(", ")),
-    el("a", {href: "#calls/@" + encodeURIComponent(s.name)}, count(s.calls, "call")), el("a", {href: "#dns/@" + encodeURIComponent(s.name)}, count(s.dns, "DN")), s.outOfService && el("span", {class: "bad"}, `${s.outOfService} out of service`)];
+/** siteList counts calls and DNs only at sites that have DNs. */
+function siteList({sites, dnsWithoutSite, callsWithoutSite}) {
+  const filter = (view, s, text) => s.dns && el("a", {href: `#${view}/@${encodeURIComponent(s.name)}`}, text);
+  return el("section", {}, el("h2", {}, "Sites"),
+    table([], sites.map(s => [
+      s.name, el("span", {class: s.cutOff && "bad"}, s.cutOff ? "partitioned" : (s.nodes ?? ["no node"]).join(", ")),
+      s.links?.map(name => "link " + name).join(", "), filter("calls", s, count(s.calls, "call")), filter("dns", s, count(s.dns, "DN")),
+      s.outOfService && el("span", {class: "bad"}, `${s.outOfService} out of service`),
+    ])),
+    dnsWithoutSite && el("p", {class: "more"}, `${count(dnsWithoutSite, "DN")} and ${count(callsWithoutSite, "call")} belong to no site.`));
 }
 
 /** nodeState is a member's state, with its duration if the node knows when it began. */
@@ -83,14 +109,30 @@ export function nodeState(m, now) {
 
 export const uptime = (m, now) => !m.error && m.sinceMs && ago(now - number(m.sinceMs));
 
-function nodes({members, applied}, may) {
+function nodes({members, applied, leader}, may) {
   const now = number(applied.nowMs);
-  return table(["Node", "Site", "State", "Uptime", ""], members.map(m => [
-    m.edge ? el("span", {}, nodeLink(m.id), " (edge)") : nodeLink(m.id), m.site, nodeState(m, now), uptime(m, now),
-    may && !m.error && (m.state == "drained" ?
-      act("Undrain", `Undrain ${m.id}?`, "The node can become leader and accept clients again.", "DrainMember", {id: m.id, back: true}) :
-      act("Drain", `Drain ${m.id}?`, m.edge ? "The edge reports disabled to its clients until it is undrained." : "The node transfers leadership and disconnects its clients, which resume their sessions on other nodes. It stays drained until it is undrained.", "DrainMember", {id: m.id})),
+  return table(["Node", "Site", "State", "Uptime", "Version", "Lag", ""], members.map(m => [
+    m.edge ? el("span", {}, nodeLink(m.id), " (edge)") : nodeLink(m.id), m.site, nodeState(m, now), uptime(m, now), m.version, !m.error && lag(m),
+    may && !m.error && [leader && switchoverButton(m), drainButton(m)],
   ]));
+}
+
+/** lag is the time that a member needs to store the leader's entries, and the number that it has yet to apply. */
+function lag({lagMs, behind}) {
+  return span(number(lagMs)) + (number(behind) > 1 ? `, ${behind} entries` : "");
+}
+
+function switchoverButton(m) {
+  return m.voter && m.state == "follower" && act("Make leader", `Make ${m.id} the leader?`,
+    "Holdline makes a planned switchover, unless the node's standby is still starting. Leader placement may move leadership again.",
+    "TransferLeader", {to: m.id, progressMs: 3000});
+}
+
+function drainButton(m) {
+  if (m.state == "drained") return act("Undrain", `Undrain ${m.id}?`, "The node can become leader and accept clients again.", "DrainMember", {id: m.id, back: true});
+  const effect = m.edge ? "The edge reports disabled to its clients until it is undrained." :
+    "The node transfers leadership and disconnects its clients, which resume their sessions on other nodes. It stays drained until it is undrained.";
+  return act("Drain", `Drain ${m.id}?`, effect, "DrainMember", {id: m.id});
 }
 
 const steps = {
@@ -101,9 +143,8 @@ const steps = {
 function lastFailover(f) {
   const seen = new Map();
   for (const s of f.steps) if (steps[s.step] && !seen.has(steps[s.step])) seen.set(steps[s.step], number(s.afterUs) / 1000);
-  const why = {crash: "leader process exited", planned: "planned switchover", silence: "leader heartbeat timed out"}[f.kind];
-  return el("section", {}, el("h2", {}, `Last failover: ${time(f.beganMs, true)}, ${why}; new leader ${f.node}`),
-    el("ol", {class: "steps"}, [...seen].map(([step, ms]) => el("li", {}, step, el("small", {}, ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`)))));
+  return el("section", {}, el("h2", {}, `Last failover: ${time(f.beganMs, true)}, ${causes[f.kind]}; new leader ${f.node}`),
+    el("ol", {class: "steps"}, [...seen].map(([step, ms]) => el("li", {}, step, el("small", {}, span(ms))))));
 }
 
 /** plot draws up to an hour of values, which are every ms apart and end at last, and states the newest. */

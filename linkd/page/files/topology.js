@@ -61,33 +61,42 @@ function linkBox(connections, servers) {
   return {site, sw, kind, connections, classes: "link " + kind, lines: ["link " + name, kind]};
 }
 
+/** nameLines lists clients, or counts them if they need more than so many lines. */
+function nameLines(clients, most) {
+  const names = [...new Set(clients.map(c => c.name))];
+  return names.length > most ? [count(names.length, "client")] : names;
+}
+
 /** nodeBox stands for one node, or for all edges. */
-function nodeBox(members, sessions) {
+function nodeBox(members, clients) {
   const [first] = members, up = members.filter(m => !m.error), down = up.length == 0;
-  const names = sessions.filter(s => s.attached && up.some(m => m.id == s.node)).map(s => s.name || s.identity);
+  const own = clients.filter(c => members.some(m => m.id == c.node)), drawn = down ? own : own.filter(c => !c.lost);
   return {
     id: first.id, down, classes: "node " + (down ? "down" : first.state == "leader" ? "active" : ""),
     lines: members.length == 1 ? [first.id, first.edge && !down ? "edge" : first.state] : [count(members.length, "edge"), `${up.length} up`],
-    clients: {classes: "clients", lines: names.length > maxClientNames ? [count(names.length, "client")] : names},
+    clients: {drawn, classes: down ? "clients down" : "clients", lines: nameLines(drawn, maxClientNames)},
   };
 }
 
 /** groupBySite returns the sites with their nodes and links. The edges form a group without a name. */
-function groupBySite(members, links, sessions) {
+function groupBySite(members, links, clients) {
   const sites = [...Map.groupBy(members.filter(m => !m.edge), m => m.site ?? "default")].map(([name, here]) =>
-    ({name, nodes: here.map(m => nodeBox([m], sessions)), links: links.filter(l => l.site == name)}));
+    ({name, nodes: here.map(m => nodeBox([m], clients)), links: links.filter(l => l.site == name)}));
   const edges = members.filter(m => m.edge);
-  if (edges.length) sites.push({nodes: [nodeBox(edges, sessions)], links: []});
+  if (edges.length) sites.push({nodes: [nodeBox(edges, clients)], links: []});
   return sites;
 }
 
-/** topology draws the operator API's members, switches, links and sessions, into so many px if they fit. */
-export function topology({members, switches = [], links = [], sessions = []}, room) {
+/**
+ * topology draws the operator API's members, switches and links, into so many px if they fit. Each client
+ * has a name and a node, and is lost if it receives no events.
+ */
+export function topology({members, switches = [], links = [], clients = []}, room) {
   const switchBoxes = switches.slice(0, maxSwitches).map(s => ({name: s.name, classes: "", lines: ["switch " + s.name]}));
   const switchBox = name => switchBoxes.find(s => s.name == name);
   const servers = switches.flatMap(s => s.servers ?? []);
   const linkBoxes = [...Map.groupBy(links.filter(l => switchBox(l.switch)), l => l.name).values()].map(c => linkBox(c, servers));
-  const sites = groupBySite(members, linkBoxes, sessions), nodes = sites.flatMap(s => s.nodes);
+  const sites = groupBySite(members, linkBoxes, clients), nodes = sites.flatMap(s => s.nodes);
   const outside = linkBoxes.filter(l => !sites.some(s => s.links.includes(l)));
 
   const columnsOf = site => Math.max(site.nodes.length, site.links.length);
@@ -106,17 +115,24 @@ export function topology({members, switches = [], links = [], sessions = []}, ro
   spread(switchBoxes, 0, width, 1);
   if (switchBoxes.length == 1 && linkBoxes.length) switchBoxes[0].x = linkBoxes.reduce((sum, l) => sum + l.x, 0) / linkBoxes.length;
 
-  const up = nodes.filter(n => !n.down), serving = up.filter(n => n.clients.lines.length);
+  const absent = clients.filter(c => c.lost && !nodes.some(n => n.clients.drawn.includes(c)));
+  const absentBoxes = nameLines(absent, maxClientNames).map(name => ({classes: "clients down", lines: [name, "not connected"]}));
+  const serving = nodes.filter(n => n.clients.lines.length);
+  const absentY = clientsY + Math.max(0, ...serving.map(n => n.clients.height + 14));
+  spread(absentBoxes, 0, width, absentY);
+  const height = Math.max(clientsY + maxClientNames * lineHeight + 14, ...absentBoxes.map(b => b.y + b.height + 2));
+
+  const up = nodes.filter(n => !n.down);
   const connections = linkBoxes.flatMap(link => link.connections.flatMap(c =>
     up.filter(n => n.id == c.node && connectionKinds[c.state]).map(n => drawLine(link, n, connectionKinds[c.state]))));
-  const label = [...linkBoxes, ...nodes].map(b => b.lines.join(" ")).join(", ");
-  const drawing = svg("svg", {width, height: clientsY + maxClientNames * lineHeight + 14, role: "img", "aria-label": label},
+  const label = [...linkBoxes, ...nodes, ...absentBoxes].map(b => b.lines.join(" ")).join(", ");
+  const drawing = svg("svg", {width, height, role: "img", "aria-label": label},
     up.length > 1 ? svg("path", {class: "raft", d: `M${up[0].x} ${nodesY + up[0].height / 2}H${up.at(-1).x}`}) : [],
     sites.filter(site => site.name).map(site => drawSite(site, sitesY, nodesY + 58 - sitesY)),
     linkBoxes.map(link => drawLine(switchBox(link.sw), link, link.kind)),
     connections,
-    serving.map(n => drawLine(n, n.clients, "active")),
-    [...switchBoxes, ...linkBoxes, ...nodes, ...serving.map(n => n.clients)].map(drawBox));
+    serving.map(n => drawLine(n, n.clients, n.down ? "down" : "active")),
+    [...switchBoxes, ...linkBoxes, ...nodes, ...serving.map(n => n.clients), ...absentBoxes].map(drawBox));
   return el("figure", {class: "topology"}, drawing, el("figcaption", {},
     el("span", {class: "active"}, "events"), el("span", {class: "standby"}, "standby connection"), el("span", {class: "raft"}, "Raft replication"),
     switches.length > maxSwitches && `The first ${maxSwitches} of ${switches.length} switches are shown.`));

@@ -2,7 +2,7 @@
 import {agentName} from "./board.js";
 import {$, duration, el, fill, fitRows, grouped, percent, recentTime, setText, timeOfDay} from "./elements.js";
 
-const agentStates = {ready: "Ready", busy: "On a call", wrap_up: "Wrap-up", not_ready: "Paused", unavailable: "Phone offline", logged_on: "Logged on"};
+const agentStates = {ready: "Ready", busy: "On a call", wrap_up: "Wrap-up", not_ready: "Paused", unavailable: "Offline", logged_on: "Logged on"};
 const minBars = 12;
 
 /** draw shows a board. options has the queues' names and the target of the service level. */
@@ -78,9 +78,9 @@ function drawAgents(agents, now, name) {
     const paused = a.queues.filter(q => q.paused), reason = a.reason || paused.map(q => q.reason).find(Boolean);
     let label = agentStates[stateOf(a)] || a.state;
     if (stateOf(a) == "not_ready" && reason) label = reason;
-    if (a.state == "ready" && paused.length) label = `Ready, not ${paused.map(q => name(q.queue)).join(", ")}`;
+    if (a.state == "ready" && paused.length) label = `Ready ${a.queues.length - paused.length}/${a.queues.length}`;
     const item = el("li", stateOf(a), el("bdi", "name", agentName(a)), el("b", "", duration(now - Date.parse(a.since))), el("bdi", "state", label));
-    item.title = `${agentName(a)} at DN ${a.dn}; queues: ${a.queues.map(q => name(q.queue)).join(", ")}`;
+    item.title = `${agentName(a)} at DN ${a.dn}; queues: ${a.queues.map(q => name(q.queue) + (q.paused ? " (paused)" : "")).join(", ")}`;
     return item;
   }));
 }
