@@ -70,7 +70,7 @@ func (c *cmd) devices(ctx context.Context, q *apipb.DevicesRequest, at *applied)
 
 func dnList(ctx context.Context, c *cmd) error {
 	v := &listing[*apipb.DeviceInfo]{
-		name: "devices", titles: "DN SWITCH KIND SERVICE SITE AGENTS DND FORWARD CALLS MONITORS UPSTREAM VERIFIED NAME",
+		name: "devices", titles: "DN SWITCH KIND SERVICE SITE AGENTS DND FORWARD CALL-IDS MONITORS UPSTREAM VERIFIED NAME",
 		row: func(d *apipb.DeviceInfo, _ when) []string {
 			dnd := ""
 			if d.Dnd {
@@ -155,7 +155,7 @@ func wholeDevice(s *screen, d *apipb.DeviceInfo, now when) {
 		"agents", agentsOf(d),
 		"do not disturb", yesNo(d.Dnd),
 		"forwarding", forwardingOf(d),
-		"calls", callsOf(d),
+		"call IDs", callsOf(d),
 		"monitors", number(d.Monitors),
 		"upstream", upstreamOf(d),
 		"verified", yesNo(d.Verified),

@@ -95,6 +95,7 @@ func TestJSONContract(t *testing.T) {
 		"members":           {"members", "members-member-down"},
 		"leader show":       {"leader-show"},
 		"leader transfer":   {"leader-transfer", "leader-transfer-already"},
+		"failover list":     {"failover-list"},
 		"links":             {"links"},
 		"calls":             {"calls", "calls-one"},
 		"calls history":     {"calls-history", "calls-history-one"},

@@ -13,7 +13,7 @@ import (
 func failoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:   "failover",
-		Usage:  "inspect the last failover",
+		Usage:  "inspect the last failover, or list past ones",
 		Action: do(failoverShow),
 		Subcommands: []*cli.Command{
 			{
@@ -24,6 +24,14 @@ func failoverCommand() *cli.Command {
 					"come from the new leader's clock.\n\n" +
 					examples("linkctl failover show", "linkctl failover show --json"),
 				Action: do(failoverShow),
+			},
+			{
+				Name:  "list",
+				Usage: "list past failovers with their cause, pause and gaps",
+				Description: "Lists the last 100 changes of leader, oldest first. PAUSE lasts from the first sign of failure until\n" +
+					"the switches' events were committed again. GAPS counts the devices that may have lost events.\n\n" +
+					examples("linkctl failover list"),
+				Action: do(failoverList),
 			},
 		},
 	}
@@ -68,6 +76,48 @@ func failoverShow(ctx context.Context, c *cmd) error {
 		}
 		at.footnote(s)
 	}})
+}
+
+// failoverCauses explains the kinds of failover.
+var failoverCauses = map[string]string{
+	"crash":   "leader exit",
+	"silence": "leader silence",
+	"planned": "planned switchover",
+	"start":   "start or quorum loss",
+}
+
+func failoverList(ctx context.Context, c *cmd) error {
+	r, err := c.api.Failover(ctx, &apipb.FailoverRequest{History: true})
+	if err != nil {
+		return err
+	}
+	if len(r.History) == 0 && r.Failover != nil && r.Failover.Kind != "start" {
+		c.warn([]string{"linkctl: warning: nodes before 0.15 keep no history; linkctl failover show has the last failover"})
+	}
+	return c.out.show(&listing[*apipb.PastFailover]{
+		applied: appliedOf(r.Applied), name: "failovers", rows: r.History,
+		titles: "BEGAN CAUSE FROM TO PAUSE GAPS",
+		row: func(f *apipb.PastFailover, _ when) []string {
+			pause := "unknown"
+			if f.PauseUs > 0 {
+				pause = millis(f.PauseUs)
+			}
+			return []string{when(f.BeganMs).local(), or(failoverCauses[f.Kind], f.Kind), f.Previous, f.Node, pause, gapsColumn(f.Gaps)}
+		},
+	})
+}
+
+func gapsColumn(claimed []*apipb.FailoverGap) string {
+	if len(claimed) == 0 {
+		return "no link claimed"
+	}
+	var gaps []string
+	for _, g := range claimed {
+		if g.Devices > 0 {
+			gaps = append(gaps, plural(int(g.Devices), "device")+" of "+g.Switch)
+		}
+	}
+	return or(strings.Join(gaps, ", "), "none")
 }
 
 func millis(us int64) string { return fmt.Sprintf("%.1fms", float64(us)/1000) }

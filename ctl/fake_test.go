@@ -107,6 +107,11 @@ func (f *fake) ChangeLink(_ context.Context, q *connect.Request[apipb.ChangeLink
 func (f *fake) Failover(context.Context, *connect.Request[apipb.FailoverRequest]) (*connect.Response[apipb.FailoverResponse], error) {
 	return answer(&apipb.FailoverResponse{
 		Applied: f.applied(), Unreachable: []string{"n2"},
+		History: []*apipb.PastFailover{
+			{Node: "n2", Term: 5, Kind: "start", BeganMs: 1789990000000},
+			{Node: "n3", Term: 6, Kind: "planned", BeganMs: 1789999000000, Previous: "n2", PauseUs: 9100, Gaps: []*apipb.FailoverGap{{Switch: "pbx1"}}},
+			{Node: "n1", Term: 7, Kind: "crash", BeganMs: 1790000000000, Previous: "n3", PauseUs: 15300, Gaps: []*apipb.FailoverGap{{Switch: "pbx1", Devices: 3}}},
+		},
 		Failover: &apipb.FailoverInfo{Node: "n1", Term: 7, Kind: "crash", Gaps: []*apipb.FailoverGap{{Switch: "pbx1", Devices: 3}}, BeganMs: 1790000000000, Steps: []*apipb.FailoverStep{
 			{Step: "stream ended"}, {Step: "process found ended", AfterUs: 1100}, {Step: "majority agreed", AfterUs: 2500},
 			{Step: "elected", AfterUs: 9800}, {Step: "log applied", AfterUs: 12000}, {Step: "link claimed", Switch: "pbx1", AfterUs: 15300},
@@ -191,8 +196,8 @@ func (f *fake) Sessions(_ context.Context, q *connect.Request[apipb.SessionsRequ
 }
 
 func (f *fake) Sites(context.Context, *connect.Request[apipb.SitesRequest]) (*connect.Response[apipb.SitesResponse], error) {
-	return answer(&apipb.SitesResponse{Applied: f.applied(), Sites: []*apipb.SiteInfo{
-		{Name: "berlin", Nodes: []string{"n1", "n2"}, Switches: []string{"pbx1"}, Dns: 3, Calls: 2},
+	return answer(&apipb.SitesResponse{Applied: f.applied(), DnsWithoutSite: 196, CallsWithoutSite: 1, Sites: []*apipb.SiteInfo{
+		{Name: "berlin", Nodes: []string{"n1", "n2"}, Links: []string{"pbx1-a"}, Switches: []string{"pbx1"}, Dns: 3, Calls: 2},
 		{Name: "oslo", Nodes: []string{"n3"}, CutOff: true, Dns: 1, OutOfService: 1},
 	}}, f.enter("Sites"))
 }

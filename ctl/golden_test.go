@@ -23,6 +23,7 @@ func TestGolden(t *testing.T) {
 		{"members-remove", "members remove n4"},
 		{"members-remove-already", "members remove n9"},
 		{"failover-show", "failover show"},
+		{"failover-list", "failover list"},
 		{"links", "links"},
 		{"links-enable", "links enable pbx1-b"},
 		{"links-disable", "links disable pbx1-a"},

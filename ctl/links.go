@@ -91,13 +91,6 @@ func changeLink(action apipb.ChangeLinkRequest_Action, name, done, usage, more s
 	return c
 }
 
-// linksTable is the part of the status that is about links.
-func linksTable(s *screen, links []*apipb.LinkInfo, now when) {
-	s.table("LINK SWITCH NODE STATE PRIORITY SYSTEM ROUND-TRIP SINCE ERROR", each(links, func(l *apipb.LinkInfo) []string {
-		return []string{l.Name, l.Switch, l.Node, l.State, number(l.Priority), l.SystemStatus, roundTrip(l), when(l.SinceMs).age(now), l.LastError}
-	}))
-}
-
 func roundTrip(l *apipb.LinkInfo) string {
 	if l.RoundTripUs == 0 {
 		return ""

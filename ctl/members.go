@@ -93,27 +93,14 @@ func members(ctx context.Context, c *cmd) error {
 		object{{"applied", appliedOf(r.Applied)}, {"leader", r.Leader}, {"members", objectsOf(r.Members)}},
 		func(s *screen) {
 			s.table("MEMBER SITE STATE VOTER SINCE BEHIND UNREACHED RAFT API HTTP VERSION ERROR", each(r.Members, func(m *apipb.Member) []string {
-				_, _, b := progressOf(m)
 				var unreached []string
 				for _, u := range m.Unreached {
 					unreached = append(unreached, u.Id)
 				}
-				return []string{m.Id, m.Site, m.State, voterColumn(m), when(m.SinceMs).age(when(r.Applied.GetTimeMs())), b, strings.Join(unreached, " "), m.Address, m.ApiAddress, m.HttpAddress, m.Version, m.Error}
+				return []string{m.Id, m.Site, m.State, voterColumn(m), when(m.SinceMs).age(when(r.Applied.GetTimeMs())), behindColumn(m), strings.Join(unreached, " "), m.Address, m.ApiAddress, m.HttpAddress, m.Version, m.Error}
 			}))
 		},
 	})
-}
-
-// membersTable is the part of the status that is about members.
-func membersTable(s *screen, members []*apipb.Member) {
-	s.table("MEMBER SITE STATE VOTER APPLIED BEHIND HASH VERSION API ERROR", each(members, func(m *apipb.Member) []string {
-		a, _, b := progressOf(m)
-		hash := ""
-		if m.Hash != "" && m.HashIndex > 0 { // enough to see a difference: digits of the hash @ its entry
-			hash = m.Hash[:min(8, len(m.Hash))] + "@" + number(m.HashIndex)
-		}
-		return []string{m.Id, m.Site, m.State, voterColumn(m), a, b, hash, m.Version, m.ApiAddress, m.Error}
-	}))
 }
 
 func voterColumn(m *apipb.Member) string {
@@ -123,10 +110,10 @@ func voterColumn(m *apipb.Member) string {
 	return yesNo(m.Voter)
 }
 
-// progressOf is empty for a member that couldn't say.
-func progressOf(m *apipb.Member) (applied, last, behind string) {
+// behindColumn is empty for a member that has not responded.
+func behindColumn(m *apipb.Member) string {
 	if m.Error != "" || m.State == "unreachable" {
-		return "", "", ""
+		return ""
 	}
-	return number(m.Applied), number(m.LastIndex), number(m.Behind)
+	return number(m.Behind)
 }

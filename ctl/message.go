@@ -13,19 +13,21 @@ import (
 // jsonKeys are what the API's messages have in JSON, in this order. They are the
 // fields' names; a time is without its _ms.
 var jsonKeys = map[protoreflect.Name]string{
-	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches edge_health streams",
+	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches edge_health streams clients",
+	"ClientStatus":   "name configured kind state node listener proxied",
 	"Member": "id site state state_since voter since error applied last_index behind hash hash_index version boot_id address api_address " +
 		"http_address leader term unreached edge lag_ms",
 	"Unreached":    "id address error",
-	"Finding":      "name object health node text todo edge",
+	"Finding":      "name object health node text todo edge client",
 	"AlarmInfo":    "id name object health text todo raised cleared",
 	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id standby covered servers",
 	"ServerStatus": "link address priority state since calls same_as",
 	"LinkInfo": "name switch node address priority state system_status since epoch last_error monitors in_flight facts " +
-		"requests round_trip_us mismatches losses failed via silent_ms standby covered site",
+		"requests round_trip_us mismatches losses failed via silent_ms standby covered site login_error",
 	"Survival":     "survives text losses",
-	"Loss":         "kind name survived quorum switches devices remedy",
+	"Loss":         "kind name survived quorum switches devices remedy clients without_login",
 	"FailoverInfo": "node term kind began steps gaps",
+	"PastFailover": "node term kind began previous pause_us gaps",
 	"FailoverGap":  "switch devices",
 	"FailoverStep": "step switch after_us",
 	"CallInfo": "id switch parties calling called began changed verified late linked_to linkage names correlator " +
@@ -38,10 +40,10 @@ var jsonKeys = map[protoreflect.Name]string{
 	"AgentInfo":    "agent group state pending reason",
 	"ForwardInfo":  "type on destination",
 	"SignOnInfo":   "by site ends",
-	"SiteInfo":     "name nodes cut_off switches dns out_of_service calls",
+	"SiteInfo":     "name nodes cut_off switches dns out_of_service calls links",
 	"DeviceResult": "id result error",
 	"SessionInfo": "id switch identity name seat edition explicit attached node peer delivered behind resumed monitors opened " +
-		"ends",
+		"ends node_unreachable",
 	"ClientInfo":     "name configured kind state node peer connections lag seen rejected rejection tokens",
 	"MonitorInfo":    "xref session client switch device call type filter state claimed upstream",
 	"IntentInfo":     "id session switch service device term due sent overdue",

@@ -13,8 +13,8 @@ func sessionsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "sessions",
 		Usage: "list the sessions of CSTA and Cisco clients",
-		Description: "Lists each client session with its node, last delivered feed position and backlog, and the expiry\n" +
-			"time of a disconnected session. linkctl client list also has applications and webhooks.\n\n" +
+		Description: "Lists each client session with its node and backlog, and the expiry time of a disconnected session.\n" +
+			"linkctl client list also has applications and webhooks.\n\n" +
 			examples("linkctl sessions", "linkctl sessions --switch pbx1"),
 		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "filter by switch"}},
 		Action: do(sessions),
@@ -28,13 +28,16 @@ func sessions(ctx context.Context, c *cmd) error {
 	}
 	return c.out.show(&listing[*apipb.SessionInfo]{
 		applied: appliedOf(r.Applied), name: "sessions", rows: r.Sessions,
-		titles: "SESSION CLIENT SWITCH STATE NODE PEER MONITORS DELIVERED BEHIND RESUMED OPENED EXPIRES-IN",
+		titles: "SESSION CLIENT SWITCH STATE NODE PEER MONITORS BEHIND RESUMED OPENED EXPIRES-IN",
 		row: func(e *apipb.SessionInfo, now when) []string {
 			state, ends := "attached", ""
 			if !e.Attached {
 				state, ends = "away", now.age(when(e.EndsMs))
 			}
-			return []string{number(e.Id), strings.TrimSpace(or(e.Name, e.Identity) + " " + e.Seat), e.Switch, state, e.Node, e.Peer, number(e.Monitors), e.Delivered,
+			if e.NodeUnreachable {
+				state = "unreachable"
+			}
+			return []string{number(e.Id), strings.TrimSpace(or(e.Name, e.Identity) + " " + e.Seat), e.Switch, state, e.Node, e.Peer, number(e.Monitors),
 				number(e.Behind), number(e.Resumed), when(e.OpenedMs).age(now), ends}
 		},
 	})

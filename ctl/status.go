@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -17,12 +16,14 @@ func statusCommand() *cli.Command {
 		Name:  "status",
 		Usage: "show cluster health",
 		Description: "Queries every member, and says which loss of a node, link or site the cluster would survive.\n" +
-			"Then shows the leader, members, switches, links and totals. Problems are listed\n" +
-			"last, marked with ! and followed by a remedy. Exits with 5 if the cluster is degraded or unhealthy,\n" +
-			"and with 4 if there is no leader.\n\n" +
-			examples("linkctl status", "linkctl status --watch 2s", "linkctl --json status"),
+			"Problems follow, marked with ! and with a remedy, and then the leader, members, switches and links.\n" +
+			"Exits with 5 if the cluster is degraded or unhealthy, and with 4 if there is no leader.\n\n" +
+			"With --wait, it exits with 0 as soon as any one node could be lost without losing events, whatever\n" +
+			"the health. After --timeout, here 2m by default, it names what is missing and fails.\n\n" +
+			examples("linkctl status", "linkctl status --watch 2s", "linkctl status --wait --timeout 5m", "linkctl --json status"),
 		Flags: []cli.Flag{
 			&cli.DurationFlag{Name: "watch", Usage: "refresh every `TIME` until interrupted"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "wait", Usage: "wait until a node could be lost without losing events, as in a rolling restart"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "counters", Usage: "include the responding node's counters"},
 		},
 		Action: do(status),
@@ -34,7 +35,12 @@ func status(ctx context.Context, c *cmd) error {
 	if c.IsSet("watch") && every <= 0 {
 		return usagef("--watch %s: use a positive duration, such as 2s", every)
 	}
-	if every > 0 {
+	switch {
+	case every > 0 && c.Bool("wait"):
+		return usagef("use either --watch or --wait")
+	case c.Bool("wait"):
+		return awaitRedundancy(ctx, c)
+	case every > 0:
 		return watchStatus(ctx, c, every)
 	}
 	v, err := fetchStatus(ctx, c)
@@ -124,71 +130,3 @@ func (v *statusView) verdict() error {
 
 // isNote reports whether a finding leaves the cluster healthy.
 func isNote(f *apipb.Finding) bool { return f.Health == "ok" }
-
-// versionInEffect adds the cluster's version to a node's while an upgrade is unfinished. Version
-// 0.N has feature level N.
-func versionInEffect(version string, level uint64) string {
-	var minor uint64
-	if _, err := fmt.Sscanf(version, "0.%d.", &minor); err != nil || level == 0 || level >= minor {
-		return version
-	}
-	return fmt.Sprintf("%s, running as 0.%d until every node is upgraded", version, level)
-}
-
-func (v *statusView) text(s *screen) {
-	leader := "no leader"
-	if v.Leader != "" {
-		leader = strings.TrimSpace("leader " + v.Leader + " " + v.LeaderAddress)
-	}
-	cluster := fmt.Sprintf("%s  term %d  cluster %s", leader, v.applied.Term, v.applied.ClusterID)
-	s.word("HEALTH", v.Health) // scripts read the first word
-	if v.Survival != nil {
-		s.linef("  %s", v.Survival.Text)
-		s.linef("%s", cluster)
-	} else {
-		s.linef("  %s", cluster)
-	}
-	if v.EdgeHealth != "" {
-		s.linef("edges %s", v.EdgeHealth)
-	}
-	s.linef("calls %d  sessions %d  monitors %d  intents %d  streams %d", v.Calls, v.Sessions, v.Monitors, v.Intents, v.Streams)
-	at, version := fmt.Sprint(v.applied.Index), v.Version
-	if when := v.applied.Time.local(); when != "" {
-		at += ", " + when
-	}
-	if v.Leader != "" && v.applied.ClusterID != "" { // otherwise the node's level may be outdated
-		version = versionInEffect(version, uint64(v.Level))
-	}
-	s.linef("reported by %s at Raft index %s; version %s", v.applied.Node, at, version)
-	s.gap()
-	membersTable(s, v.Members)
-	if len(v.Switches) > 0 {
-		s.gap()
-		s.table("SWITCH STATUS LINK EPOCH NODE DEVICES MONITORED STANDBY COVERED UNVERIFIED CALLS SINCE REASON", each(v.Switches, func(w *apipb.SwitchStatus) []string {
-			return []string{w.Name, w.Status, linksInUse(w), unless0(w.Epoch), w.Node, number(w.Devices), number(w.Monitored), w.Standby, number(w.Covered),
-				number(w.Unverified), number(w.Calls), when(w.SinceMs).age(v.applied.now), w.Reason}
-		}))
-	}
-	serversTable(s, v.Switches, v.applied.now)
-	if len(v.Links) > 0 {
-		s.gap()
-		linksTable(s, v.Links, v.applied.now)
-	}
-	if v.showCounters && len(v.Counters) > 0 {
-		s.gap()
-		s.table("COUNTER VALUE", each(v.Counters, func(n *apipb.Counter) []string { return []string{n.Name, number(n.Value)} }))
-	}
-	if len(v.Findings) > 0 {
-		s.gap()
-	}
-	for _, f := range v.Findings {
-		mark := "!"
-		if isNote(f) {
-			mark = "note:"
-		}
-		s.linef("%s %s", mark, f.Text)
-		if f.Todo != "" {
-			s.linef("  %s", f.Todo)
-		}
-	}
-}

@@ -19,6 +19,7 @@ func down(f *fake) {
 		o.Unreached = append(o.Unreached, &apipb.Unreached{Id: m.Id, Address: m.Address, Error: "no route to host"})
 	}
 	f.status.Health = "degraded"
+	f.status.Clients = []*apipb.ClientStatus{{Name: "10.0.1.12", Kind: "csta", State: "unreachable", Node: "n3"}}
 	f.status.Findings = []*apipb.Finding{{
 		Name: "node_unreachable", Object: "n3", Node: "n3", Health: "degraded", Text: "n3 is unreachable: connection refused; n1 and n2 cannot reach it at 10.0.0.3:7400: no route to host",
 		Todo: "check that linkd is running there, and that the nodes can reach each other's Raft and API ports",

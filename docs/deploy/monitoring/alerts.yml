@@ -44,7 +44,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.job }}: the leader changed {{ $value | printf \"%.0f\" }} times in an hour"
-          description: Slow disks, a bad network, or a timing profile that is too tight. linkctl failover show gives the cause of the last change.
+          description: Slow disks, a bad network, or a timing profile that is too tight. linkctl failover list gives the cause of each change.
       - alert: HoldlineSlowCommits
         expr: histogram_quantile(0.99, rate(raft_commit_seconds_bucket[5m])) > 0.1
         for: 5m
