@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/node/internal/admission"
 	"github.com/holdline/holdline/transport/raftnet"
 )
 
@@ -128,7 +129,7 @@ var (
 	errOut = errors.New("its data no longer belongs to this cluster: the node was removed or replaced, or the cluster was recovered without it")
 	// errOlder: a node of an older release lets everybody go on that is a member.
 	errOlder = errors.New("it runs an older release without data directory IDs")
-	errCopy  = errors.New("its data directory is an outdated copy, such as a restored or cloned image")
+	errCopy  = errors.New(admission.CopyReason)
 )
 
 // answerJoin takes an application, on any node.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/node/internal/admission"
 )
 
 // vet keeps Raft from data that this node must not go on with, until they are set aside: it
@@ -140,22 +141,8 @@ func (n *place) tellOutside(why string) {
 
 // unfit is why this node must not go on with its data; empty: it may.
 func (n *place) unfit() string {
-	if why := n.o.Unfit(); why != "" {
-		return why
-	}
-	switch *n.verdict.Load() {
-	case isCopied:
-		return errCopy.Error()
-	case isStray:
-		return "its data belongs to no cluster: the leader that admitted it lost leadership"
-	}
-	if n.gone {
-		return "its Raft log has lost entries"
-	}
-	if errors.Is(n.Doubt(), errOutvoted) && n.Late().State() != raft.Leader {
-		return "its state hash differs from the majority's"
-	}
-	return ""
+	outvoted := errors.Is(n.Doubt(), errOutvoted) && n.Late().State() != raft.Leader
+	return admission.DiscardReason(admission.Verdict(*n.verdict.Load()), admission.Defects{Reported: n.o.Unfit(), LostEntries: n.gone, Outvoted: outvoted})
 }
 
 // Outside is why the cluster does without this node; empty: it doesn't.
