@@ -66,7 +66,7 @@ func (a *ages) update(v *fsm.State, s *store.Store) error {
 
 // isCopy tells whether another process has been seen on an applicant's disk that was as old, or
 // older.
-func (n *place) isCopy(a applicant) bool {
+func (n *Node) isCopy(a applicant) bool {
 	disk := cmp.Or(a.Disk, "-")
 	n.seen.mu.Lock()
 	known := n.seen.disks[disk]
@@ -77,7 +77,7 @@ func (n *place) isCopy(a applicant) bool {
 	return disk != "-" && known.Boot != "" && known.Boot != a.Boot && known.Age >= a.Age
 }
 
-func (n *place) grow(applied uint64) error {
+func (n *Node) grow(applied uint64) error {
 	age, err := n.o.Store.Grow(applied)
 	if err == nil {
 		n.age.Store(age)
@@ -87,9 +87,9 @@ func (n *place) grow(applied uint64) error {
 
 // getOn raises the age of this node's disk every minute, and tells the others; and it notes
 // how old theirs are.
-func (n *place) getOn(ctx context.Context) {
+func (n *Node) getOn(ctx context.Context) {
 	grown := time.Now()
-	for clock.Sleep(ctx, lookAgain); ctx.Err() == nil; clock.Sleep(ctx, lookAgain) {
+	for clock.Sleep(ctx, inspectEvery); ctx.Err() == nil; clock.Sleep(ctx, inspectEvery) {
 		err := n.seen.update(n.Replica().View(), n.o.Store)
 		if err == nil && time.Since(grown) >= aging && n.Role().Live() {
 			if err = n.grow(n.Replica().View().Index()); err == nil {

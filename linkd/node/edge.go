@@ -34,12 +34,12 @@ func (n *Node) isEdge(id raft.ServerID) bool { return n.Replica().View().IsEdge(
 
 // fixRole stores the role on an empty disk, and fails if a used one has another role. Data that are
 // to be set aside never reach Raft, so their role does not matter.
-func (n *place) fixRole() error {
+func (n *Node) fixRole() error {
 	if n.o.Store.Blank() {
 		return n.o.Store.SetEdge(n.o.Self.GetEdge())
 	}
 	joinedAsEdge, err := n.o.Store.Edge()
-	if err != nil || n.unfit() != "" {
+	if err != nil || n.admitter.discardReason() != "" {
 		return err
 	}
 	return store.CheckRole(joinedAsEdge, n.o.Self.GetEdge())

@@ -43,7 +43,7 @@ type founded struct {
 
 func (n *place) standing() standing {
 	s := standing{Disk: n.disk, Blank: n.o.Store.Blank(), Joins: n.o.Store.Joins, Peers: n.peers(), Members: n.KnownMembers()}
-	s.ID, s.Edge, s.Out, s.Leader = n.o.ID, n.o.Self.GetEdge(), n.isBarred(), n.Role().Leader()
+	s.ID, s.Edge, s.Out, s.Leader = n.o.ID, n.o.Self.GetEdge(), n.DataRejected(), n.Role().Leader()
 	s.Last, _ = n.o.Store.Logs.LastIndex()
 	if len(s.Members) == 0 {
 		n.founded.mu.Lock()
@@ -90,7 +90,7 @@ func (n *place) form(ctx context.Context) error {
 			return nil // they count on it, and bring it all that it lacks
 		default:
 			n.found.Store(true)
-			if err = n.apply(ctx, false); err == nil {
+			if err = n.sendJoin(ctx, n.application()); err == nil {
 				return nil
 			} else if r := refusal(err); r != nil {
 				err = r // the same whichever node passed it on

@@ -14,148 +14,141 @@ import (
 	"github.com/holdline/holdline/transport/raftnet"
 )
 
-const (
-	methodJoin = "join"
-	// settle is the time that a change of the members may take.
-	settle = 10 * time.Second
-	// silence is for how long nobody may be heard at a node's address until another disk
-	// takes its place: its host may be cut off only.
-	silence = 30 * time.Second
-	// lookAgain is the time between two looks of a node at its own membership.
-	lookAgain = 2 * time.Second
-	// patience is how long a node waits for a leader's word on its membership. One that
-	// starts without it goes on with its data.
-	patience = 2 * time.Second
-)
+// methodJoin carries an applicant. Any node receives it, and forwards it to the leader.
+const methodJoin = "join"
 
-// applicant is a node that asks to be a member, or to remain one, or whether it is dispensable.
+// applicant is a join request: a node requests to become a member, to remain one, or to leave.
+// Other releases read its field names.
 type applicant struct {
-	ID, Disk, Boot string
+	ID, Disk, Boot string // the IDs of the node, its data directory and its process
 	Address        string // of its Raft port
-	Blank          bool   // its disk is empty
-	Age            uint64 // of its disk
-	Leaves         bool   // it means to set its data aside
-	Passed         bool   // on to the leader by another node
+	Blank          bool   // its data directory is empty
+	Age            uint64 // of its data directory: see age.go
+	Leaves         bool   // it requests its removal, in order to set its data aside
+	Passed         bool   // another node has forwarded the request, so it is not forwarded again
 	Removed        bool   // its own data records its removal
 	Edge           bool
 	Site           string
-	Level          uint32 // the highest that it supports
+	Level          uint32 // the highest feature level that it supports
 }
 
-// apply has the leader let this node in, with its disk and its address of now; or say whether
-// the cluster can do without its data.
-func (n *place) apply(ctx context.Context, leaves bool) error {
-	address, _ := raftnet.SplitDisk(n.port.Raft().Addr().String())
-	own := applicant{ID: n.o.ID, Disk: n.disk, Boot: n.port.BootID(), Address: address, Blank: n.o.Store.Blank(), Age: n.age.Load(), Leaves: leaves}
-	own.Edge, own.Site, own.Level = n.o.Self.GetEdge(), n.o.Self.GetSite(), n.o.Self.GetLevel()
-	own.Removed = !own.Blank && !hasMember(n.KnownMembers(), n.o.ID)
-	if n.Late().State() == raft.Leader {
-		return n.members.admit(ctx, own)
-	}
-	data, err := json.Marshal(own)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	others := n.Others()
-	answers := make(chan error, len(others))
-	for _, at := range others {
-		n.running.Go(func() {
-			_, err := n.port.Call(ctx, at, own.method(), data)
-			if answered := new(raftnet.Error); errors.As(err, &answered) && answered.Code == raftnet.CodeUnknownMethod {
-				if err = errOlder; own.Edge {
-					err = errNoEdges
-				}
-			}
-			if err != nil {
-				err = fmt.Errorf("query the node at %s: %w", at, err)
-			}
-			answers <- err
-		})
-	}
-	var failures []error
-	for range others {
-		failed := <-answers
-		if failed == nil || refusal(failed) != nil && !leaves { // one that lets it go is enough
-			return failed
-		}
-		failures = append(failures, failed)
-	}
-	// In a fixed order, because callers log each new reason.
-	slices.SortFunc(failures, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
-	return errors.Join(failures...)
-}
-
-// refusal is what the leader itself said no with, if it did.
-func refusal(err error) *raftnet.Error {
-	var r *raftnet.Error
-	if errors.As(err, &r) && slices.Contains([]string{codeRefused, codeOut, codeCopy}, r.Code) {
-		return r
-	}
-	return nil
-}
-
-// Others are the addresses of other nodes, except edges: those in the file, those that the cluster had when
-// this node last heard of it, and where they said that they are now.
-func (n *Node) Others() (all []string) {
-	all = slices.Clone(n.o.Known)
-	add := func(id raft.ServerID, address raft.ServerAddress) {
-		if at, _ := raftnet.SplitDisk(string(address)); string(id) != n.o.ID && !n.isEdge(id) && !slices.Contains(all, at) {
-			all = append(all, at)
-		}
-	}
-	for _, p := range n.o.Peers {
-		add(raft.ServerID(p.ID), raft.ServerAddress(p.Address))
-		add(raft.ServerID(p.ID), raft.ServerAddress(n.whereIs(p)))
-	}
-	for _, m := range n.KnownMembers() {
-		add(m.ID, m.Address)
-		if at, err := n.ServerAddr(m.ID); err == nil {
-			add(m.ID, at)
-		}
-	}
-	return all
-}
-
-// What the leader itself says no with.
+// The codes with which a join request is refused.
 const (
-	codeRefused = "refused" // for now
-	codeOut     = "out"     // the cluster goes on without these data
-	codeCopy    = "copy"    // so it does, and they are a copy
+	codeRefused = "refused"
+	codeOut     = "out"
+	codeCopy    = "copy"
 )
 
+var refusalEvents = map[string]admission.Event{codeRefused: admission.Deferred, codeOut: admission.NotMember, codeCopy: admission.Outdated}
+
 var (
-	errOut = errors.New("its data no longer belongs to this cluster: the node was removed or replaced, or the cluster was recovered without it")
-	// errOlder: a node of an older release lets everybody go on that is a member.
+	errOut   = errors.New("its data no longer belongs to this cluster: the node was removed or replaced, or the cluster was recovered without it")
 	errOlder = errors.New("it runs an older release without data directory IDs")
 	errCopy  = errors.New(admission.CopyReason)
 )
 
-// answerJoin takes an application, on any node.
-func (n *place) answerJoin(ctx context.Context, _ string, data []byte) ([]byte, error) {
+// application describes this node as it is now.
+func (n *Node) application() applicant {
+	address, _ := raftnet.SplitDisk(n.port.Raft().Addr().String())
+	blank := n.o.Store.Blank()
+	return applicant{
+		ID: n.o.ID, Disk: n.disk, Boot: n.port.BootID(), Address: address, Age: n.age.Load(),
+		Blank: blank, Removed: !blank && !hasMember(n.KnownMembers(), n.o.ID),
+		Edge: n.o.Self.GetEdge(), Site: n.o.Self.GetSite(), Level: n.o.Self.GetLevel(),
+	}
+}
+
+// sendJoin sends a request to all other nodes at once, and returns the first decision. A request to
+// leave fails only if all refuse it. A node that knows no other node is accepted.
+func (n *Node) sendJoin(ctx context.Context, a applicant) error {
+	if n.Late().State() == raft.Leader {
+		return n.members.admit(ctx, a)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	others := n.Others()
+	responses := make(chan error, len(others))
+	for _, address := range others {
+		n.running.Go(func() { responses <- n.sendJoinTo(ctx, address, a) })
+	}
+	var failures []error
+	for range others {
+		err := <-responses
+		if err == nil {
+			return nil
+		}
+		if refusal(err) != nil && !a.Leaves {
+			return err
+		}
+		failures = append(failures, err)
+	}
+	// The order is fixed, because each new reason is logged.
+	slices.SortFunc(failures, func(x, y error) int { return strings.Compare(x.Error(), y.Error()) })
+	return errors.Join(failures...)
+}
+
+func (n *Node) sendJoinTo(ctx context.Context, address string, a applicant) error {
+	err := n.callJoin(ctx, address, a)
+	if err == nil {
+		return nil
+	}
+	response, responded := errors.AsType[*raftnet.Error](err)
+	if responded && response.Code == raftnet.CodeUnknownMethod {
+		err = errOlder
+		if a.Edge {
+			err = errNoEdges
+		}
+	}
+	return fmt.Errorf("query the node at %s: %w", address, err)
+}
+
+func (n *Node) callJoin(ctx context.Context, address string, a applicant) error {
+	request, err := json.Marshal(a)
+	if err != nil {
+		return err
+	}
+	_, err = n.port.Call(ctx, address, a.method(), request)
+	return err
+}
+
+// refusal returns the decision in an error of sendJoin, or nil if it has none.
+func refusal(err error) *raftnet.Error {
+	response, responded := errors.AsType[*raftnet.Error](err)
+	if responded && refusalEvents[response.Code] != "" {
+		return response
+	}
+	return nil
+}
+
+// joinResult translates the result of sendJoin.
+func joinResult(err error) admission.Observation {
+	refused := refusal(err)
+	switch {
+	case err == nil:
+		return admission.Observation{Event: admission.Accepted}
+	case refused != nil: // its text is the same, whichever node forwarded it
+		return admission.Observation{Event: refusalEvents[refused.Code], Reason: refused.Text}
+	case errors.Is(err, errOlder):
+		return admission.Observation{Event: admission.Unsupported, Reason: err.Error()}
+	}
+	return admission.Observation{Event: admission.NoLeader, Reason: err.Error()}
+}
+
+// handleJoin serves a join request, even before Raft runs. Any node refuses an outdated copy or a
+// duplicate ID; the leader decides everything else.
+func (n *Node) handleJoin(ctx context.Context, _ string, request []byte) ([]byte, error) {
 	var a applicant
-	if err := json.Unmarshal(data, &a); err != nil {
+	if err := json.Unmarshal(request, &a); err != nil {
 		return nil, fmt.Errorf("decode the join request: %w", err)
 	}
 	if n.isCopy(a) && !a.Leaves {
-		return nil, &raftnet.Error{Code: codeCopy, Text: fmt.Sprintf("node %s: %v", a.ID, errCopy)}
+		return nil, encodeRefusal(fmt.Errorf("node %s: %w", a.ID, errCopy))
 	}
-	if err := n.hear(ctx, a); err != nil {
-		return nil, &raftnet.Error{Code: codeRefused, Text: err.Error()}
+	if err := n.recordAddress(ctx, a); err != nil {
+		return nil, encodeRefusal(err)
 	}
 	if n.Late().State() == raft.Leader {
-		err := n.members.admit(ctx, a)
-		if err == nil {
-			return nil, nil
-		}
-		code := codeRefused
-		if errors.Is(err, errOut) {
-			code = codeOut
-		} else if errors.Is(err, errCopy) {
-			code = codeCopy
-		}
-		return nil, &raftnet.Error{Code: code, Text: err.Error()}
+		return nil, encodeRefusal(n.members.admit(ctx, a))
 	}
 	if a.Blank {
 		n.lost.Store(a.ID, emptyDisk{a.Disk, time.Now()})
@@ -165,74 +158,19 @@ func (n *place) answerJoin(ctx context.Context, _ string, data []byte) ([]byte, 
 		return nil, fmt.Errorf("node %s has no contact with a leader", n.o.ID)
 	}
 	a.Passed = true
-	data, err := json.Marshal(a)
-	if err != nil {
-		return nil, err
-	}
-	return n.port.Call(ctx, string(leader), a.method(), data)
+	return nil, n.callJoin(ctx, string(leader), a)
 }
 
-// hear notes where an applicant says that it is, unless the node that has its name is still where
-// it was: a clone must not draw to itself what is meant for the other one.
-func (n *place) hear(ctx context.Context, a applicant) error {
-	id, address := raft.ServerID(a.ID), raft.ServerAddress(raftnet.JoinDisk(a.Address, a.Disk))
-	if was, err := n.ServerAddr(id); err == nil && was != address {
-		if err := n.members.double(ctx, raft.Server{ID: id, Address: was}, a); err != nil && !errors.Is(err, errUnanswered) {
-			return err
-		}
+// encodeRefusal gives an error its code. It returns nil for nil.
+func encodeRefusal(err error) error {
+	code := codeRefused
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, errOut):
+		code = codeOut
+	case errors.Is(err, errCopy):
+		code = codeCopy
 	}
-	n.heard.Store(id, address)
-	return nil
-}
-
-// whereIs is where a node of the file is, or says that it is.
-func (n *Node) whereIs(p Peer) string {
-	if heard, ok := n.heard.Load(raft.ServerID(p.ID)); ok {
-		at, _ := raftnet.SplitDisk(string(heard.(raft.ServerAddress)))
-		return at
-	}
-	return p.Address
-}
-
-// whoIsAt is the node that an address belongs to; empty: nobody knows, or several had it.
-func (n *Node) whoIsAt(address string) (id string) {
-	members := n.Configuration().Servers
-	for _, p := range n.o.Peers {
-		if len(members) == 0 && p.Address == address {
-			return p.ID
-		}
-	}
-	for _, m := range members {
-		at, err := n.ServerAddr(m.ID)
-		if port, _ := raftnet.SplitDisk(string(at)); err != nil || port != address {
-			continue
-		}
-		if id != "" {
-			return ""
-		}
-		id = string(m.ID)
-	}
-	return id
-}
-
-// ServerAddr implements raft.ServerAddressProvider: a member that has moved is found where it
-// says that it is. The membership can't say so before there is a leader, and without this
-// one's vote there may be none.
-func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
-	if string(id) == n.o.ID {
-		return raft.ServerAddress(n.port.Raft().Addr().String()), nil
-	}
-	for _, m := range n.Configuration().Servers {
-		if m.ID != id {
-			continue
-		}
-		if heard, ok := n.heard.Load(id); ok {
-			_, disk := raftnet.SplitDisk(string(m.Address))
-			if _, its := raftnet.SplitDisk(string(heard.(raft.ServerAddress))); its == disk {
-				return heard.(raft.ServerAddress), nil
-			}
-		}
-		return m.Address, nil
-	}
-	return "", fmt.Errorf("node %s is not a member", id)
+	return &raftnet.Error{Code: code, Text: err.Error()}
 }

@@ -9,10 +9,17 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/node/internal/admission"
 	"github.com/holdline/holdline/transport/raftnet"
 )
 
-const howToRejoin = "run linkd rejoin on its host to set its data aside and rejoin"
+const (
+	// settle is the time that a membership change may take.
+	settle = 10 * time.Second
+	// silence is how long a member must be unreachable before another data directory replaces it.
+	// Its host may only be partitioned.
+	silence = 30 * time.Second
+)
 
 // Members are changed by the leader, one after the other: it lets nodes in and out, and says
 // who of them votes.
@@ -57,7 +64,7 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 	}
 	if i >= 0 {
 		if _, disk := raftnet.SplitDisk(string(members[i].Address)); disk == a.Disk {
-			if n.place.isCopy(a) {
+			if n.isCopy(a) {
 				return fmt.Errorf("node %s: %w", a.ID, errCopy)
 			}
 			if members[i].Address == address {
@@ -79,7 +86,7 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 			return fmt.Errorf("check whether node %s is a member: %w", a.ID, err)
 		}
 		n.rejected.note(a)
-		return fmt.Errorf("node %s: %w; %s", a.ID, errOut, howToRejoin)
+		return fmt.Errorf("node %s: %w; %s", a.ID, errOut, admission.RejoinRemedy)
 	}
 	if old := n.olderNodes(members, a.ID); len(old) > 0 {
 		return fmt.Errorf("node %s runs an older release that does not support adding members: upgrade it first", old[0])
@@ -121,7 +128,7 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 // unchanged tells whether a member is where it was, with what it had: most of those that start
 // are, and they don't wait for a change of others.
 func (n *Members) unchanged(a applicant) bool {
-	return !a.Leaves && !n.place.isCopy(a) && slices.ContainsFunc(n.Configuration().Servers, func(m raft.Server) bool {
+	return !a.Leaves && !n.isCopy(a) && slices.ContainsFunc(n.Configuration().Servers, func(m raft.Server) bool {
 		return string(m.ID) == a.ID && string(m.Address) == raftnet.JoinDisk(a.Address, a.Disk)
 	})
 }

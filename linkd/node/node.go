@@ -91,25 +91,21 @@ type Node struct {
 	unplug    func()        // ends the transport's work
 	disk      string        // its name
 	age       atomic.Uint64 // of it
-	gone      bool          // its log is
 	stored    []raft.Server // the members in its data when it was opened
 	found     atomic.Bool   // a peer has reported a cluster
 	founded   founded
 	compared  atomic.Uint64          // states with others'
-	outside   atomic.Pointer[string] // why the cluster does without this node
 	waits     atomic.Pointer[string] // why it has none yet
 
-	verdict  atomic.Pointer[string] // the cluster's on this disk, see join.go
-	asking   chan struct{}          // one slot: whether it may go on with its data
-	vetted   atomic.Bool            // a leader has said so
-	heard    sync.Map               // where members say that they are: raft.ServerAddress by raft.ServerID
-	members  *Members
-	place    *place
-	clocks   sync.Map // offClock by node
-	lost     sync.Map // emptyDisk, by the ID of the node that asked to join with it
-	seen     ages
-	rejected rejections
-	rival    atomic.Pointer[string] // that leads another cluster
+	admitter  *admitter
+	announced sync.Map // where members say that they are: raft.ServerAddress by raft.ServerID
+	members   *Members
+	place     *place
+	clocks    sync.Map // offClock by node
+	lost      sync.Map // emptyDisk, by the ID of the node that asked to join with it
+	seen      ages
+	rejected  rejections
+	rival     atomic.Pointer[string] // that leads another cluster
 }
 
 // New opens the port and the state machine; Start starts Raft.
@@ -120,32 +116,24 @@ func New(o Options) (*Node, error) {
 	if o.Renounce == nil {
 		o.Renounce = func(string, func() error) error { return errors.New("this node cannot set its data aside") }
 	}
-	n := &Node{o: o, log: o.Logger, asking: make(chan struct{}, 1)}
+	n := &Node{o: o, log: o.Logger}
 	n.members, n.place = newMembers(n), &place{n}
 	var err error
 	if n.disk, err = o.Store.Disk(); err != nil {
 		return nil, err
 	}
-	if err := n.place.grow(0); err != nil {
+	if err := n.grow(0); err != nil {
 		return nil, err
 	}
 	if err := n.seen.load(o.Store); err != nil {
 		return nil, err
 	}
-	if n.gone, err = o.Store.LogIsGone(); err != nil {
+	if n.admitter, err = newAdmitter(n); err != nil {
 		return nil, err
 	}
 	if n.stored, err = consensus.StoredMembers(o.Store.Logs, o.Store.Snapshots); err != nil {
-		n.log.Debug("no members read from the data directory", "error", err) // vet and Start deal with such data
+		n.log.Debug("no members read from the data directory", "error", err) // Start deals with such data
 	}
-	verdict, err := o.Store.Verdict()
-	if err != nil {
-		return nil, err
-	}
-	if verdict == "" && n.disk == "" {
-		verdict = isMember // its data are from before there were verdicts
-	}
-	n.verdict.Store(&verdict)
 	known := make(map[string]bool)
 	for _, p := range o.Peers {
 		known[p.ID] = true
@@ -182,12 +170,12 @@ func (n *Node) Port() *raftnet.Port { return n.port }
 // Start starts Raft. On an empty disk it first waits until the cluster has let it in, or, if
 // there is none, until every peer is there to form one.
 func (n *Node) Start(ctx context.Context) error {
-	if err := n.place.fixRole(); err != nil {
+	if err := n.fixRole(); err != nil {
 		return fmt.Errorf("start node %s: %w", n.o.ID, err)
 	}
 	n.port.HandleNew(methodStanding, func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.place.standing()) })
-	n.port.HandleNew(methodJoin, n.place.answerJoin)
-	n.port.HandleNew(methodJoinEdge, n.place.answerJoin)
+	n.port.HandleNew(methodJoin, n.handleJoin)
+	n.port.HandleNew(methodJoinEdge, n.handleJoin)
 	n.Duty(n.members.voters)
 	n.Duty(n.tellReached)
 	n.Duty(n.probeEdges)
@@ -200,7 +188,7 @@ func (n *Node) Start(ctx context.Context) error {
 		ServerAddressProvider: n,
 		Logger:                group.Terse{Logger: n.log.Named("raft-net")},
 	}), func() { n.o.Failover.Sign(failover.Asked, failover.Planned, time.Now()) })
-	err := n.place.vet(ctx)
+	err := n.admitter.awaitStart(ctx)
 	if err == nil {
 		err = n.place.form(ctx)
 	}
@@ -227,8 +215,8 @@ func (n *Node) Start(ctx context.Context) error {
 	n.port.Handle(methodSilent, n.answerSilent)
 	n.port.Handle(methodOffline, n.answerOffline)
 	n.port.Handle(methodHash, n.answerHash)
-	n.running.Go(func() { n.place.belong(ctx) })
-	n.running.Go(func() { n.place.getOn(ctx) })
+	n.running.Go(func() { n.admitter.watch(ctx) })
+	n.running.Go(func() { n.getOn(ctx) })
 	if len(n.founded.members) > 0 {
 		n.running.Go(func() { n.place.inaugurate(ctx) })
 	}
@@ -248,11 +236,8 @@ func (c contacted) LastContact() time.Time { return c.group.LastContact() }
 // Register tells the cluster about this node. It returns once this node has applied what
 // was committed before it came.
 func (n *Node) Register(ctx context.Context) error {
-	// Not before a leader has looked at its disk: what is known of that is replaced.
-	for n.place.belongs(ctx); !n.vetted.Load(); n.place.belongs(ctx) {
-		if clock.Sleep(ctx, 100*time.Millisecond); ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
+	if err := n.admitter.awaitConfirmation(ctx); err != nil {
+		return err
 	}
 	return n.Group.Register(ctx, n.Self())
 }

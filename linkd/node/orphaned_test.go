@@ -30,7 +30,7 @@ func TestOnlyReplacedDisksOrphanANode(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					_, _ = n.place.answerJoin(t.Context(), string(m.ID), request) // there is no leader to admit it
+					_, _ = n.handleJoin(t.Context(), string(m.ID), request) // there is no leader to admit it
 				}
 			}
 			if got := n.Orphaned(); !slices.Equal(slices.Sorted(slices.Values(got)), c.want) {

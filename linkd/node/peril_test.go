@@ -27,7 +27,7 @@ func three(t *testing.T) (c *chaos, lead, a, b string) {
 	c = newChaos(t, 3, 1)
 	l := c.settle()
 	c.register("n1", "n2", "n3")
-	time.Sleep(2 * lookAgain) // all have noted what there is to know
+	time.Sleep(2 * inspectEvery) // all have noted what there is to know
 	f := c.followers(l)
 	return c, l.o.ID, f[0].o.ID, f[1].o.ID
 }
@@ -74,7 +74,7 @@ func TestOldImageWithoutLeader(t *testing.T) {
 					n, _ := c.nodes[behind].Replica().View().Node(old)
 					return n.GetBootId() == c.nodes[old].Self().BootId
 				})
-				time.Sleep(2 * lookAgain)
+				time.Sleep(2 * inspectEvery)
 				c.down(behind)
 				lead, _ := c.leader()
 				c.virtual.say(lead, "committed")

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/node/internal/admission"
 	"github.com/holdline/holdline/linkd/replica"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet"
@@ -87,7 +88,7 @@ func (n *Node) Recover(r *Remains) error {
 	s := n.o.Store
 	disk, err := s.RenameDisk()
 	if err == nil {
-		err = s.Judge(isMember) // whoever said that its data are out
+		err = s.Judge(string(admission.VerdictMember)) // overrides an earlier rejection
 	}
 	if err == nil {
 		err = s.SetEdge(false)

@@ -1,0 +1,194 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/node/internal/admission"
+)
+
+const (
+	// inspectEvery is the time between two inspections of a node's own membership.
+	inspectEvery = 2 * time.Second
+	// retryEvery replaces inspectEvery while a node waits for a cluster or a confirmation.
+	retryEvery = 100 * time.Millisecond
+	// leaderTimeout is how long a node with data waits for the leader's response.
+	leaderTimeout = 2 * time.Second
+)
+
+// admitter makes the observations for package admission, and carries out its actions. It works in
+// rounds: an inspection, and then actions until the next one is Wait.
+type admitter struct {
+	node *Node
+	// lostEntries means that the Raft log lacked acknowledged entries when it was opened.
+	lostEntries bool
+	// turn has one slot, which is held for a whole round.
+	turn chan struct{}
+	// current is never nil. Only observe replaces it, and readers never wait.
+	current atomic.Pointer[admission.State]
+}
+
+func newAdmitter(n *Node) (*admitter, error) {
+	lostEntries, err := n.o.Store.LogIsGone()
+	if err != nil {
+		return nil, err
+	}
+	verdict, err := n.o.Store.Verdict()
+	if err != nil {
+		return nil, err
+	}
+	a := &admitter{node: n, lostEntries: lostEntries, turn: make(chan struct{}, 1)}
+	a.current.Store(new(admission.Open(admission.Verdict(verdict), n.disk != "")))
+	return a, nil
+}
+
+func (a *admitter) state() admission.State { return *a.current.Load() }
+
+// awaitStart returns nil once Raft may start.
+func (a *admitter) awaitStart(ctx context.Context) error {
+	if a.node.o.Store.Blank() && a.discardReason() == "" {
+		return nil
+	}
+	for {
+		s, err := a.round(ctx, a.inspect)
+		if err != nil {
+			return fmt.Errorf("wait for readmission to the cluster: %w", err)
+		}
+		if s.Phase.MayStartRaft() {
+			return nil
+		}
+		clock.Sleep(ctx, inspectEvery)
+	}
+}
+
+// awaitConfirmation returns nil once a leader has confirmed the directory. It runs at least one round.
+func (a *admitter) awaitConfirmation(ctx context.Context) error {
+	for {
+		s, err := a.round(ctx, a.inspect)
+		if err != nil || s.Confirmed {
+			return err
+		}
+		clock.Sleep(ctx, retryEvery)
+	}
+}
+
+// watch inspects a running node until ctx ends. It may have been removed, or have found a defect.
+func (a *admitter) watch(ctx context.Context) {
+	for ctx.Err() == nil {
+		clock.Sleep(ctx, inspectEvery)
+		_, _ = a.round(ctx, a.inspectRunning) // it fails only when ctx ends
+	}
+}
+
+func (a *admitter) inspect() admission.Observation {
+	return admission.Observation{Event: admission.Inspected, Defects: a.defects()}
+}
+
+func (a *admitter) inspectRunning() admission.Observation {
+	n, o := a.node, a.inspect()
+	o.Following = n.Role().LeaderKnown() && slices.ContainsFunc(n.Configuration().Servers, func(m raft.Server) bool {
+		return string(m.ID) == n.o.ID && string(m.Address) == n.port.Raft().Addr().String()
+	})
+	return o
+}
+
+func (a *admitter) defects() admission.Defects {
+	n := a.node
+	outvoted := errors.Is(n.Doubt(), errOutvoted) && n.Late().State() != raft.Leader
+	return admission.Defects{Reported: n.o.Unfit(), LostEntries: a.lostEntries, Outvoted: outvoted}
+}
+
+// discardReason is why the data must be set aside, or empty.
+func (a *admitter) discardReason() string {
+	return admission.DiscardReason(a.state().Verdict, a.defects())
+}
+
+// round returns the state in which it has ended. It ignores the result of an action that ctx interrupts.
+func (a *admitter) round(ctx context.Context, inspect func() admission.Observation) (admission.State, error) {
+	select {
+	case a.turn <- struct{}{}:
+		defer func() { <-a.turn }()
+	case <-ctx.Done():
+		return a.state(), context.Cause(ctx)
+	}
+	o := inspect()
+	for ctx.Err() == nil {
+		s, action := a.observe(o)
+		switch action {
+		case admission.Wait:
+			return s, nil
+		case admission.Confirm:
+			o = a.confirm(ctx)
+		case admission.Discard:
+			o = a.discard(ctx, admission.DiscardReason(s.Verdict, o.Defects))
+		}
+	}
+	return a.state(), context.Cause(ctx)
+}
+
+// observe makes one transition, and logs and stores its changes.
+func (a *admitter) observe(o admission.Observation) (admission.State, admission.Action) {
+	n, before := a.node, a.state()
+	o.Reason = strings.ReplaceAll(o.Reason, "\n", "; ")
+	after, action := before.Next(o)
+	if after.Exclusion != "" && after.Exclusion != before.Exclusion {
+		n.log.Error("node excluded from the cluster", "reason", after.Exclusion)
+	}
+	if after.Verdict != before.Verdict {
+		if err := n.o.Store.Judge(string(after.Verdict)); err != nil {
+			n.log.Error("cannot record whether the leader accepted this node's data", "error", err)
+		}
+	}
+	a.current.Store(&after)
+	return after, action
+}
+
+func (a *admitter) confirm(ctx context.Context) admission.Observation {
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	return joinResult(a.node.sendJoin(ctx, a.node.application()))
+}
+
+func (a *admitter) discard(ctx context.Context, reason string) admission.Observation {
+	err := a.node.o.Renounce(reason, func() error { return a.leaveCluster(ctx) })
+	if err != nil {
+		return admission.Observation{
+			Event:  admission.Retained,
+			Reason: fmt.Sprintf("%s; it will set its data aside and rejoin once the other nodes have a quorum without it: %v", reason, err),
+		}
+	}
+	return admission.Observation{Event: admission.Released}
+}
+
+// leaveCluster requests this member's removal. A leader first completes a planned switchover.
+func (a *admitter) leaveCluster(ctx context.Context) error {
+	n := a.node
+	if n.Late().State() == raft.Leader {
+		transfer, cancel := context.WithTimeout(ctx, leaderTimeout)
+		defer cancel()
+		if err := n.Leave(transfer); err != nil {
+			return err
+		}
+	}
+	if n.o.WaitHandedOver != nil { // once removed, it would never see the claim, and keep its clients waiting
+		n.o.WaitHandedOver(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	request := n.application()
+	request.Leaves = true
+	return n.sendJoin(ctx, request)
+}
+
+// DataRejected reports whether a leader has rejected this node's data.
+func (n *Node) DataRejected() bool { return n.admitter.state().Verdict.Rejects() }
+
+// Outside is why the cluster runs without this node, or empty.
+func (n *Node) Outside() string { return n.admitter.state().Exclusion }

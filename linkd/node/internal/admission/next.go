@@ -1,0 +1,88 @@
+package admission
+
+// Next returns the state after an observation, and the action that the node carries out next.
+func (s State) Next(o Observation) (State, Action) {
+	switch {
+	case o.Event == Inspected:
+		return s.afterInspection(o)
+	case s.Phase == Discarding:
+		return s.afterDiscard(o), Wait
+	}
+	return s.afterConfirm(o), Wait
+}
+
+func (s State) afterInspection(o Observation) (State, Action) {
+	switch {
+	case DiscardReason(s.Verdict, o.Defects) != "":
+		return s.in(Discarding), Discard
+	case s.Confirmed && o.Following:
+		return s.accepted(), Wait
+	case s.Verdict.Rejects():
+		return s.in(Rejected), Confirm
+	case s.Phase.MayStartRaft():
+		return s, Confirm
+	}
+	return s.in(Checking), Confirm
+}
+
+func (s State) afterConfirm(o Observation) State {
+	switch o.Event {
+	case Accepted:
+		return s.accepted()
+	case Deferred:
+		s.Exclusion = o.Reason
+	case Outdated:
+		return s.rejected(VerdictCopy, o.Reason).in(Discarding)
+	case NotMember:
+		if s.Verdict == VerdictNone {
+			return s.rejected(VerdictStray, o.Reason).in(Discarding)
+		}
+		return s.rejected(VerdictOut, o.Reason).in(Rejected)
+	case Unsupported:
+		s.Confirmed = true // such a release would never confirm it
+		return s.undecided()
+	case NoLeader:
+		if s.Phase == Rejected && s.Exclusion == "" {
+			s.Exclusion = "a leader rejected this node's data earlier, and no leader is reachable now; " + RejoinRemedy
+		}
+		return s.undecided()
+	}
+	return s
+}
+
+func (s State) afterDiscard(o Observation) State {
+	if o.Event == Retained {
+		s.Exclusion = o.Reason
+	}
+	return s
+}
+
+// undecided applies the stored verdict, for lack of a new one. A member must start Raft, or a
+// restart of all nodes would never elect a leader. Rejected nodes must not, or they could elect their own.
+func (s State) undecided() State {
+	switch {
+	case s.Verdict.Rejects():
+		return s
+	case s.Confirmed:
+		return s.in(Member)
+	}
+	return s.in(Provisional)
+}
+
+func (s State) accepted() State {
+	s.Verdict = VerdictMember
+	s.Confirmed = true
+	s.Exclusion = ""
+	return s.in(Member)
+}
+
+func (s State) rejected(v Verdict, reason string) State {
+	s.Verdict = v
+	s.Exclusion = reason
+	return s
+}
+
+func (s State) in(p Phase) State {
+	s.Phase = p
+	return s
+}

@@ -1,0 +1,82 @@
+package admission
+
+import "testing"
+
+func (m move) leaderAccepts() bool { return m.Event == Accepted || m.Following && m.from.Confirmed }
+
+func (m move) confirmReturns(e Event) bool { return m.from.action == Confirm && m.Event == e }
+
+func TestEveryOrderKeepsRejectedDataOut(t *testing.T) {
+	require(t, "rejected data never starts Raft",
+		func(m move) bool { return m.to.Verdict.Rejects() },
+		func(m move) bool { return !m.to.Phase.MayStartRaft() })
+	require(t, "a refusal starts no Raft, and is reported",
+		func(m move) bool {
+			return m.confirmReturns(Deferred) || m.confirmReturns(NotMember) || m.confirmReturns(Outdated)
+		},
+		func(m move) bool { return m.to.running == m.from.running && m.to.Exclusion == m.Reason })
+	require(t, "a stored rejection is reported without a leader",
+		func(m move) bool { return m.confirmReturns(NoLeader) && m.from.Verdict.Rejects() },
+		func(m move) bool { return m.to.Exclusion != "" })
+	require(t, "only a leader lifts a rejection",
+		func(m move) bool { return m.from.Verdict.Rejects() && !m.to.Verdict.Rejects() },
+		move.leaderAccepts)
+	require(t, "only a leader clears an exclusion",
+		func(m move) bool { return m.from.Exclusion != "" && m.to.Exclusion == "" },
+		move.leaderAccepts)
+	require(t, "only a response confirms a directory",
+		func(m move) bool { return m.from.Confirmed != m.to.Confirmed },
+		func(m move) bool { return m.confirmReturns(Accepted) || m.confirmReturns(Unsupported) })
+	require(t, "copies and strays stay rejected",
+		func(m move) bool { return m.from.Verdict == VerdictCopy || m.from.Verdict == VerdictStray },
+		func(m move) bool { return m.to.Verdict == m.from.Verdict && m.to.Phase == Discarding })
+}
+
+func TestEveryOrderLetsMembersRun(t *testing.T) {
+	require(t, "a restart of all nodes needs no leader",
+		func(m move) bool { return m.confirmReturns(NoLeader) && !m.from.Verdict.Rejects() },
+		func(m move) bool { return m.to.Phase.MayStartRaft() })
+	require(t, "an older release does not block registration",
+		func(m move) bool { return m.confirmReturns(Unsupported) },
+		func(m move) bool { return m.to.Confirmed })
+	require(t, "acceptance makes a member",
+		func(m move) bool { return m.confirmReturns(Accepted) },
+		func(m move) bool {
+			return m.to.Phase == Member && m.to.Exclusion == "" && m.to.Verdict == VerdictMember
+		})
+	require(t, "the phase shows the confirmation",
+		func(m move) bool { return m.to.Phase.MayStartRaft() },
+		func(m move) bool { return m.to.Confirmed == (m.to.Phase == Member) })
+	require(t, "a member sends requests exactly while it is not following",
+		func(m move) bool { return m.Event == Inspected && m.to.Phase == Member },
+		func(m move) bool { return (m.to.action == Confirm) != m.Following })
+}
+
+func TestEveryOrderDiscardsOnlyUnusableData(t *testing.T) {
+	require(t, "a defect is acted on at once",
+		func(m move) bool { return m.Defects != Defects{} },
+		func(m move) bool { return m.to.action == Discard })
+	require(t, "a discard has a reason",
+		func(m move) bool { return m.to.action == Discard },
+		func(m move) bool { return DiscardReason(m.from.Verdict, m.Defects) != "" })
+	require(t, "a former member's data waits for an operator",
+		func(m move) bool { return m.confirmReturns(NotMember) && m.from.Verdict != VerdictNone },
+		func(m move) bool { return m.to.Verdict == VerdictOut })
+	require(t, "an uncommitted admission needs no operator",
+		func(m move) bool { return m.confirmReturns(NotMember) && m.from.Verdict == VerdictNone },
+		func(m move) bool { return m.to.Verdict == VerdictStray })
+	require(t, "a copy needs no operator",
+		func(m move) bool { return m.confirmReturns(Outdated) },
+		func(m move) bool { return m.to.Verdict == VerdictCopy })
+	require(t, "a failed discard is reported",
+		func(m move) bool { return m.Event == Retained },
+		func(m move) bool { return m.to.Exclusion == m.Reason })
+}
+
+func TestDirectoryWithoutAnIDWasAMember(t *testing.T) {
+	for stored, want := range map[Verdict]Verdict{VerdictNone: VerdictMember, VerdictOut: VerdictOut} {
+		if got := Open(stored, false).Verdict; got != want {
+			t.Errorf("stored verdict %q: got %q, want %q", stored, got, want)
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package admission
+
+// Observation is an inspection of the node, or the result of an Action.
+type Observation struct {
+	Event Event
+	// Reason explains a refusal or a failure to the operator, on one line.
+	Reason string
+
+	// The remaining fields belong to Inspected.
+
+	Defects Defects
+	// Following means that the node has a leader, and Raft lists it with its present address and directory.
+	Following bool
+}
+
+// Event is the kind of an Observation.
+type Event string
+
+// Inspected starts a round of actions. A node inspects itself at its start, periodically, and before
+// it registers.
+const Inspected Event = "Inspected"
+
+// The results of a join request.
+const (
+	// Accepted means that the leader lists the directory as a member.
+	Accepted Event = "Accepted"
+	// Deferred is a refusal for now, for example because another process has the node's ID.
+	Deferred Event = "Deferred"
+	// NotMember means that the committed membership lacks the directory.
+	NotMember Event = "NotMember"
+	// Outdated means that a peer has seen a later state of the directory.
+	Outdated Event = "Outdated"
+	// Unsupported means that a peer runs a release without join requests.
+	Unsupported Event = "Unsupported"
+	// NoLeader means that the request reached no leader.
+	NoLeader Event = "NoLeader"
+)
+
+// The results of Discard.
+const (
+	// Released means that the member is removed. The node restarts with an empty directory.
+	Released Event = "Released"
+	// Retained means that the data cannot be set aside yet.
+	Retained Event = "Retained"
+)

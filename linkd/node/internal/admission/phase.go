@@ -1,0 +1,57 @@
+package admission
+
+// Phase is the relation of a data directory to its cluster, as this process knows it.
+type Phase string
+
+// The phases, in their usual order.
+const (
+	// Opened has not been inspected yet.
+	Opened Phase = "Opened"
+	// Checking has data, and requests a leader's confirmation.
+	Checking Phase = "Checking"
+	// Provisional runs Raft without that confirmation, because an election may need its vote.
+	Provisional Phase = "Provisional"
+	// Member runs Raft, and has been confirmed.
+	Member Phase = "Member"
+	// Rejected has data that the cluster continued without. It waits for an operator or a leader.
+	Rejected Phase = "Rejected"
+	// Discarding has unusable data, and sets it aside once the others have a quorum without it.
+	Discarding Phase = "Discarding"
+)
+
+// MayStartRaft reports whether Raft may start. Once started, it runs until the node stops.
+func (p Phase) MayStartRaft() bool { return p == Provisional || p == Member }
+
+// Action is the work that a transition requests. Its result is the next Observation.
+type Action string
+
+// The actions.
+const (
+	// Wait does nothing until the next inspection.
+	Wait Action = "Wait"
+	// Confirm sends a join request for a directory in use, and waits briefly for the response.
+	Confirm Action = "Confirm"
+	// Discard requests the member's removal, and then has the data set aside.
+	Discard Action = "Discard"
+)
+
+// State is all that a node knows about the admission of its data directory.
+type State struct {
+	Phase Phase
+	// Verdict equals the stored verdict: the caller stores each change.
+	Verdict Verdict
+	// Confirmed means that a leader has accepted the directory since this process started. It is
+	// never cleared. The node must not register before, because that replaces the record by which
+	// an outdated copy is recognised.
+	Confirmed bool
+	// Exclusion is why the cluster runs without this node, or empty. Only a leader's acceptance clears it.
+	Exclusion string
+}
+
+// Open returns the first state of a directory. One without an ID predates verdicts, and was a member.
+func Open(stored Verdict, hasID bool) State {
+	if stored == VerdictNone && !hasID {
+		stored = VerdictMember
+	}
+	return State{Phase: Opened, Verdict: stored}
+}
