@@ -37,7 +37,7 @@ func (n *Node) Others() (all []string) {
 func (n *Node) recordAddress(ctx context.Context, a applicant) error {
 	id, address := raft.ServerID(a.ID), raft.ServerAddress(raftnet.JoinDisk(a.Address, a.Disk))
 	if was, err := n.ServerAddr(id); err == nil && was != address {
-		if err := n.members.double(ctx, raft.Server{ID: id, Address: was}, a); err != nil && !errors.Is(err, errUnanswered) {
+		if err := n.members.checkDuplicate(ctx, raft.Server{ID: id, Address: was}, a); err != nil && !errors.Is(err, errUnanswered) {
 			return err
 		}
 	}

@@ -33,6 +33,8 @@ type admitter struct {
 	turn chan struct{}
 	// current is never nil. Only observe replaces it, and readers never wait.
 	current atomic.Pointer[admission.State]
+	// loggedReason is the last reason for having no cluster that observe has logged.
+	loggedReason string
 }
 
 func newAdmitter(n *Node) (*admitter, error) {
@@ -53,18 +55,20 @@ func (a *admitter) state() admission.State { return *a.current.Load() }
 
 // awaitStart returns nil once Raft may start.
 func (a *admitter) awaitStart(ctx context.Context) error {
-	if a.node.o.Store.Blank() && a.discardReason() == "" {
-		return nil
-	}
 	for {
-		s, err := a.round(ctx, a.inspect)
-		if err != nil {
+		s, err := a.round(ctx, a.inspectBeforeStart)
+		switch {
+		case s.Phase.MayStartRaft() || s.Phase == admission.Forming: // a round ends in Forming only with an error
+			return err
+		case err != nil && s.Phase.SeeksCluster():
+			return fmt.Errorf("wait for the cluster: %w", err)
+		case err != nil:
 			return fmt.Errorf("wait for readmission to the cluster: %w", err)
+		case s.Phase.SeeksCluster():
+			clock.Sleep(ctx, retryEvery)
+		default:
+			clock.Sleep(ctx, inspectEvery)
 		}
-		if s.Phase.MayStartRaft() {
-			return nil
-		}
-		clock.Sleep(ctx, inspectEvery)
 	}
 }
 
@@ -89,6 +93,12 @@ func (a *admitter) watch(ctx context.Context) {
 
 func (a *admitter) inspect() admission.Observation {
 	return admission.Observation{Event: admission.Inspected, Defects: a.defects()}
+}
+
+func (a *admitter) inspectBeforeStart() admission.Observation {
+	o := a.inspect()
+	o.Blank = a.node.o.Store.Blank()
+	return o
 }
 
 func (a *admitter) inspectRunning() admission.Observation {
@@ -124,6 +134,15 @@ func (a *admitter) round(ctx context.Context, inspect func() admission.Observati
 		switch action {
 		case admission.Wait:
 			return s, nil
+		case admission.Survey:
+			o = a.node.formation.survey(ctx)
+		case admission.Bootstrap:
+			if err := a.node.formation.bootstrap(); err != nil {
+				return s, err
+			}
+			o = admission.Observation{Event: admission.Listed}
+		case admission.Join:
+			o = joinResult(a.node.sendJoin(ctx, a.node.application()))
 		case admission.Confirm:
 			o = a.confirm(ctx)
 		case admission.Discard:
@@ -138,9 +157,7 @@ func (a *admitter) observe(o admission.Observation) (admission.State, admission.
 	n, before := a.node, a.state()
 	o.Reason = strings.ReplaceAll(o.Reason, "\n", "; ")
 	after, action := before.Next(o)
-	if after.Exclusion != "" && after.Exclusion != before.Exclusion {
-		n.log.Error("node excluded from the cluster", "reason", after.Exclusion)
-	}
+	a.logChanges(before, after, o.Reason)
 	if after.Verdict != before.Verdict {
 		if err := n.o.Store.Judge(string(after.Verdict)); err != nil {
 			n.log.Error("cannot record whether the leader accepted this node's data", "error", err)
@@ -148,6 +165,23 @@ func (a *admitter) observe(o admission.Observation) (admission.State, admission.
 	}
 	a.current.Store(&after)
 	return after, action
+}
+
+func (a *admitter) logChanges(before, after admission.State, reason string) {
+	log := a.node.log
+	if after.Exclusion != "" && after.Exclusion != before.Exclusion {
+		log.Error("node excluded from the cluster", "reason", after.Exclusion)
+	}
+	if !after.Phase.SeeksCluster() {
+		return
+	}
+	if !before.Phase.SeeksCluster() {
+		log.Info("data directory is empty: looking for the cluster", "peers", len(a.node.o.Peers))
+	}
+	if reason != "" && reason != a.loggedReason {
+		a.loggedReason = reason
+		log.Info("node has not joined a cluster yet", "reason", reason)
+	}
 }
 
 func (a *admitter) confirm(ctx context.Context) admission.Observation {
@@ -192,3 +226,6 @@ func (n *Node) DataRejected() bool { return n.admitter.state().Verdict.Rejects()
 
 // Outside is why the cluster runs without this node, or empty.
 func (n *Node) Outside() string { return n.admitter.state().Exclusion }
+
+// Forming is why a node with an empty data directory has no cluster yet, or empty.
+func (n *Node) Forming() string { return n.admitter.state().Obstacle }

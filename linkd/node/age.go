@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -15,23 +14,29 @@ import (
 	"github.com/holdline/holdline/linkd/store"
 )
 
-// A disk may be restored from an image, or a machine be cloned: then it has forgotten what it
-// voted and acknowledged since. So each disk has an age, which rises at each start and every
-// minute. Whoever is on a disk of an age that was seen already with another process is on a copy.
+// A data directory that is restored from an image, or cloned, has forgotten its later votes and
+// acknowledgements. To detect that, each directory has an age, which rises at each start and every
+// minute. A directory is a copy if another process has already registered it with that age or a higher one.
 
-// aging is the time after which an image of a disk is known to be old.
+// aging is the time between two rises of a running node's age.
 const aging = time.Minute
 
-// ages are the disks that this node has heard of, also before its Raft runs.
+// ages are the members' registered ages. They are stored outside the Raft log, because a node
+// needs them before it has a leader.
 type ages struct {
 	mu    sync.Mutex
-	disks map[string]lived
+	disks map[string]ageRecord // by the directory's ID
 }
 
-// lived is how old a disk was when it was last heard of, and with which process.
-type lived struct {
+// ageRecord is the age with which a process last registered a directory. Its field names are stored.
+type ageRecord struct {
 	Age  uint64
-	Boot string
+	Boot string // the process's ID; empty if the directory is unknown
+}
+
+// supersedes reports whether the record proves that a process runs on a copy of the directory.
+func (r ageRecord) supersedes(age uint64, boot string) bool {
+	return r.Boot != "" && r.Boot != boot && r.Age >= age
 }
 
 func (a *ages) load(s *store.Store) error {
@@ -45,11 +50,11 @@ func (a *ages) load(s *store.Store) error {
 	return nil
 }
 
-// update takes over what the state says, and notes it.
+// update stores the ages in the replicated state, if they have changed.
 func (a *ages) update(v *fsm.State, s *store.Store) error {
-	now := make(map[string]lived)
+	now := make(map[string]ageRecord)
 	for n := range v.Nodes() {
-		now[n.Disk] = lived{n.Age, n.BootId}
+		now[n.Disk] = ageRecord{n.Age, n.BootId}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -64,20 +69,24 @@ func (a *ages) update(v *fsm.State, s *store.Store) error {
 	return s.Note(notes)
 }
 
-// isCopy tells whether another process has been seen on an applicant's disk that was as old, or
-// older.
+// isCopy reports whether an applicant's directory is an outdated copy. One without an ID never is.
 func (n *Node) isCopy(a applicant) bool {
-	disk := cmp.Or(a.Disk, "-")
-	n.seen.mu.Lock()
-	known := n.seen.disks[disk]
-	n.seen.mu.Unlock()
-	if now, ok := n.Replica().View().Node(a.ID); ok && now.Disk == disk && now.Age >= known.Age {
-		known = lived{now.Age, now.BootId}
-	}
-	return disk != "-" && known.Boot != "" && known.Boot != a.Boot && known.Age >= a.Age
+	return a.Disk != "" && n.recordedAge(a.ID, a.Disk).supersedes(a.Age, a.Boot)
 }
 
-func (n *Node) grow(applied uint64) error {
+// recordedAge returns the later of a directory's stored record and the one in the replicated state.
+func (n *Node) recordedAge(id, disk string) ageRecord {
+	n.seen.mu.Lock()
+	stored := n.seen.disks[disk]
+	n.seen.mu.Unlock()
+	if now, ok := n.Replica().View().Node(id); ok && now.Disk == disk && now.Age >= stored.Age {
+		return ageRecord{now.Age, now.BootId}
+	}
+	return stored
+}
+
+// raiseAge also stores the applied index, by which the next start detects a truncated Raft log.
+func (n *Node) raiseAge(applied uint64) error {
 	age, err := n.o.Store.Grow(applied)
 	if err == nil {
 		n.age.Store(age)
@@ -85,15 +94,14 @@ func (n *Node) grow(applied uint64) error {
 	return err
 }
 
-// getOn raises the age of this node's disk every minute, and tells the others; and it notes
-// how old theirs are.
-func (n *Node) getOn(ctx context.Context) {
-	grown := time.Now()
+// trackAges stores the members' ages, and raises and registers this node's, until ctx ends.
+func (n *Node) trackAges(ctx context.Context) {
+	raised := time.Now()
 	for clock.Sleep(ctx, inspectEvery); ctx.Err() == nil; clock.Sleep(ctx, inspectEvery) {
 		err := n.seen.update(n.Replica().View(), n.o.Store)
-		if err == nil && time.Since(grown) >= aging && n.Role().Live() {
-			if err = n.grow(n.Replica().View().Index()); err == nil {
-				grown = time.Now()
+		if err == nil && time.Since(raised) >= aging && n.Role().Live() {
+			if err = n.raiseAge(n.Replica().View().Index()); err == nil {
+				raised = time.Now()
 				_, err = n.Log().Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: n.Self()}}})
 			}
 		}

@@ -37,8 +37,8 @@ func orders() (from, to int) {
 // stays well. Then whatever was committed is there, no term had two leaders, and nobody had to
 // lend a hand but to those that were removed.
 //
-// Planted by hand, each seen to fail: an empty disk that votes (formation.go), an image that is
-// taken for the disk (Members.isCopy), data set aside that form a cluster (founders).
+// Planted by hand, each seen to fail: an empty disk that votes (admission.Empty), an image that is
+// taken for the disk (Node.isCopy), data set aside that form a cluster (planCluster).
 func TestNodesComeAndGo(t *testing.T) {
 	from, to := orders()
 	for order := from; order < to && !t.Failed(); order++ {

@@ -21,20 +21,19 @@ const (
 	silence = 30 * time.Second
 )
 
-// Members are changed by the leader, one after the other: it lets nodes in and out, and says
-// who of them votes.
+// Members is the leader's side of membership. It admits, promotes and removes nodes, one at a time.
 type Members struct {
 	*Node
-	changing chan struct{}        // one slot
-	silent   map[string]time.Time // since when nobody is heard at a member's address, whose name another one claims
+	changing chan struct{}        // one slot, held from begin to its end; it also guards silent
+	silent   map[string]time.Time // since when a member whose ID an applicant claims has been unreachable
 }
 
 func newMembers(n *Node) *Members {
 	return &Members{Node: n, changing: make(chan struct{}, 1), silent: make(map[string]time.Time)}
 }
 
-// begin waits until no other change is under way, and gives the members as they are. The
-// next change names their index, and end must be called after it.
+// begin waits for any other change to end, and returns the membership with its index, which the next
+// change must name. The caller calls end afterwards.
 func (n *Members) begin(ctx context.Context) (now []raft.Server, index uint64, end func(), err error) {
 	select {
 	case n.changing <- struct{}{}:
@@ -46,8 +45,8 @@ func (n *Members) begin(ctx context.Context) (now []raft.Server, index uint64, e
 	return latest.Servers, latest.Index, end, nil
 }
 
-// admit makes an applicant a member, without a vote at first; or gives a member its new
-// address. A disk that was emptied takes the place of the one before it.
+// admit decides a join request. It adds an empty directory as a non-voter, in place of any earlier
+// directory of that node, and updates the address of a member that has moved.
 func (n *Members) admit(ctx context.Context, a applicant) error {
 	if err := n.checkRole(a); err != nil || n.unchanged(a) {
 		return err
@@ -60,7 +59,7 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 	id, address := raft.ServerID(a.ID), raft.ServerAddress(raftnet.JoinDisk(a.Address, a.Disk))
 	i := slices.IndexFunc(members, func(m raft.Server) bool { return m.ID == id })
 	if a.Leaves {
-		return n.letGo(ctx, members, i, index, a)
+		return n.release(ctx, members, i, index, a)
 	}
 	if i >= 0 {
 		if _, disk := raftnet.SplitDisk(string(members[i].Address)); disk == a.Disk {
@@ -70,7 +69,7 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 			if members[i].Address == address {
 				return nil
 			}
-			if err := n.double(ctx, members[i], a); err != nil && !errors.Is(err, errUnanswered) {
+			if err := n.checkDuplicate(ctx, members[i], a); err != nil && !errors.Is(err, errUnanswered) {
 				return err
 			}
 			n.log.Info("member address changed", "member", a.ID, "from", members[i].Address, "to", address)
@@ -81,7 +80,7 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 		}
 	}
 	if !a.Blank {
-		// What this node believes of the members may not be committed yet, and never be.
+		// This leader's membership may be uncommitted, and a rejection is stored.
 		if err := n.Raft().Barrier(settle).Error(); err != nil {
 			return fmt.Errorf("check whether node %s is a member: %w", a.ID, err)
 		}
@@ -125,15 +124,15 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 	return nil
 }
 
-// unchanged tells whether a member is where it was, with what it had: most of those that start
-// are, and they don't wait for a change of others.
+// unchanged reports whether the applicant is a member with this address and directory. That is the
+// usual case, and need not wait for another member's change.
 func (n *Members) unchanged(a applicant) bool {
 	return !a.Leaves && !n.isCopy(a) && slices.ContainsFunc(n.Configuration().Servers, func(m raft.Server) bool {
 		return string(m.ID) == a.ID && string(m.Address) == raftnet.JoinDisk(a.Address, a.Disk)
 	})
 }
 
-// olderNodes are the members that know nothing of disks' names.
+// olderNodes lists the members whose release has no data directory IDs.
 func (n *Members) olderNodes(members []raft.Server, but string) (ids []string) {
 	for _, m := range members {
 		if known, ok := n.Replica().View().Node(string(m.ID)); ok && known.Disk == "" && known.Id != but {
@@ -145,15 +144,15 @@ func (n *Members) olderNodes(members []raft.Server, but string) (ids []string) {
 
 var errUnanswered = errors.New("no node responds")
 
-// double fails if the process lives that a member's name belongs to, or with errUnanswered if
-// nothing can be heard where it was.
-func (n *Members) double(ctx context.Context, m raft.Server, a applicant) error {
+// checkDuplicate fails if another process runs with the applicant's ID. It returns errUnanswered if
+// the member's address does not respond.
+func (n *Members) checkDuplicate(ctx context.Context, m raft.Server, a applicant) error {
 	at, _ := raftnet.SplitDisk(string(m.Address))
 	limit, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	id, boot, err := n.port.Probe(limit, at)
 	switch {
-	case ctx.Err() != nil: // who asked has left: that says nothing of the other one
+	case ctx.Err() != nil: // a cancelled probe proves nothing
 		return context.Cause(ctx)
 	case a.ID == n.o.ID && a.Boot != n.port.BootID(), err == nil && id == a.ID && boot != a.Boot:
 		return fmt.Errorf("a node %s is already running at %s: give this node a different ID", a.ID, at)
@@ -163,9 +162,9 @@ func (n *Members) double(ctx context.Context, m raft.Server, a applicant) error 
 	return fmt.Errorf("node %s was at %s, where %w", a.ID, at, errUnanswered)
 }
 
-// replaceable fails while the process lives that a name belongs to, or may live.
+// replaceable fails while the member's previous process runs, or may only be partitioned.
 func (n *Members) replaceable(ctx context.Context, m raft.Server, a applicant) error {
-	err := n.double(ctx, m, a)
+	err := n.checkDuplicate(ctx, m, a)
 	if ctx.Err() != nil {
 		return err
 	}
@@ -185,8 +184,8 @@ func (n *Members) replaceable(ctx context.Context, m raft.Server, a applicant) e
 	return nil
 }
 
-// Remove takes a member out, on the leader. It is refused if too few of the other voters
-// answer now to go on without it, unless forced.
+// Remove removes a member, on the leader. Unless forced, it fails if the other voters that respond
+// are not a quorum.
 func (n *Members) Remove(ctx context.Context, id string, force bool) error {
 	members, index, end, err := n.begin(ctx)
 	if err != nil {
@@ -206,7 +205,7 @@ func (n *Members) Remove(ctx context.Context, id string, force bool) error {
 	return nil
 }
 
-// answering counts the voters but one, and those of them that answer now.
+// answering counts the voters except one, and those of them that respond.
 func (n *Members) answering(ctx context.Context, members []raft.Server, but string) (votes, answer int) {
 	for _, m := range members {
 		if m.Suffrage != raft.Voter || string(m.ID) == but {
@@ -220,9 +219,9 @@ func (n *Members) answering(ctx context.Context, members []raft.Server, but stri
 	return votes, answer
 }
 
-// letGo takes a member out that means to set its data aside, if a majority is well without them.
-// So the next one that asks hears no, if it can't be spared, too.
-func (n *Members) letGo(ctx context.Context, members []raft.Server, i int, index uint64, a applicant) error {
+// release removes a member that is about to set its data aside, if a quorum responds without it.
+// Removing it first ensures that two such members never count on each other.
+func (n *Members) release(ctx context.Context, members []raft.Server, i int, index uint64, a applicant) error {
 	votes, answer := n.answering(ctx, members, a.ID)
 	if i >= 0 && members[i].Suffrage == raft.Voter {
 		votes++ // it counts until it is out
@@ -261,7 +260,7 @@ func (n *Node) KnownMembers() []raft.Server {
 }
 
 // Formed reports whether this node knows that its cluster exists, from its data or from a peer.
-func (n *Node) Formed() bool { return n.found.Load() || len(n.KnownMembers()) > 0 }
+func (n *Node) Formed() bool { return n.admitter.state().FoundCluster || len(n.KnownMembers()) > 0 }
 
 // known is what the state has of a member.
 func known(v *fsm.State, m raft.Server) *fsm.Node {

@@ -34,7 +34,7 @@ type Peer struct {
 type Options struct {
 	ID, Site  string
 	Peers     []Peer   // all of the first configuration, this node included
-	Known     []string // where others were when this node, with an earlier disk, last knew
+	Known     []string // the other members' addresses before this node set its data aside
 	Listener  net.Listener
 	Advertise string // this node's Raft address, as the others dial it
 	Dial      func(ctx context.Context, address string) (net.Conn, error)
@@ -46,7 +46,7 @@ type Options struct {
 	Clock  clock.Clock
 	Timing group.Timing
 	Logger hclog.Logger
-	// Self is what the node tells the cluster about itself.
+	// Self is the record that the node registers.
 	Self *fsmpb.Node
 	// Listeners returns the present value of Self.Listeners. It may be nil.
 	Listeners func() []string
@@ -65,8 +65,8 @@ type Options struct {
 	Failover *failover.Recorder
 	// Fatal is called when the node can't go on: its process must end.
 	Fatal func(error)
-	// Unfit says why the node must not go on with its data; empty: it may. Renounce has it
-	// stop, set them aside and begin anew, if letGo allows it. Both may be nil.
+	// Unfit returns why the node must not use its data, or an empty string. Renounce calls letGo,
+	// which removes the member, and then restarts the node with an empty directory. Both may be nil.
 	Unfit    func() string
 	Renounce func(why string, letGo func() error) error
 	// WaitHandedOver waits until the next leader has claimed the links that this node led, or this
@@ -77,35 +77,36 @@ type Options struct {
 	SpoilState bool
 }
 
-// Node is a running node: a member of the cluster's group, with its port, and an eye on
-// the others.
+// Node is a member of the cluster's Raft group, with its port to the other members.
 type Node struct {
 	*group.Group
+
+	// New sets these, and they do not change.
 	o         Options
 	log       hclog.Logger
 	port      *raftnet.Port
-	crash     atomic.Pointer[crash.Watch] // once Raft runs
-	transport *crash.Transport
-	ended     context.CancelFunc
-	running   sync.WaitGroup
-	unplug    func()        // ends the transport's work
-	disk      string        // its name
-	age       atomic.Uint64 // of it
-	stored    []raft.Server // the members in its data when it was opened
-	found     atomic.Bool   // a peer has reported a cluster
-	founded   founded
-	compared  atomic.Uint64          // states with others'
-	waits     atomic.Pointer[string] // why it has none yet
-
+	disk      string        // the data directory's ID; empty if the directory predates IDs
+	stored    []raft.Server // the members in the data directory when it was opened
 	admitter  *admitter
-	announced sync.Map // where members say that they are: raft.ServerAddress by raft.ServerID
+	formation *formation
 	members   *Members
-	place     *place
-	clocks    sync.Map // offClock by node
-	lost      sync.Map // emptyDisk, by the ID of the node that asked to join with it
-	seen      ages
-	rejected  rejections
-	rival     atomic.Pointer[string] // that leads another cluster
+
+	// Start sets these.
+	transport *crash.Transport
+	crash     atomic.Pointer[crash.Watch] // nil until Raft runs
+	ended     context.CancelFunc          // cancels the goroutines in running; nil until Raft runs
+	unplug    func()                      // stops the transport's delivery to Raft
+	running   sync.WaitGroup
+
+	// These are independent of each other, and safe for concurrent use.
+	age       atomic.Uint64          // equals the data directory's stored age
+	seen      ages                   // the last known ages of all members' directories
+	announced sync.Map               // the raft.ServerAddress in each node's last join request, by raft.ServerID
+	lost      sync.Map               // the emptyDisk with which a node last requested to join, by its ID
+	clocks    sync.Map               // each node's offClock, by its ID
+	rejected  rejections             // the nodes whose data this leader has recently rejected
+	rival     atomic.Pointer[string] // the leader of a second cluster; nil without a split brain
+	compared  atomic.Uint64          // counts the comparisons of state hashes
 }
 
 // New opens the port and the state machine; Start starts Raft.
@@ -117,12 +118,13 @@ func New(o Options) (*Node, error) {
 		o.Renounce = func(string, func() error) error { return errors.New("this node cannot set its data aside") }
 	}
 	n := &Node{o: o, log: o.Logger}
-	n.members, n.place = newMembers(n), &place{n}
+	n.members = newMembers(n)
+	n.formation = &formation{node: n}
 	var err error
 	if n.disk, err = o.Store.Disk(); err != nil {
 		return nil, err
 	}
-	if err := n.grow(0); err != nil {
+	if err := n.raiseAge(0); err != nil {
 		return nil, err
 	}
 	if err := n.seen.load(o.Store); err != nil {
@@ -161,19 +163,19 @@ func New(o Options) (*Node, error) {
 	return n, nil
 }
 
-// Members are those of the cluster, to be changed where this node leads.
+// Members changes the cluster's membership while this node leads.
 func (n *Node) Members() *Members { return n.members }
 
 // Port is the node's port to the others.
 func (n *Node) Port() *raftnet.Port { return n.port }
 
-// Start starts Raft. On an empty disk it first waits until the cluster has let it in, or, if
-// there is none, until every peer is there to form one.
+// Start starts Raft once the node may use its data directory. With an empty one, it waits until a
+// cluster has admitted the node, or until all peers are present to form one.
 func (n *Node) Start(ctx context.Context) error {
 	if err := n.fixRole(); err != nil {
 		return fmt.Errorf("start node %s: %w", n.o.ID, err)
 	}
-	n.port.HandleNew(methodStanding, func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.place.standing()) })
+	n.port.HandleNew(methodStanding, func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.standing()) })
 	n.port.HandleNew(methodJoin, n.handleJoin)
 	n.port.HandleNew(methodJoinEdge, n.handleJoin)
 	n.Duty(n.members.voters)
@@ -188,11 +190,7 @@ func (n *Node) Start(ctx context.Context) error {
 		ServerAddressProvider: n,
 		Logger:                group.Terse{Logger: n.log.Named("raft-net")},
 	}), func() { n.o.Failover.Sign(failover.Asked, failover.Planned, time.Now()) })
-	err := n.admitter.awaitStart(ctx)
-	if err == nil {
-		err = n.place.form(ctx)
-	}
-	if err != nil {
+	if err := n.admitter.awaitStart(ctx); err != nil {
 		return errors.Join(err, n.transport.Close())
 	}
 	n.port.Handle(methodProgress, n.answerProgress) // a new leader asks for the time at once
@@ -216,10 +214,8 @@ func (n *Node) Start(ctx context.Context) error {
 	n.port.Handle(methodOffline, n.answerOffline)
 	n.port.Handle(methodHash, n.answerHash)
 	n.running.Go(func() { n.admitter.watch(ctx) })
-	n.running.Go(func() { n.getOn(ctx) })
-	if len(n.founded.members) > 0 {
-		n.running.Go(func() { n.place.inaugurate(ctx) })
-	}
+	n.running.Go(func() { n.trackAges(ctx) })
+	n.running.Go(func() { n.formation.startFirstElection(ctx) })
 	n.running.Go(func() { n.compare(ctx) })
 	return nil
 }
@@ -233,8 +229,8 @@ type contacted struct {
 
 func (c contacted) LastContact() time.Time { return c.group.LastContact() }
 
-// Register tells the cluster about this node. It returns once this node has applied what
-// was committed before it came.
+// Register commits this node's record, once a leader has confirmed its data directory. It returns
+// when the node has applied all earlier entries.
 func (n *Node) Register(ctx context.Context) error {
 	if err := n.admitter.awaitConfirmation(ctx); err != nil {
 		return err
@@ -242,7 +238,7 @@ func (n *Node) Register(ctx context.Context) error {
 	return n.Group.Register(ctx, n.Self())
 }
 
-// Self is what this node tells of itself.
+// Self is this node's present record.
 func (n *Node) Self() *fsmpb.Node {
 	self := proto.CloneOf(n.o.Self)
 	self.BootId, self.Disk, self.Age = n.port.BootID(), cmp.Or(n.disk, "-"), n.age.Load()
@@ -264,7 +260,7 @@ func (n *Node) Stop() error {
 	return errors.Join(err, n.transport.Close())
 }
 
-// follow tells the watch who leads, again and again.
+// follow reports each new leader to crash detection.
 func (n *Node) follow(ctx context.Context, watch *crash.Watch) {
 	for leader := ""; ctx.Err() == nil; {
 		changed := n.Role().Changed()
@@ -293,7 +289,7 @@ func (n *Node) noticed(s crash.Step, _ crash.Process) {
 	}
 }
 
-// plug has Raft hear what comes from the network, until unplug.
+// plug delivers the peers' requests to Raft, until unplug is called.
 func (n *Node) plug() {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -304,8 +300,8 @@ func (n *Node) plug() {
 	n.unplug = func() { cancel(); <-done }
 }
 
-// isMember tells whether a node belongs to the cluster. One that was just let in doesn't know
-// yet who does.
+// isMember reports whether a node belongs to the cluster. A node that has just been admitted does
+// not know the members yet, and accepts all.
 func (n *Node) isMember(id string) bool {
 	members := n.Configuration().Servers
 	return len(members) == 0 && n.o.Store.Blank() || hasMember(members, id)

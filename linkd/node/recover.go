@@ -206,7 +206,7 @@ func (n *Node) checkQuorumLost(c census, members []raft.Server) error {
 	voters, intact := votersOf(members), 0
 	for _, m := range voters {
 		_, disk := raftnet.SplitDisk(string(m.Address))
-		if s, responds := c.responses[string(m.ID)]; n.place.isThisDisk(m) || responds && !s.Blank && !s.Out && s.Disk == disk {
+		if s, responds := c.responses[string(m.ID)]; n.isThisDisk(m) || responds && !s.Blank && !s.Out && s.Disk == disk {
 			intact++
 		}
 	}
@@ -220,7 +220,7 @@ func (n *Node) checkQuorumLost(c census, members []raft.Server) error {
 // the old one's majority lived, and was only cut off. Which one is to go on a person decides.
 func (n *Members) findRival(ctx context.Context) {
 	for id, s := range n.takeCensus(ctx, n.Configuration().Servers, n.isEdge).responses {
-		if s.Leader != id || slices.ContainsFunc(s.Members, n.place.isThisDisk) {
+		if s.Leader != id || slices.ContainsFunc(s.Members, n.isThisDisk) {
 			continue
 		}
 		if before := n.rival.Swap(&id); before == nil {

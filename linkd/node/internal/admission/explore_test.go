@@ -7,8 +7,11 @@ import (
 
 // results are the events that each action can have as its result.
 var results = map[Action][]Event{
-	Confirm: {Accepted, Deferred, NotMember, Outdated, Unsupported, NoLeader},
-	Discard: {Released, Retained},
+	Survey:    {NoCluster, SelfForms, PeerForms, Listed, Unlisted},
+	Bootstrap: {Listed},
+	Join:      {Accepted, Deferred, NotMember, Outdated, Unsupported, NoLeader},
+	Confirm:   {Accepted, Deferred, NotMember, Outdated, Unsupported, NoLeader},
+	Discard:   {Released, Retained},
 }
 
 // world is a node between two observations.
@@ -16,6 +19,7 @@ type world struct {
 	State
 	action  Action // in progress
 	running bool   // Raft has started
+	blank   bool   // the directory was empty when it was opened
 }
 
 // move is one call of Next.
@@ -32,7 +36,7 @@ func (w world) observations() (all []Observation) {
 		return all
 	}
 	for _, d := range []Defects{{}, {Reported: "requested"}, {LostEntries: true}, {Outvoted: true}} {
-		all = append(all, Observation{Event: Inspected, Defects: d})
+		all = append(all, Observation{Event: Inspected, Defects: d, Blank: w.blank && !w.running})
 		if w.running {
 			all = append(all, Observation{Event: Inspected, Defects: d, Following: true})
 		}
@@ -55,6 +59,7 @@ func explore(visit func(m move, order string)) {
 	for _, v := range []Verdict{VerdictNone, VerdictMember, VerdictOut, VerdictCopy, VerdictStray} {
 		reach(world{State: Open(v, true), action: Wait}, fmt.Sprintf("verdict %q", v))
 	}
+	reach(world{State: Open(VerdictNone, true), action: Wait, blank: true}, "empty")
 	for ; len(queue) > 0; queue = queue[1:] {
 		from := queue[0]
 		for _, o := range from.observations() {

@@ -5,6 +5,8 @@ func (s State) Next(o Observation) (State, Action) {
 	switch {
 	case o.Event == Inspected:
 		return s.afterInspection(o)
+	case s.Phase.SeeksCluster() || s.Phase == Forming:
+		return s.whileEmpty(o)
 	case s.Phase == Discarding:
 		return s.afterDiscard(o), Wait
 	}
@@ -13,8 +15,12 @@ func (s State) Next(o Observation) (State, Action) {
 
 func (s State) afterInspection(o Observation) (State, Action) {
 	switch {
+	case o.Blank && s.Phase.SeeksCluster(): // a defect that appears now waits until the node has joined
+		return s, Survey
 	case DiscardReason(s.Verdict, o.Defects) != "":
 		return s.in(Discarding), Discard
+	case o.Blank:
+		return s.in(Empty), Survey
 	case s.Confirmed && o.Following:
 		return s.accepted(), Wait
 	case s.Verdict.Rejects():
@@ -23,6 +29,29 @@ func (s State) afterInspection(o Observation) (State, Action) {
 		return s, Confirm
 	}
 	return s.in(Checking), Confirm
+}
+
+// whileEmpty takes the results of Survey, Bootstrap and Join. None of them is a verdict, because the
+// directory has no data yet.
+func (s State) whileEmpty(o Observation) (State, Action) {
+	switch o.Event {
+	case NoCluster:
+		s.Obstacle = o.Reason
+		return s.in(Empty), Wait
+	case PeerForms:
+		return s.in(Empty), Wait
+	case SelfForms:
+		return s.in(Forming), Bootstrap
+	case Unlisted:
+		s.FoundCluster = true
+		return s.in(Joining), Join
+	case Listed, Accepted:
+		s.Obstacle = ""
+		return s.in(Provisional), Wait
+	default: // Join has failed
+		s.Obstacle = o.Reason
+		return s, Wait
+	}
 }
 
 func (s State) afterConfirm(o Observation) State {

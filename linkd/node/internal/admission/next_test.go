@@ -1,6 +1,12 @@
 package admission
 
-import "testing"
+import (
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
 
 func (m move) leaderAccepts() bool { return m.Event == Accepted || m.Following && m.from.Confirmed }
 
@@ -54,7 +60,7 @@ func TestEveryOrderLetsMembersRun(t *testing.T) {
 
 func TestEveryOrderDiscardsOnlyUnusableData(t *testing.T) {
 	require(t, "a defect is acted on at once",
-		func(m move) bool { return m.Defects != Defects{} },
+		func(m move) bool { return m.Defects != Defects{} && !m.from.Phase.SeeksCluster() },
 		func(m move) bool { return m.to.action == Discard })
 	require(t, "a discard has a reason",
 		func(m move) bool { return m.to.action == Discard },
@@ -71,6 +77,51 @@ func TestEveryOrderDiscardsOnlyUnusableData(t *testing.T) {
 	require(t, "a failed discard is reported",
 		func(m move) bool { return m.Event == Retained },
 		func(m move) bool { return m.to.Exclusion == m.Reason })
+}
+
+func TestEveryOrderKeepsAnEmptyDirectoryFromVoting(t *testing.T) {
+	waiting := func(m move) bool { return m.from.blank && !m.from.running }
+	require(t, "Raft starts exactly when a cluster lists the directory",
+		waiting,
+		func(m move) bool { return m.to.running == (m.Event == Listed || m.Event == Accepted) })
+	require(t, "only the first of new peers forms a cluster",
+		waiting,
+		func(m move) bool { return (m.to.action == Bootstrap) == (m.Event == SelfForms) })
+	require(t, "an empty directory has no verdict",
+		waiting,
+		func(m move) bool { return m.to.Verdict == VerdictNone && !m.to.Confirmed })
+	require(t, "an existing cluster is joined",
+		func(m move) bool { return m.Event == Unlisted },
+		func(m move) bool { return m.to.action == Join && m.to.FoundCluster })
+	require(t, "a directory with data seeks no cluster",
+		func(m move) bool { return m.to.action == Survey },
+		waiting)
+	require(t, "an obstacle is reported",
+		func(m move) bool { return m.Event == NoCluster || m.from.action == Join && m.Event != Accepted },
+		func(m move) bool { return m.to.Obstacle == m.Reason })
+	require(t, "a running node reports no obstacle",
+		func(m move) bool { return m.to.running },
+		func(m move) bool { return m.to.Obstacle == "" })
+}
+
+func TestDiagramShowsEveryTransition(t *testing.T) {
+	design, err := os.ReadFile("../../DESIGN.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	drawn := make(map[[2]Phase]bool)
+	for _, arrow := range regexp.MustCompile(`(?m)^ +(\w+) --> (\w+)`).FindAllStringSubmatch(string(design), -1) {
+		drawn[[2]Phase{Phase(arrow[1]), Phase(arrow[2])}] = true
+	}
+	taken := make(map[[2]Phase]bool)
+	explore(func(m move, _ string) {
+		if m.from.Phase != m.to.Phase {
+			taken[[2]Phase{m.from.Phase, m.to.Phase}] = true
+		}
+	})
+	if diff := cmp.Diff(drawn, taken); diff != "" {
+		t.Errorf("DESIGN.md's diagram differs from Next (-drawn +taken):\n%s", diff)
+	}
 }
 
 func TestDirectoryWithoutAnIDWasAMember(t *testing.T) {

@@ -9,6 +9,8 @@ type Observation struct {
 	// The remaining fields belong to Inspected.
 
 	Defects Defects
+	// Blank means that Raft has not started, and the directory has neither entries nor a Raft snapshot.
+	Blank bool
 	// Following means that the node has a leader, and Raft lists it with its present address and directory.
 	Following bool
 }
@@ -20,7 +22,22 @@ type Event string
 // it registers.
 const Inspected Event = "Inspected"
 
-// The results of a join request.
+// The results of Survey.
+const (
+	// NoCluster means that no peer reports a cluster, and that none can be formed now.
+	NoCluster Event = "NoCluster"
+	// SelfForms means that all peers are new, and this node has the lowest ID. Only one node may
+	// store the first membership, because two might store different ones.
+	SelfForms Event = "SelfForms"
+	// PeerForms means that all peers are new, and another has the lowest ID.
+	PeerForms Event = "PeerForms"
+	// Listed means that a cluster has this directory as a member. It is also the result of Bootstrap.
+	Listed Event = "Listed"
+	// Unlisted means that a cluster exists without this directory.
+	Unlisted Event = "Unlisted"
+)
+
+// The results of Join and Confirm.
 const (
 	// Accepted means that the leader lists the directory as a member.
 	Accepted Event = "Accepted"

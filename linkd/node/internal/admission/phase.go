@@ -7,6 +7,12 @@ type Phase string
 const (
 	// Opened has not been inspected yet.
 	Opened Phase = "Opened"
+	// Empty has no data, and looks for a cluster. An empty Raft would vote for any candidate.
+	Empty Phase = "Empty"
+	// Forming stores the first membership of a new cluster.
+	Forming Phase = "Forming"
+	// Joining has no data, and has found a cluster that does not list it yet.
+	Joining Phase = "Joining"
 	// Checking has data, and requests a leader's confirmation.
 	Checking Phase = "Checking"
 	// Provisional runs Raft without that confirmation, because an election may need its vote.
@@ -22,6 +28,9 @@ const (
 // MayStartRaft reports whether Raft may start. Once started, it runs until the node stops.
 func (p Phase) MayStartRaft() bool { return p == Provisional || p == Member }
 
+// SeeksCluster reports whether the directory is empty and waits for a cluster.
+func (p Phase) SeeksCluster() bool { return p == Empty || p == Joining }
+
 // Action is the work that a transition requests. Its result is the next Observation.
 type Action string
 
@@ -29,6 +38,12 @@ type Action string
 const (
 	// Wait does nothing until the next inspection.
 	Wait Action = "Wait"
+	// Survey queries the peers for their cluster.
+	Survey Action = "Survey"
+	// Bootstrap stores the first membership. If it fails, the node does not start.
+	Bootstrap Action = "Bootstrap"
+	// Join sends a join request for an empty directory, and waits for the membership change.
+	Join Action = "Join"
 	// Confirm sends a join request for a directory in use, and waits briefly for the response.
 	Confirm Action = "Confirm"
 	// Discard requests the member's removal, and then has the data set aside.
@@ -46,6 +61,10 @@ type State struct {
 	Confirmed bool
 	// Exclusion is why the cluster runs without this node, or empty. Only a leader's acceptance clears it.
 	Exclusion string
+	// Obstacle is why an empty directory has no cluster yet. It is empty once Raft may start.
+	Obstacle string
+	// FoundCluster means that the directory is, or has been, Joining.
+	FoundCluster bool
 }
 
 // Open returns the first state of a directory. One without an ID predates verdicts, and was a member.
