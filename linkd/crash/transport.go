@@ -21,6 +21,7 @@ type Transport struct {
 	given atomic.Bool
 
 	beforePreVote atomic.Pointer[func()]
+	mayVote       func() bool // nil: always
 }
 
 // NewTransport wraps a transport that keeps MaxPool connections. Run must run as long as Raft does. asked is
@@ -38,8 +39,14 @@ func (t *Transport) Run(ctx context.Context) {
 	for {
 		select {
 		case rpc := <-in:
-			if _, ok := rpc.Command.(*raft.TimeoutNowRequest); ok {
+			switch rpc.Command.(type) {
+			case *raft.TimeoutNowRequest:
 				t.asked()
+			case *raft.RequestVoteRequest, *raft.RequestPreVoteRequest:
+				if t.abstains() {
+					rpc.Respond(nil, errAbstains)
+					continue
+				}
 			}
 			select {
 			case t.rpcs <- rpc:
@@ -94,8 +101,19 @@ func (t *Transport) HandedOver() bool { return t.given.Swap(false) }
 // be from before that member's process, or the way to it, was another one.
 const MaxPool = 3
 
+var errAbstains = errors.New("the node does not vote until a peer has checked its data directory")
+
+// VoteOnlyIf fails all vote and pre-vote requests, sent or received, while mayVote returns false.
+// Call it before Raft starts.
+func (t *Transport) VoteOnlyIf(mayVote func() bool) { t.mayVote = mayVote }
+
+func (t *Transport) abstains() bool { return t.mayVote != nil && !t.mayVote() }
+
 // RequestVote implements raft.Transport.
 func (t *Transport) RequestVote(id raft.ServerID, to raft.ServerAddress, q *raft.RequestVoteRequest, a *raft.RequestVoteResponse) error {
+	if t.abstains() {
+		return errAbstains
+	}
 	return retried(func() error { return t.NetworkTransport.RequestVote(id, to, q, a) })
 }
 
@@ -106,6 +124,9 @@ func (t *Transport) BeforePreVote(wait func()) { t.beforePreVote.Store(&wait) }
 func (t *Transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
 	if wait := t.beforePreVote.Load(); wait != nil {
 		(*wait)()
+	}
+	if t.abstains() {
+		return errAbstains
 	}
 	return retried(func() error { return t.NetworkTransport.RequestPreVote(id, to, q, a) })
 }

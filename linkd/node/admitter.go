@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/node/internal/admission"
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 const (
@@ -31,6 +32,8 @@ type admitter struct {
 	lostEntries bool
 	// turn has one slot, which is held for a whole round.
 	turn chan struct{}
+	// observing serialises transitions, because reports from peers arrive during a round.
+	observing iolock.Mutex
 	// current is never nil. Only observe replaces it, and readers never wait.
 	current atomic.Pointer[admission.State]
 	// loggedReason is the last reason for having no cluster that observe has logged.
@@ -52,6 +55,8 @@ func newAdmitter(n *Node) (*admitter, error) {
 }
 
 func (a *admitter) state() admission.State { return *a.current.Load() }
+
+func (a *admitter) mayVote() bool { return a.state().MayVote() }
 
 // awaitStart returns nil once Raft may start.
 func (a *admitter) awaitStart(ctx context.Context) error {
@@ -154,6 +159,8 @@ func (a *admitter) round(ctx context.Context, inspect func() admission.Observati
 
 // observe makes one transition, and logs and stores its changes.
 func (a *admitter) observe(o admission.Observation) (admission.State, admission.Action) {
+	a.observing.Lock()
+	defer a.observing.Unlock()
 	n, before := a.node, a.state()
 	o.Reason = strings.ReplaceAll(o.Reason, "\n", "; ")
 	after, action := before.Next(o)

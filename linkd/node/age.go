@@ -11,7 +11,9 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/node/internal/admission"
 	"github.com/holdline/holdline/linkd/store"
+	"github.com/holdline/holdline/transport/raftnet"
 )
 
 // A data directory that is restored from an image, or cloned, has forgotten its later votes and
@@ -85,6 +87,39 @@ func (n *Node) recordedAge(id, disk string) ageRecord {
 	return stored
 }
 
+// voterAges returns this node's records of the voters' directories.
+func (n *Node) voterAges() map[string]ageRecord {
+	records := make(map[string]ageRecord)
+	for _, m := range votersOf(n.KnownMembers()) {
+		if _, disk := raftnet.SplitDisk(string(m.Address)); disk != "" {
+			records[disk] = n.recordedAge(string(m.ID), disk)
+		}
+	}
+	return records
+}
+
+// checkOwnAge compares this node's age with the record in another voter's join request. A voter sends
+// one before it starts Raft, so the result precedes its first election. It does not overrule a leader.
+func (n *Node) checkOwnAge(a applicant) {
+	switch {
+	case !hasMember(votersOf(n.KnownMembers()), a.ID):
+	case !a.Ages[n.disk].supersedes(n.age.Load(), n.port.BootID()):
+		n.admitter.observe(admission.Observation{Event: admission.PeerVouches})
+	case !n.Role().LeaderKnown():
+		n.admitter.observe(admission.Observation{Event: admission.PeerObjects})
+	}
+}
+
+// storeAges does nothing until this process has applied its own registration. Before that, its state
+// may be an old Raft snapshot, with lower ages than the stored ones.
+func (n *Node) storeAges() error {
+	v := n.Replica().View()
+	if self, _ := v.Node(n.o.ID); self.GetBootId() != n.port.BootID() {
+		return nil
+	}
+	return n.seen.update(v, n.o.Store)
+}
+
 // raiseAge also stores the applied index, by which the next start detects a truncated Raft log.
 func (n *Node) raiseAge(applied uint64) error {
 	age, err := n.o.Store.Grow(applied)
@@ -98,7 +133,7 @@ func (n *Node) raiseAge(applied uint64) error {
 func (n *Node) trackAges(ctx context.Context) {
 	raised := time.Now()
 	for clock.Sleep(ctx, inspectEvery); ctx.Err() == nil; clock.Sleep(ctx, inspectEvery) {
-		err := n.seen.update(n.Replica().View(), n.o.Store)
+		err := n.storeAges()
 		if err == nil && time.Since(raised) >= aging && n.Role().Live() {
 			if err = n.raiseAge(n.Replica().View().Index()); err == nil {
 				raised = time.Now()

@@ -30,6 +30,8 @@ type applicant struct {
 	Edge           bool
 	Site           string
 	Level          uint32 // the highest feature level that it supports
+	// Ages are its records of the voters' directories, by their IDs. Releases before 0.15 send none.
+	Ages map[string]ageRecord `json:",omitempty"`
 }
 
 // The codes with which a join request is refused.
@@ -54,7 +56,7 @@ func (n *Node) application() applicant {
 	return applicant{
 		ID: n.o.ID, Disk: n.disk, Boot: n.port.BootID(), Address: address, Age: n.age.Load(),
 		Blank: blank, Removed: !blank && !hasMember(n.KnownMembers(), n.o.ID),
-		Edge: n.o.Self.GetEdge(), Site: n.o.Self.GetSite(), Level: n.o.Self.GetLevel(),
+		Edge: n.o.Self.GetEdge(), Site: n.o.Self.GetSite(), Level: n.o.Self.GetLevel(), Ages: n.voterAges(),
 	}
 }
 
@@ -93,6 +95,9 @@ func (n *Node) sendJoinTo(ctx context.Context, address string, a applicant) erro
 		return nil
 	}
 	response, responded := errors.AsType[*raftnet.Error](err)
+	if responded && passedAgeCheck(a, response) {
+		n.admitter.observe(admission.Observation{Event: admission.PeerVouches})
+	}
 	if responded && response.Code == raftnet.CodeUnknownMethod {
 		err = errOlder
 		if a.Edge {
@@ -100,6 +105,12 @@ func (n *Node) sendJoinTo(ctx context.Context, address string, a applicant) erro
 		}
 	}
 	return fmt.Errorf("query the node at %s: %w", address, err)
+}
+
+// passedAgeCheck reports whether a request has failed for another reason than the directory's age,
+// which handleJoin checks first. A peer without that method has no record to compare.
+func passedAgeCheck(a applicant, response *raftnet.Error) bool {
+	return !a.Leaves && response.Code != codeCopy && response.Code != raftnet.CodeBusy
 }
 
 func (n *Node) callJoin(ctx context.Context, address string, a applicant) error {
@@ -136,7 +147,7 @@ func joinResult(err error) admission.Observation {
 
 // handleJoin serves a join request, even before Raft runs. Any node refuses an outdated copy or a
 // duplicate ID; the leader decides everything else.
-func (n *Node) handleJoin(ctx context.Context, _ string, request []byte) ([]byte, error) {
+func (n *Node) handleJoin(ctx context.Context, from string, request []byte) ([]byte, error) {
 	var a applicant
 	if err := json.Unmarshal(request, &a); err != nil {
 		return nil, fmt.Errorf("decode the join request: %w", err)
@@ -146,6 +157,9 @@ func (n *Node) handleJoin(ctx context.Context, _ string, request []byte) ([]byte
 	}
 	if err := n.recordAddress(ctx, a); err != nil {
 		return nil, encodeRefusal(err)
+	}
+	if from == a.ID && !a.Blank {
+		n.checkOwnAge(a)
 	}
 	if n.Late().State() == raft.Leader {
 		return nil, encodeRefusal(n.members.admit(ctx, a))

@@ -190,6 +190,7 @@ func (n *Node) Start(ctx context.Context) error {
 		ServerAddressProvider: n,
 		Logger:                group.Terse{Logger: n.log.Named("raft-net")},
 	}), func() { n.o.Failover.Sign(failover.Asked, failover.Planned, time.Now()) })
+	n.transport.VoteOnlyIf(n.admitter.mayVote)
 	if err := n.admitter.awaitStart(ctx); err != nil {
 		return errors.Join(err, n.transport.Close())
 	}

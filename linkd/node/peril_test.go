@@ -89,7 +89,6 @@ func TestOldImageWithoutLeader(t *testing.T) {
 				}
 				c.stores[old] = c.disk(m)
 				c.up(behind)
-				synctest.Wait() // an image that starts before any peer responds can vote: a known fault
 				c.up(old)
 				time.Sleep(20 * time.Second)
 				if c.nodes[behind].Role().LeaderKnown() {

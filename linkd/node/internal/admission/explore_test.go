@@ -32,6 +32,10 @@ func (w world) observations() (all []Observation) {
 	for _, event := range results[w.action] {
 		all = append(all, Observation{Event: event, Reason: string(event)})
 	}
+	all = append(all, Observation{Event: PeerVouches})
+	if w.running || !w.blank { // an empty directory knows no voter that could object
+		all = append(all, Observation{Event: PeerObjects})
+	}
 	if w.action != Wait {
 		return all
 	}
@@ -65,6 +69,9 @@ func explore(visit func(m move, order string)) {
 		for _, o := range from.observations() {
 			to := from
 			to.State, to.action = from.Next(o)
+			if o.Event == PeerVouches || o.Event == PeerObjects {
+				to.action = from.action
+			}
 			to.running = from.running || to.Phase.MayStartRaft()
 			order := orders[from] + ", " + string(o.Event)
 			visit(move{from, to, o}, order)

@@ -5,6 +5,11 @@ func (s State) Next(o Observation) (State, Action) {
 	switch {
 	case o.Event == Inspected:
 		return s.afterInspection(o)
+	case o.Event == PeerVouches:
+		s.Vouched = true
+		return s, Wait
+	case o.Event == PeerObjects:
+		return s.afterObjection(), Wait
 	case s.Phase.SeeksCluster() || s.Phase == Forming:
 		return s.whileEmpty(o)
 	case s.Phase == Discarding:
@@ -47,6 +52,7 @@ func (s State) whileEmpty(o Observation) (State, Action) {
 		return s.in(Joining), Join
 	case Listed, Accepted:
 		s.Obstacle = ""
+		s.Vouched = true
 		return s.in(Provisional), Wait
 	default: // Join has failed
 		s.Obstacle = o.Reason
@@ -79,6 +85,13 @@ func (s State) afterConfirm(o Observation) State {
 	return s
 }
 
+func (s State) afterObjection() State {
+	if s.Verdict == VerdictCopy || s.Verdict == VerdictStray {
+		return s
+	}
+	return s.rejected(VerdictCopy, CopyReason).in(Discarding)
+}
+
 func (s State) afterDiscard(o Observation) State {
 	if o.Event == Retained {
 		s.Exclusion = o.Reason
@@ -101,6 +114,7 @@ func (s State) undecided() State {
 func (s State) accepted() State {
 	s.Verdict = VerdictMember
 	s.Confirmed = true
+	s.Vouched = true
 	s.Exclusion = ""
 	return s.in(Member)
 }

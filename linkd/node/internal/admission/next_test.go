@@ -3,6 +3,7 @@ package admission
 import (
 	"os"
 	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -10,7 +11,12 @@ import (
 
 func (m move) leaderAccepts() bool { return m.Event == Accepted || m.Following && m.from.Confirmed }
 
-func (m move) confirmReturns(e Event) bool { return m.from.action == Confirm && m.Event == e }
+// confirmReturns excludes a response that a peer's objection has overtaken.
+func (m move) confirmReturns(e Event) bool {
+	return m.from.action == Confirm && m.Event == e && m.from.Phase != Discarding
+}
+
+func (m move) starts(a Action) bool { return m.from.action != a && m.to.action == a }
 
 func TestEveryOrderKeepsRejectedDataOut(t *testing.T) {
 	require(t, "rejected data never starts Raft",
@@ -35,7 +41,7 @@ func TestEveryOrderKeepsRejectedDataOut(t *testing.T) {
 		func(m move) bool { return m.confirmReturns(Accepted) || m.confirmReturns(Unsupported) })
 	require(t, "copies and strays stay rejected",
 		func(m move) bool { return m.from.Verdict == VerdictCopy || m.from.Verdict == VerdictStray },
-		func(m move) bool { return m.to.Verdict == m.from.Verdict && m.to.Phase == Discarding })
+		func(m move) bool { return m.to.Verdict == m.from.Verdict })
 }
 
 func TestEveryOrderLetsMembersRun(t *testing.T) {
@@ -61,9 +67,9 @@ func TestEveryOrderLetsMembersRun(t *testing.T) {
 func TestEveryOrderDiscardsOnlyUnusableData(t *testing.T) {
 	require(t, "a defect is acted on at once",
 		func(m move) bool { return m.Defects != Defects{} && !m.from.Phase.SeeksCluster() },
-		func(m move) bool { return m.to.action == Discard })
+		func(m move) bool { return m.starts(Discard) })
 	require(t, "a discard has a reason",
-		func(m move) bool { return m.to.action == Discard },
+		func(m move) bool { return m.starts(Discard) },
 		func(m move) bool { return DiscardReason(m.from.Verdict, m.Defects) != "" })
 	require(t, "a former member's data waits for an operator",
 		func(m move) bool { return m.confirmReturns(NotMember) && m.from.Verdict != VerdictNone },
@@ -86,7 +92,7 @@ func TestEveryOrderKeepsAnEmptyDirectoryFromVoting(t *testing.T) {
 		func(m move) bool { return m.to.running == (m.Event == Listed || m.Event == Accepted) })
 	require(t, "only the first of new peers forms a cluster",
 		waiting,
-		func(m move) bool { return (m.to.action == Bootstrap) == (m.Event == SelfForms) })
+		func(m move) bool { return m.starts(Bootstrap) == (m.Event == SelfForms) })
 	require(t, "an empty directory has no verdict",
 		waiting,
 		func(m move) bool { return m.to.Verdict == VerdictNone && !m.to.Confirmed })
@@ -97,11 +103,28 @@ func TestEveryOrderKeepsAnEmptyDirectoryFromVoting(t *testing.T) {
 		func(m move) bool { return m.to.action == Survey },
 		waiting)
 	require(t, "an obstacle is reported",
-		func(m move) bool { return m.Event == NoCluster || m.from.action == Join && m.Event != Accepted },
+		func(m move) bool { return m.Event == NoCluster || m.to.Phase == Joining && m.starts(Wait) },
 		func(m move) bool { return m.to.Obstacle == m.Reason })
 	require(t, "a running node reports no obstacle",
 		func(m move) bool { return m.to.running },
 		func(m move) bool { return m.to.Obstacle == "" })
+}
+
+func TestEveryOrderKeepsAnOldImageFromVoting(t *testing.T) {
+	require(t, "a vote needs a peer or a new directory",
+		func(m move) bool { return m.to.MayVote() && !m.from.MayVote() },
+		func(m move) bool { return m.Event == PeerVouches || m.Event == Listed || m.leaderAccepts() })
+	require(t, "one peer suffices",
+		func(m move) bool {
+			return slices.Contains([]Event{PeerVouches, Listed, Accepted}, m.Event) && !m.to.Verdict.Rejects()
+		},
+		func(m move) bool { return m.to.MayVote() })
+	require(t, "one objection suffices",
+		func(m move) bool { return m.Event == PeerObjects },
+		func(m move) bool { return DiscardReason(m.to.Verdict, Defects{}) != "" })
+	require(t, "a copy never votes",
+		func(m move) bool { return m.to.Verdict == VerdictCopy },
+		func(m move) bool { return !m.to.MayVote() })
 }
 
 func TestDiagramShowsEveryTransition(t *testing.T) {

@@ -1,6 +1,6 @@
 package admission
 
-// Observation is an inspection of the node, or the result of an Action.
+// Observation is an inspection of the node, the result of an Action, or a report from a peer.
 type Observation struct {
 	Event Event
 	// Reason explains a refusal or a failure to the operator, on one line.
@@ -21,6 +21,14 @@ type Event string
 // Inspected starts a round of actions. A node inspects itself at its start, periodically, and before
 // it registers.
 const Inspected Event = "Inspected"
+
+// The reports from peers. They can arrive during an action, which then continues.
+const (
+	// PeerVouches means that a peer knows no later age of the directory.
+	PeerVouches Event = "PeerVouches"
+	// PeerObjects means that a peer knows one.
+	PeerObjects Event = "PeerObjects"
+)
 
 // The results of Survey.
 const (

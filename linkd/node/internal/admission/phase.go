@@ -59,6 +59,9 @@ type State struct {
 	// never cleared. The node must not register before, because that replaces the record by which
 	// an outdated copy is recognised.
 	Confirmed bool
+	// Vouched means that the directory is new, or that a peer has compared its age since this process
+	// started, and found no later one. It is never cleared.
+	Vouched bool
 	// Exclusion is why the cluster runs without this node, or empty. Only a leader's acceptance clears it.
 	Exclusion string
 	// Obstacle is why an empty directory has no cluster yet. It is empty once Raft may start.
@@ -66,6 +69,10 @@ type State struct {
 	// FoundCluster means that the directory is, or has been, Joining.
 	FoundCluster bool
 }
+
+// MayVote reports whether the node may request and grant votes. An election needs a peer anyway, so
+// waiting for one to vouch prevents none.
+func (s State) MayVote() bool { return s.Vouched && s.Verdict != VerdictCopy }
 
 // Open returns the first state of a directory. One without an ID predates verdicts, and was a member.
 func Open(stored Verdict, hasID bool) State {
