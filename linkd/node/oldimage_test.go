@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -99,6 +101,21 @@ func TestTwoRestartedNodesElectALeader(t *testing.T) {
 			c.await(time.Minute, "a leader is elected", c.nodes[first].Role().LeaderKnown)
 		})
 	}
+}
+
+// A pending registration would replace the recorded age as soon as there is a leader.
+func TestRegistrationWaitsForConfirmation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _, old, _ := withOldImage(t)
+		defer c.end()
+		n := c.open(old)
+		c.start(n)
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		if err := n.admitter.awaitConfirmation(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("without a leader, the wait ended with %v", err)
+		}
+	})
 }
 
 func (v *virtual) refuseDials(from, to string, refused bool) {
