@@ -14,10 +14,11 @@
 // what the others can reach. Neither does a lost connection, a slow leader or a
 // leader that can't be reached: there the heartbeats decide. Followers that have
 // heard none for their time ask each other, and a majority needn't wait any longer.
+// That time is shorter if the leader's host does not respond either.
 //
 // Files: watch.go finds evidence, witness.go counts it, elect.go acts on it;
-// silence.go is about leaders that live or may live, and aren't heard; stall.go is what
-// such a leader has to say; health.go makes a starved node wait longer.
+// silence.go is about leaders that live or may live, and aren't heard; absence.go examines
+// their hosts; stall.go is what such a leader has to say; health.go makes a starved node wait longer.
 //
 // It never speaks to switches or clients, and it changes neither who may vote
 // nor how votes are counted: an election that it starts is won or lost as any

@@ -118,7 +118,7 @@ func (w *Watch) leaderless() bool {
 // elect has this node stand for election, for a reason that is logged.
 func (w *Watch) elect(ctx context.Context, why, leader string, term uint64) {
 	w.count(func(s *Stats) { s.Elections++ })
-	w.log.Info(why, "leader", leader, "term", term)
+	w.log.Info(why, "leader", leader, "term", term, "host_absent", w.Absent(leader))
 	if err := w.o.Elect(ctx); err != nil && ctx.Err() == nil {
 		w.log.Warn("cannot start an election", "error", err)
 	}

@@ -67,9 +67,7 @@ func (w *Watch) extension() time.Duration {
 }
 
 // silent reports whether the leader's extended time is over.
-func (w *Watch) silent() bool {
-	return time.Since(w.o.Raft.LastContact()) >= w.o.Patience+w.extension()
-}
+func (w *Watch) silent() bool { return w.timeLeft() <= 0 }
 
 // Hesitate delays a pre-vote request of a starved node until the leader's extended time is over, or
 // the leader is heard again. A healthy node returns at once.

@@ -24,7 +24,7 @@ type Unheard struct {
 }
 
 // listen has a silent leader replaced once a majority of the voters has heard
-// nothing of it for a whole heartbeat timeout. Raft's followers decide alone, each
+// nothing of it for its time (see timeLeft). Raft's followers decide alone, each
 // after one to two timeouts, and then refuse each other while one of them still
 // trusts the leader; those that ask each other needn't wait for that.
 func (w *Watch) listen(ctx context.Context) {
@@ -32,16 +32,34 @@ func (w *Watch) listen(ctx context.Context) {
 		return
 	}
 	for ctx.Err() == nil {
-		// Wake when the time is over. Then ask often, because the others' is over a moment later.
-		left := w.o.Patience + w.extension() - time.Since(w.o.Raft.LastContact())
-		if left <= -w.o.Patience/8 {
-			left = w.o.Patience / 8
-		}
-		clock.Sleep(ctx, min(max(left, w.o.Patience/64), w.o.Patience))
+		clock.Sleep(ctx, w.nextLook())
+		w.suspectHost()
 		if u, ok := w.unheard(); ok && w.votes() {
 			w.inquire(ctx, u)
 		}
 	}
+}
+
+// nextLook is the time until listen has something to do.
+func (w *Watch) nextLook() time.Duration {
+	often, seldom := w.o.Patience/128, w.o.Patience/8
+	silence := time.Since(w.o.Raft.LastContact())
+	if w.o.Hosts != nil && silence < w.suspectAfter() {
+		return w.suspectAfter() - silence
+	}
+	wait := w.suspectAfter()
+	// Each voter's time ends at one of these two limits, and a moment apart from the others'.
+	for _, left := range []time.Duration{w.timeLeft(), w.o.Patience + w.extension() - silence} {
+		switch {
+		case left > 0:
+			wait = min(wait, left)
+		case left > -seldom:
+			wait = min(wait, often)
+		default:
+			wait = min(wait, seldom)
+		}
+	}
+	return max(wait, time.Millisecond)
 }
 
 // unheard tells whether this node follows a leader that it hasn't heard for its

@@ -74,6 +74,8 @@ type Options struct {
 	// Patience is how long the leader may be silent: Raft's heartbeat timeout.
 	// Without it Raft alone decides.
 	Patience time.Duration
+	// Hosts shortens Patience for a leader whose host is absent. May be nil.
+	Hosts Hosts
 	// HandedOver tells whether this node has asked another one to lead since it was last
 	// asked.
 	HandedOver func() bool
@@ -95,7 +97,8 @@ const (
 	FoundDead   Step = "found dead"     // this node has evidence
 	Agreed      Step = "majority found" // a majority of the voters has evidence
 	Standing    Step = "standing"       // this node starts an election
-	Missed      Step = "missed"         // the same, for a majority doesn't hear the leader
+	Suspected   Step = "suspected"      // the leader is silent, and its host is being examined
+	Missed      Step = "missed"         // this node starts an election, because the leader is silent for a majority
 )
 
 // Process is one life of a node: another boot ID is another process.
@@ -108,6 +111,8 @@ type Watch struct {
 	stood  atomic.Uint64 // the last term that this node ended because its leader was silent
 	stalls stalls
 	health health
+	// suspicion is the latest one; nil: there has been none.
+	suspicion atomic.Pointer[suspicion]
 
 	mu      sync.Mutex
 	stats   Stats

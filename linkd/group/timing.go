@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Timing is how fast silence is noticed. The lease is well below the
-// heartbeat, so that an old leader has stepped down before a new one acts.
+// Timing is how fast silence is noticed. The lease is below the heartbeat, so that a partitioned
+// leader soon stops serving. Safety depends on neither: see "The lease" in ../node/DESIGN.md.
 type Timing struct {
 	Heartbeat, Election, Lease time.Duration
 	Commit                     time.Duration // idle push of the commit index
@@ -40,12 +40,25 @@ func TimingProfile(name string) (Timing, error) {
 // not so long that it would be felt.
 func (t Timing) Patience() time.Duration { return min(t.Lease/2, 250*time.Millisecond) }
 
+// Absence is how long a leader may be silent if its host is silent too, apart from one round trip. It
+// outlasts a virtual machine's pause of 0.4 s and the time between two messages. A heartbeat timeout
+// under a second is not shortened.
+func (t Timing) Absence() time.Duration {
+	if t.Heartbeat < time.Second {
+		return t.Heartbeat
+	}
+	return t.Heartbeat * 55 / 100
+}
+
 // Isolation is how long a node may be without the cluster before it doesn't count as its part.
 func (t Timing) Isolation() time.Duration { return max(2*time.Second, 3*t.Election) }
 
 // bears tells whether a leader may stand still for so long and go on: when it wakes, its
-// last answers are as old, and up to a fifth of the lease more.
-func (t Timing) bears(stall time.Duration) bool { return stall < t.Lease*4/5 }
+// last answers are as old, and up to a fifth of the lease more. If its host stands still too, its
+// followers count from its last message.
+func (t Timing) bears(stall time.Duration) bool {
+	return stall < min(t.Lease*4/5, t.Absence()-2*t.Commit)
+}
 
 // Advice is for a cluster that elected another leader though this one lives.
 func (t Timing) Advice(stall time.Duration) string {
@@ -66,8 +79,8 @@ func raftConfig(id string, t Timing) *raft.Config {
 	c.LocalID = raft.ServerID(id)
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout, c.CommitTimeout = t.Heartbeat, t.Election, t.Lease, t.Commit
 	c.MaxAppendEntries = 64
-	c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = snapshotCheck, snapshotEntries, 10240
-	c.ShutdownOnRemove = false // the node says why it stops
+	c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = snapshotCheck, snapshotCommands, 10240 // takeSnapshots comes first
+	c.ShutdownOnRemove = false                                                                       // the node says why it stops
 	c.NoLegacyTelemetry = true
 	return c
 }

@@ -59,7 +59,7 @@ func connectTimeout(links []*link) (longest time.Duration) {
 func (s *switchLeader) trySelect(links []*link, timedOut bool) *tenure {
 	var candidates []selection.Candidate
 	for _, l := range links {
-		candidates = append(candidates, selection.Candidate{Link: l.describe(), Continues: l.continuesWithoutGap()})
+		candidates = append(candidates, selection.Candidate{Link: l.describe(), Continues: l.continuesWithoutGap(), Unresponsive: l.unresponsive()})
 	}
 	l := s.m.link(selection.Choose(candidates, nameOf(s.target.Load()), timedOut))
 	if l == nil {

@@ -120,7 +120,7 @@ func (p *placer) survey(ctx context.Context) {
 	for _, r := range p.routes(c) {
 		from := p.sources[r]
 		if from == nil {
-			from = new(source)
+			from = &source{silent: p.m.isSilentPredecessor(r.to)}
 			p.sources[r] = from
 		}
 		if from.busy {

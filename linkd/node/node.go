@@ -61,6 +61,11 @@ type Options struct {
 	Handshakes int
 	// Standing is how well this node could lead: the more, the better. May be nil.
 	Standing func() int
+	// HotStandby reports whether every switch has hot standby. Only then is a leader whose host is absent
+	// replaced before its heartbeat timeout. May be nil: it never is.
+	HotStandby func() bool
+	// LeaderSuspected is called when the leader has fallen silent, well before any election. May be nil.
+	LeaderSuspected func()
 	// Failover keeps the trace of a takeover.
 	Failover *failover.Recorder
 	// Fatal is called when the node can't go on: its process must end.
@@ -204,7 +209,7 @@ func (n *Node) Start(ctx context.Context) error {
 	watch := crash.New(crash.Options{
 		Port: n.port, Raft: contacted{n.Raft(), n.Group}, Configuration: n.Configuration, Elect: n.transport.Elect, Links: n.o.Standing, Patience: n.o.Timing.Heartbeat,
 		HandedOver: n.transport.HandedOver, Advice: n.o.Timing.Advice, Postponed: n.Consensus().ElectionPostponed,
-		Logger: n.log.Named("crash"), Noticed: n.noticed,
+		Logger: n.log.Named("crash"), Noticed: n.noticed, Hosts: hosts{n.port, n.o.Timing, n.o.HotStandby},
 	})
 	n.crash.Store(watch)
 	n.transport.BeforePreVote(func() { watch.Hesitate(ctx) })
@@ -285,6 +290,10 @@ func (n *Node) noticed(s crash.Step, _ crash.Process) {
 		n.o.Failover.Sign(failover.FoundDead, "", time.Now())
 	case crash.Standing:
 		n.o.Failover.Sign(failover.Standing, failover.Crash, time.Now())
+	case crash.Suspected:
+		if n.o.LeaderSuspected != nil {
+			n.o.LeaderSuspected()
+		}
 	case crash.Missed:
 		n.o.Failover.Sign(failover.Standing, failover.Silence, time.Now())
 	}

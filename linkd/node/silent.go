@@ -12,9 +12,12 @@ const (
 	methodOffline = "offline"
 )
 
-// Unheard reports whether another node has sent this one nothing for about a heartbeat timeout.
-// That is significant only between a leader and a follower, of this term or the last.
+// Unheard reports whether another node has sent this one nothing for about a heartbeat timeout, or
+// since its host was found absent. That is significant only between a leader and a follower, of this term or the last.
 func (n *Node) Unheard(id string) bool {
+	if watch := n.crash.Load(); watch != nil && watch.Absent(id) {
+		return true
+	}
 	return id != n.o.ID && n.port.Silence(id) >= n.o.Timing.Heartbeat*9/10
 }
 

@@ -39,9 +39,7 @@ type Detours interface {
 // Detoured reports whether connections to an address pass through a third node.
 func (p *Port) Detoured(address string) bool {
 	host, _ := SplitDisk(address)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	w := p.paths[host]
+	w := p.pathInUse(host)
 	return w != nil && w.via != direct
 }
 

@@ -24,6 +24,8 @@ type path struct {
 	// unanswered is when the oldest attempt began that no response has followed; nil: there is none.
 	unanswered atomic.Pointer[time.Time]
 	expected   chan struct{} // one slot: an attempt was made
+
+	connects connectTimes
 }
 
 // expect notes an attempt that the far node should respond to.
@@ -143,7 +145,7 @@ func (p *Port) dialOn(ctx context.Context, w *path, kind byte, address string) (
 	w.expect(time.Now())
 	connected := false
 	open := func(ctx context.Context, host string) (net.Conn, error) {
-		raw, err := p.dialerVia(w.via)(ctx, host)
+		raw, err := p.timedDialer(w)(ctx, host)
 		connected = err == nil
 		return raw, err
 	}

@@ -38,6 +38,8 @@ func newNode(ctx context.Context, env *environment, res *resources, deps nodeDep
 	o.Dial = deps.dial
 	o.Known = deps.formerMembers
 	o.Standing = deps.rank
+	o.HotStandby = func() bool { return deps.serving.links().AllHot() }
+	o.LeaderSuspected = func() { deps.serving.links().LeaderSuspected() }
 	o.WaitHandedOver = func(ctx context.Context) { deps.serving.links().WaitHandedOver(ctx) }
 	o.Unfit = res.data.defect
 	o.Renounce = func(why string, leave func() error) error {

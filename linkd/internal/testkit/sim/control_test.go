@@ -10,7 +10,7 @@ import (
 )
 
 // singleFaults are the failures that hot standby and a quorum must hide.
-var singleFaults = []Kind{Crash, Crash, Restart, Pause, Isolation, Isolation, Partition, TornWrite, SwitchCut, Drain, Transfer, Comeback, LinkReset, SlowDisk, StalledDisk, SlowStorage, StalledStorage}
+var singleFaults = []Kind{Crash, Crash, Restart, Pause, Isolation, Isolation, Partition, TornWrite, SwitchCut, Drain, Transfer, Comeback, LinkReset, SlowDisk, StalledDisk, SlowStorage, StalledStorage, HostPause, HostPause, ProcessStall}
 
 // drawSingleFaults returns a run with hot standby, every kind of client, and one fault per episode.
 func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Options {

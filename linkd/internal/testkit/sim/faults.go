@@ -123,6 +123,10 @@ var kinds = map[Kind]kind{
 	SlowFollower: {inject: slowFollower, gap: planned, harmless: true, impairs: true, apart: true},
 	CutLine:      {inject: cutLine, gap: 3 * time.Second, harmless: true, impairs: true, apart: true},
 
+	HostPause:    {inject: pauseHost, gap: toleratedPause + planned, apart: true},
+	ProcessStall: {inject: stallProcess, gap: timedOut, apart: true},
+	PacketLoss:   {inject: losePackets, gap: detected, harmless: true, apart: true},
+
 	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},
 	Comeback:  {inject: comeback, gap: detected + planned, apart: true},
 

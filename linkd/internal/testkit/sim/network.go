@@ -34,6 +34,7 @@ type network struct {
 	mu      sync.Mutex
 	ports   map[string]*port
 	cuts    map[route]int
+	stalls  map[route]int // as cuts, but new connections are accepted
 	delays  map[route]time.Duration
 	perByte map[route]time.Duration // on each connection
 	conns   map[*conn]bool          // open ends
@@ -44,7 +45,7 @@ type network struct {
 }
 
 func newNetwork() *network {
-	return &network{ports: map[string]*port{}, cuts: map[route]int{}, delays: map[route]time.Duration{}, perByte: map[route]time.Duration{}, conns: map[*conn]bool{}, absent: map[absentee]int{}}
+	return &network{ports: map[string]*port{}, cuts: map[route]int{}, stalls: map[route]int{}, delays: map[route]time.Duration{}, perByte: map[route]time.Duration{}, conns: map[*conn]bool{}, absent: map[absentee]int{}}
 }
 
 // cut blocks routes until heal is called. Cuts may overlap.
@@ -331,7 +332,7 @@ func (c *conn) receive(b []byte) (n int, until time.Time, err error) {
 	c.owner.mu.Lock()
 	defer c.owner.mu.Unlock()
 	now := time.Now()
-	switch blocked := c.silenced || c.owner.cuts[c.inbound()] > 0; {
+	switch blocked := c.silenced || c.owner.cuts[c.inbound()] > 0 || c.owner.stalls[c.inbound()] > 0; {
 	case !blocked:
 		c.blocked = time.Time{}
 	case c.blocked.IsZero():

@@ -31,6 +31,8 @@ type Candidate struct {
 	Link
 	// Continues is true if its claim would leave no gap.
 	Continues bool
+	// Unresponsive is true while the response to a probe is late. The link may be dead, or only slow.
+	Unresponsive bool
 }
 
 // Choose returns the name of the next active link, or "" if the leader must wait. target is the link to
@@ -39,6 +41,10 @@ func Choose(candidates []Candidate, target string, timedOut bool) string {
 	working := slices.DeleteFunc(slices.Clone(candidates), func(c Candidate) bool { return c.Availability != Operational })
 	if len(working) == 0 {
 		return ""
+	}
+	// An unresponsive link is passed over only where that costs no event.
+	if slices.ContainsFunc(working, func(c Candidate) bool { return c.Continues && !c.Unresponsive }) {
+		working = slices.DeleteFunc(working, func(c Candidate) bool { return c.Unresponsive })
 	}
 	best := working[0]
 	for _, c := range working {

@@ -18,19 +18,22 @@ func TestChoose(t *testing.T) {
 	a, b := Candidate{Link: operational("a", 2, 0)}, Candidate{Link: operational("b", 1, 0)}
 	pending := Candidate{Link: Link{Name: "a", Priority: 2, Availability: Pending}}
 	proved := Candidate{Link: b.Link, Continues: true}
+	late := Candidate{Link: a.Link, Continues: true, Unresponsive: true}
 	for name, test := range map[string]struct {
 		candidates   []Candidate
 		target, want string
 		timedOut     bool
 	}{
-		"highest priority":           {candidates: []Candidate{a, b}, want: "a"},
-		"first among equals":         {candidates: []Candidate{a, {Link: operational("c", 2, time.Second)}}, want: "c"},
-		"a better link is awaited":   {candidates: []Candidate{pending, b}},
-		"until the timeout":          {candidates: []Candidate{pending, b}, timedOut: true, want: "b"},
-		"a proved standby at once":   {candidates: []Candidate{pending, proved}, want: "b"},
-		"also before a better link":  {candidates: []Candidate{a, proved}, want: "b"},
-		"the target of a changeover": {candidates: []Candidate{a, b}, target: "b", want: "b"},
-		"none works":                 {candidates: []Candidate{pending}, target: "a", timedOut: true},
+		"highest priority":            {candidates: []Candidate{a, b}, want: "a"},
+		"first among equals":          {candidates: []Candidate{a, {Link: operational("c", 2, time.Second)}}, want: "c"},
+		"a better link is awaited":    {candidates: []Candidate{pending, b}},
+		"until the timeout":           {candidates: []Candidate{pending, b}, timedOut: true, want: "b"},
+		"a proved standby at once":    {candidates: []Candidate{pending, proved}, want: "b"},
+		"also before a better link":   {candidates: []Candidate{a, proved}, want: "b"},
+		"the target of a changeover":  {candidates: []Candidate{a, b}, target: "b", want: "b"},
+		"a proved link that responds": {candidates: []Candidate{late, proved}, want: "b"},
+		"a late link before a gap":    {candidates: []Candidate{late, b}, want: "a"},
+		"none works":                  {candidates: []Candidate{pending}, target: "a", timedOut: true},
 	} {
 		if got := Choose(test.candidates, test.target, test.timedOut); got != test.want {
 			t.Errorf("%s: chose %q, want %q", name, got, test.want)
