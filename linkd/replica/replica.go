@@ -36,8 +36,7 @@ type Replica struct {
 	// Apply for them.
 	view       atomic.Pointer[fsm.State]
 	saturation saturation
-	// applied counts commands; saved is that count at the last Raft snapshot.
-	applied, saved atomic.Uint64
+	growth     growth
 
 	mu            sync.Mutex
 	failed        error // why nothing more is applied
@@ -121,7 +120,10 @@ func (r *Replica) Apply(l *raft.Log) any { return r.ApplyBatch([]*raft.Log{l})[0
 func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 	commands := 0
 	r.saturation.begin()
-	defer func() { r.saturation.end(commands); r.applied.Add(uint64(commands)) }()
+	defer func() {
+		r.saturation.end(commands)
+		r.growth.add(logs, commands)
+	}()
 	answers := make([]any, len(logs))
 	applied := false
 	for i, l := range logs {
@@ -237,29 +239,24 @@ func (r *Replica) Configuration() raft.Configuration {
 	return r.configuration
 }
 
-// Unsaved is the number of commands applied since the last Raft snapshot, which a restart would replay.
-func (r *Replica) Unsaved() uint64 {
-	saved := r.saved.Load()
-	return r.applied.Load() - saved
-}
-
 // Snapshot implements raft.FSM: it takes a view, so that the log goes on. A state
 // that stopped or is in doubt must not replace what it can be read anew from.
 func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 	if err := cmp.Or(r.failure(), r.Doubt()); err != nil {
 		return nil, fmt.Errorf("skipped the Raft snapshot, because the state is suspect: %w", err)
 	}
-	return snapshot{r.machine.Snapshot(), r, r.applied.Load()}, nil
+	return snapshot{r.machine.Snapshot(), r, r.growth.total()}, nil
 }
 
 // Restore implements raft.FSM.
 func (r *Replica) Restore(rc io.ReadCloser) error {
 	defer rc.Close()
-	if err := r.machine.Restore(rc); err != nil {
+	var size byteCount
+	if err := r.machine.Restore(io.TeeReader(rc, &size)); err != nil {
 		return fmt.Errorf("restore the state from a Raft snapshot: %w", err)
 	}
 	r.view.Store(r.machine.View())
-	r.saved.Store(r.applied.Load())
+	r.growth.save(r.growth.total(), size)
 	r.observeTime()
 	r.mu.Lock()
 	for fn := range r.watchers {
@@ -273,19 +270,23 @@ func (r *Replica) Restore(rc io.ReadCloser) error {
 type snapshot struct {
 	state   fsm.Snapshot
 	replica *Replica
-	applied uint64
+	covers  volume
 }
 
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
-	if err := s.state.WriteSnapshot(sink); err != nil {
+	var size byteCount
+	if err := s.state.WriteSnapshot(io.MultiWriter(sink, &size)); err != nil {
 		if errors.Is(err, fsm.ErrSpoilt) {
 			s.replica.SetDoubt(err)
 		}
 		_ = sink.Cancel()
 		return fmt.Errorf("write Raft snapshot %s: %w", sink.ID(), err)
 	}
-	s.replica.saved.Store(s.applied)
-	return sink.Close()
+	if err := sink.Close(); err != nil {
+		return err
+	}
+	s.replica.growth.save(s.covers, size)
+	return nil
 }
 
 func (s snapshot) Release() {}
