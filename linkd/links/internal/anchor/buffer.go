@@ -28,6 +28,10 @@ type Buffer struct {
 	size      int                // of others, and of all streams' events on both sides
 	seq       uint64
 	texts     [][]byte
+	// backlogged has every stream with own events, and some that no longer have any.
+	backlogged []*stream
+	// lacking is a wanted device that had no monitor on this connection at the last call of Covers.
+	lacking string
 
 	stamps     stamps
 	ids        *callIDs
@@ -102,6 +106,7 @@ func (b *Buffer) AddUnread(u driver.Unread) bool {
 func (b *Buffer) addEvent(e event) {
 	if s := b.streams[e.Device]; s != nil {
 		s.own = append(s.own, e)
+		b.noteBacklog(s)
 		b.size++
 		b.advance(e.Device, s, e.fact)
 	}
@@ -114,7 +119,7 @@ func (b *Buffer) setMonitor(f *fsmpb.Fact) {
 		if m.Up && bytes.Equal(was.Data, m.Data) {
 			return
 		}
-		b.size -= len(s.own) + len(s.logged)
+		b.discard(s, len(s.own), len(s.logged))
 		b.monitors.Remove(was.Device, was.Data)
 		delete(b.streams, m.Device)
 		delete(b.searching, m.Device)
@@ -305,46 +310,4 @@ func (b *Buffer) Mismatches() uint64 { return b.mismatches }
 // Monitors reports whether the connection has a monitor on a device, or on any if device is empty.
 func (b *Buffer) Monitors(device string) bool {
 	return b.streams[device] != nil || device == "" && len(b.streams) > 0
-}
-
-// Oldest returns when the oldest event arrived that a claim would commit; zero if there is none.
-func (b *Buffer) Oldest() (oldest time.Time) {
-	for _, s := range b.streams {
-		if at := b.uncommittedSince(s); !at.IsZero() && (oldest.IsZero() || at.Before(oldest)) {
-			oldest = at
-		}
-	}
-	return oldest
-}
-
-// Unheard counts the devices with an event from before some time, since which the Raft log has
-// received no event at all.
-func (b *Buffer) Unheard(before time.Time) (n int) {
-	if !b.lastLogged.Before(before) { // the usual case, which needs no event parsed
-		return 0
-	}
-	for _, s := range b.streams {
-		if s.search != nil && !s.search.found { // a guess must not close the active link
-			continue
-		}
-		if at := b.uncommittedSince(s); !at.IsZero() && at.Before(before) && b.lastLogged.Before(at) {
-			n++
-		}
-	}
-	return n
-}
-
-func (b *Buffer) uncommittedSince(s *stream) time.Time {
-	next := 0
-	if q := s.search; q != nil && q.found {
-		_, next = s.overlap(q.offset)
-	} else if q != nil {
-		_, next = s.overlap(s.guess(b.callIDs()))
-	}
-	for i := next; i < len(s.own); i++ {
-		if s.own[i].parse() != nil {
-			return s.own[i].At
-		}
-	}
-	return time.Time{}
 }

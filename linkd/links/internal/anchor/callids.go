@@ -121,7 +121,10 @@ func (b *Buffer) Theirs(own string) (link, call string) {
 }
 
 // Sweep releases the memory of ended calls.
-func (b *Buffer) Sweep(v *fsm.State) { b.callIDs().prune(v, b.sw, b.stamps.link) }
+func (b *Buffer) Sweep(v *fsm.State) {
+	b.callIDs().prune(v, b.sw, b.stamps.link)
+	b.withBacklog()
+}
 
 // callIDs returns the pairs for the active link's present call IDs.
 func (b *Buffer) callIDs() *callIDs {

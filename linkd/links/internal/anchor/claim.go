@@ -57,12 +57,22 @@ func (b *Buffer) Covers(v *fsm.State) bool {
 	if len(b.streams) > 0 && v.MonitorsIn(b.sw, b.stamps.monitors) == b.monitors {
 		return true
 	}
+	// While the monitors are starting, one device that still lacks its own spares the visit to all.
+	if d, ok := v.Device(b.sw, b.lacking); ok && b.lacks(v, d) {
+		return false
+	}
+	b.lacking = ""
 	for d := range v.Devices(b.sw) {
-		if v.Wanted(d) && !d.Refused && d.Silent == 0 && b.streams[d.Id] == nil {
-			return false
+		if b.lacks(v, d) {
+			b.lacking = d.Id // the last one, because monitors start in this order
 		}
 	}
-	return true
+	return b.lacking == ""
+}
+
+// lacks reports whether a device needs a monitor that this connection does not have.
+func (b *Buffer) lacks(v *fsm.State, d *fsm.Device) bool {
+	return b.streams[d.Id] == nil && v.Wanted(d) && !d.Refused && d.Silent == 0
 }
 
 // Inherit returns the facts that begin the connection's epoch in state v: the inheritance, the
@@ -103,10 +113,8 @@ func (b *Buffer) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, mo
 
 func (b *Buffer) takeBacklog() (events []*fsmpb.Fact) {
 	backlog := b.others
-	for _, s := range b.streams {
-		if len(s.own) > 0 {
-			backlog, s.own = append(backlog, s.own...), nil
-		}
+	for _, s := range b.withBacklog() {
+		backlog, s.own = append(backlog, s.own...), nil
 	}
 	b.others, b.size = nil, b.size-len(backlog)
 	slices.SortFunc(backlog, func(x, y event) int { return cmp.Compare(x.seq, y.seq) })

@@ -34,6 +34,7 @@ type stream struct {
 	own     []event
 	logged  []*fsmpb.Fact
 	search  *search
+	listed  bool // it is in Buffer.backlogged
 	gap     bool // after the claim: the device was not covered, so logged is a guess
 }
 

@@ -75,15 +75,19 @@ func (a *anchors) Describe(v *fsm.State, p *placement.Path, needed bool) {
 	if needed {
 		a.beforeClaim(func(b buffer) {
 			p.Uncommitted, p.Gap = age(b.Oldest()), !b.Covers(v)
-			p.Proven = a.anchored != nil && !p.Gap && v.Demand(a.link.Switch).Count > 0
+			p.Proven = !p.Gap && a.canProve(v)
 		})
 	}
 }
 
-func (a *anchors) Continues(v *fsm.State) bool {
-	var p placement.Path
-	a.Describe(v, &p, true)
-	return p.Proven
+func (a *anchors) Continues(v *fsm.State) (proven bool) {
+	a.beforeClaim(func(b buffer) { proven = a.canProve(v) && b.Covers(v) })
+	return proven
+}
+
+// canProve reports whether a buffer that covers every device is a proof. The caller holds mu.
+func (a *anchors) canProve(v *fsm.State) bool {
+	return a.anchored != nil && v.Demand(a.link.Switch).Count > 0
 }
 
 func (a *anchors) Covered(v *fsm.State) (devices int, ok bool) {

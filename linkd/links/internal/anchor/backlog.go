@@ -1,0 +1,68 @@
+package anchor
+
+import (
+	"slices"
+	"time"
+)
+
+// This file examines the events that the Raft log lacks. Surveys ask for them most often on an overloaded
+// node, so the work depends on those events, and not on the number of devices.
+
+// noteBacklog lists a stream that has received an event.
+func (b *Buffer) noteBacklog(s *stream) {
+	if !s.listed {
+		s.listed = true
+		b.backlogged = append(b.backlogged, s)
+	}
+}
+
+// withBacklog returns the streams that have own events, and forgets the others.
+func (b *Buffer) withBacklog() []*stream {
+	b.backlogged = slices.DeleteFunc(b.backlogged, func(s *stream) bool {
+		s.listed = len(s.own) > 0
+		return !s.listed
+	})
+	return b.backlogged
+}
+
+// Oldest returns when the oldest event arrived that a claim would commit; zero if there is none.
+func (b *Buffer) Oldest() (oldest time.Time) {
+	for _, s := range b.withBacklog() {
+		if at := b.uncommittedSince(s); !at.IsZero() && (oldest.IsZero() || at.Before(oldest)) {
+			oldest = at
+		}
+	}
+	return oldest
+}
+
+// Unheard counts the devices with an event from before some time, since which the Raft log has
+// received no event at all.
+func (b *Buffer) Unheard(before time.Time) (n int) {
+	if !b.lastLogged.Before(before) { // the usual case, which needs no event parsed
+		return 0
+	}
+	for _, s := range b.withBacklog() {
+		if s.search != nil && !s.search.found { // a guess must not close the active link
+			continue
+		}
+		if at := b.uncommittedSince(s); !at.IsZero() && at.Before(before) && b.lastLogged.Before(at) {
+			n++
+		}
+	}
+	return n
+}
+
+func (b *Buffer) uncommittedSince(s *stream) time.Time {
+	next := 0
+	if q := s.search; q != nil && q.found {
+		_, next = s.overlap(q.offset)
+	} else if q != nil {
+		_, next = s.overlap(s.guess(b.callIDs()))
+	}
+	for i := next; i < len(s.own); i++ {
+		if s.own[i].parse() != nil {
+			return s.own[i].At
+		}
+	}
+	return time.Time{}
+}
