@@ -31,7 +31,7 @@ func failoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "failover",
 		Usage: "measure the gap in event delivery when the leader fails",
-		Description: "The scenarios silent and distant need Linux network namespaces; without them they are skipped with a note.\n\n" +
+		Description: "The scenarios silent, distant and site need Linux network namespaces; without them they are skipped with a note.\n\n" +
 			"Examples:\n" +
 			"  bench failover                                                   everything, as `make bench-failover` does\n" +
 			"  bench failover --kills 5 --subjects holdline --scenarios crash   a quick look\n" +
@@ -44,7 +44,7 @@ func failoverCommand() *cli.Command {
 			&cli.IntFlag{Name: "devices", Value: 200, Usage: "devices that a T-Server monitors, 1 to 10000; most have a call at any time"},
 			&cli.DurationFlag{Name: "restart", Value: 100 * time.Millisecond, Usage: "pause of the strict T-Server after a round in which no link was normal"},
 			&cli.StringFlag{Name: "timing", Usage: "Holdline's timing `PROFILE` (default: linkd's own, standard)"},
-			&cli.StringFlag{Name: "timing-silent", Value: "lan", Usage: "Holdline's timing `PROFILE` for the silent-host scenario"},
+			&cli.StringFlag{Name: "timing-silent", Usage: "Holdline's timing `PROFILE` for the silent-host scenario (default: that of --timing)"},
 			&cli.IntFlag{Name: "requests-per-second", Usage: "requests_per_second of the switch (default: linkd's own)"},
 			&cli.IntFlag{Name: "resync-rate", Usage: "resync_rate of the switch (default: linkd's own)"},
 			&cli.BoolFlag{Name: "inside", Hidden: true, Usage: "this process has a network namespace of its own"},
@@ -104,7 +104,7 @@ func runFailover(c *cli.Context) error {
 		return err
 	}
 	for _, s := range cabled {
-		if s == failover.Silent {
+		if s == failover.Silent && o.SilentTiming != "" {
 			r.Timing[string(s)] = o.SilentTiming
 		}
 		rows, err := inside(c, w, s)
@@ -128,11 +128,11 @@ func places(ctx context.Context) func(failover.Scenario) ([]*hosts.Host, string,
 		gateway := hosts.Gateway
 		if !s.Cabled() {
 			return hosts.Loopback(3), "127.0.0.1", nil
-		} else if s == failover.Distant {
+		} else if s != failover.Silent {
 			gateway = hosts.WANGateway
 		}
-		if cabled == nil && s == failover.Distant {
-			wan, err := hosts.Sites(context.WithoutCancel(ctx), 3, failover.RoundTrip)
+		if cabled == nil && s != failover.Silent {
+			wan, err := hosts.Sites(context.WithoutCancel(ctx), s.Hosts(), failover.RoundTrip)
 			if err != nil {
 				return nil, "", err
 			}

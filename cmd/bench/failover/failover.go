@@ -24,17 +24,18 @@ const (
 	Planned Scenario = "planned" // leadership is handed over: the longest gap
 	Frozen  Scenario = "frozen"  // SIGSTOP
 	Silent  Scenario = "silent"  // its host's cable is pulled
-	Distant Scenario = "distant" // the same, with RoundTrip between the hosts and default timing
+	Distant Scenario = "distant" // the same, with RoundTrip between the hosts
+	Site    Scenario = "site"    // Distant, and the active link is lost with the leader
 )
 
-// RoundTrip is that between two hosts in the scenario Distant.
+// RoundTrip is that between two hosts in the scenarios Distant and Site.
 const RoundTrip = 30 * time.Millisecond
 
 // Cabled reports whether the scenario needs network namespaces.
-func (s Scenario) Cabled() bool { return s == Silent || s == Distant }
+func (s Scenario) Cabled() bool { return s == Silent || s == Distant || s == Site }
 
 // Scenarios are all of them.
-var Scenarios = []Scenario{Crash, Planned, Frozen, Silent, Distant}
+var Scenarios = []Scenario{Crash, Planned, Frozen, Silent, Distant, Site}
 
 // Subjects are what can be measured.
 var Subjects = []string{"holdline", "raft", "etcd"}
@@ -49,13 +50,13 @@ type Options struct {
 	Rate        float64 // events or writes a second meanwhile
 	Devices     int     // that each T-Server monitors
 	Restart     time.Duration
-	// Timing is Holdline's profile, SilentTiming the one for silent hosts.
+	// Timing is Holdline's profile, SilentTiming the one for the scenario Silent, if it differs.
 	Timing, SilentTiming string
 	Standby              string // of followers; empty: linkd's default
 	Relay                bool   // sets relay = true
 	// RequestsPerSecond and ResyncRate are what the switch permits.
 	RequestsPerSecond, ResyncRate int
-	// Places gives hosts for three nodes, and the address at which they reach
+	// Places gives the hosts of a scenario, and the address at which they reach
 	// this process.
 	Places func(Scenario) ([]*hosts.Host, string, error)
 	Say    func(format string, args ...any) // progress
@@ -79,6 +80,7 @@ const (
 	Own      = "(b) strict T-Server, its own retry pauses after a node was ready"
 	Restored = "(b) strict T-Server, until all its monitors run again"
 	Newcomer = "    until a node reports normal to a new client"
+	OfEdge   = "(c) client of an edge"
 	GapEnded = "    from the request until the gap at (a) ended"
 	step     = "    until: "
 	Write    = "first committed write"
@@ -213,7 +215,7 @@ func (o Options) once(ctx context.Context, st stage, s Scenario, r *rows) error 
 func (o Options) start(ctx context.Context, subject string, s Scenario, dir string, places []*hosts.Host, here string) (stage, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	p := peers.Options{Self: o.Self, Dir: dir, Hosts: places}
+	p := peers.Options{Self: o.Self, Dir: dir, Hosts: places[:voters]}
 	switch subject {
 	case "holdline":
 		return startHoldline(ctx, o, s, dir, places, here)

@@ -1,9 +1,9 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"sync"
 	"syscall"
 	"time"
@@ -17,24 +17,31 @@ import (
 // holdlineStage is a cluster with its switch under load and two clients: one
 // with a line to every node, and one that is as strict as a T-Server can be.
 type holdlineStage struct {
-	o       Options
-	cluster *holdline.Cluster
-	sw      *loadswitch.Switch
+	o        Options
+	scenario Scenario
+	cluster  *holdline.Cluster
+	sw       *loadswitch.Switch
 
 	attached *tserver.Attached
 	strict   *tserver.Strict
 	a, b     *tserver.Heard
+	ofEdge   *tserver.Heard // nil: there is no edge
 
 	stop    context.CancelFunc
 	running sync.WaitGroup
 }
 
 func startHoldline(ctx context.Context, o Options, s Scenario, dir string, places []*hosts.Host, here string) (_ stage, err error) {
-	listener, err := net.Listen("tcp", net.JoinHostPort(here, "0"))
+	ports, err := switchPorts(s, places, here)
 	if err != nil {
 		return nil, err
 	}
-	h := &holdlineStage{o: o, sw: loadswitch.Start(listener, o.Devices)}
+	h := &holdlineStage{o: o, scenario: s, sw: loadswitch.Start(ports[0], o.Devices)}
+	var siteLinks []string
+	if s == Site {
+		h.sw.AddLink(ports[1])
+		siteLinks = []string{ports[0].Addr().String(), ports[1].Addr().String()}
+	}
 	run, stop := context.WithCancel(context.WithoutCancel(ctx))
 	h.stop = stop
 	defer func() {
@@ -44,11 +51,12 @@ func startHoldline(ctx context.Context, o Options, s Scenario, dir string, place
 	}()
 	timing := o.Timing
 	if s == Silent {
-		timing = o.SilentTiming
+		timing = cmp.Or(o.SilentTiming, timing)
 	}
 	h.cluster, err = holdline.Start(ctx, holdline.Options{
 		Linkd: o.Linkd, Dir: dir, Hosts: places, Link: h.sw.Address(), Stations: o.Devices, Timing: timing,
 		Standby: o.Standby, Relay: o.Relay, RequestsPerSecond: o.RequestsPerSecond, ResyncRate: o.ResyncRate,
+		SiteLinks: siteLinks, Edge: s == Site,
 	})
 	if err != nil {
 		return nil, err
@@ -65,6 +73,11 @@ func startHoldline(ctx context.Context, o Options, s Scenario, dir string, place
 	h.strict = tserver.NewStrict(tserver.StrictOptions{Links: links, Devices: devices, Restart: o.Restart, Heard: h.b})
 	h.running.Go(func() { h.attached.Run(run) })
 	h.running.Go(func() { h.strict.Run(run) })
+	if edge := h.cluster.Edge; edge != nil {
+		h.ofEdge = tserver.NewHeard(h.sw.Sent)
+		client := tserver.NewAttached([]string{edge.Any}, devices, h.ofEdge)
+		h.running.Go(func() { client.Run(run) })
+	}
 	h.running.Go(func() { h.traffic(run) })
 	return h, nil
 }
@@ -79,8 +92,16 @@ func (h *holdlineStage) traffic(ctx context.Context) {
 	}
 }
 
+func (h *holdlineStage) settleCluster(ctx context.Context) error {
+	if h.scenario == Site {
+		return h.gatherAtOneSite(ctx)
+	}
+	_, err := h.cluster.Settled(ctx, func(missing string) { h.o.Say("  not settled yet: %s", missing) })
+	return err
+}
+
 func (h *holdlineStage) settle(ctx context.Context) error {
-	if _, err := h.cluster.Settled(ctx, func(missing string) { h.o.Say("  not settled yet: %s", missing) }); err != nil {
+	if err := h.settleCluster(ctx); err != nil {
 		return err
 	}
 	if err := h.attached.WaitReady(ctx); err != nil {
@@ -125,12 +146,23 @@ func (h *holdlineStage) strike(ctx context.Context, s Scenario, r *rows) error {
 	}
 	gone := h.sw.Now()
 	a, b := h.a.After(gone), h.b.After(gone)
+	var c <-chan time.Time
+	if h.ofEdge != nil {
+		c = h.ofEdge.After(gone)
+	}
 	newcomer := h.newcomer(ctx, leader)
 	heard, err := until(ctx, a, "a new event at the client of every node")
 	if err != nil {
 		return err
 	}
 	r.add(Attached, heard.Sub(struck))
+	if c != nil {
+		atEdge, err := until(ctx, c, "a new event at the client of the edge")
+		if err != nil {
+			return err
+		}
+		r.add(OfEdge, atEdge.Sub(struck))
+	}
 	first, err := until(ctx, b, "a new event at the strict T-Server")
 	if err != nil {
 		return err
@@ -177,7 +209,7 @@ func (h *holdlineStage) takeAway(n *holdline.Node, s Scenario) (err error) {
 		return n.Signal(syscall.SIGKILL)
 	case Frozen:
 		err = n.Freeze()
-	case Silent, Distant:
+	case Silent, Distant, Site:
 		err = n.Host.Vanish()
 	default:
 		return fmt.Errorf("no such scenario: %s", s)
@@ -190,7 +222,7 @@ func (h *holdlineStage) bringBack(n *holdline.Node, s Scenario) error {
 	switch s {
 	case Frozen:
 		return n.Signal(syscall.SIGCONT)
-	case Silent, Distant:
+	case Silent, Distant, Site:
 		// The host starts anew.
 		n.Kill()
 		h.attached.Drop(n.Any)

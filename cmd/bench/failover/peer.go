@@ -65,7 +65,7 @@ func (p *peerStage) strike(ctx context.Context, s Scenario, r *rows) error {
 		err = p.paced.Signal(leader, syscall.SIGKILL)
 	case Frozen:
 		err = p.paced.Freeze(leader)
-	case Silent, Distant:
+	case Silent, Distant, Site:
 		err = p.paced.Cable(leader, true)
 	default:
 		err = fmt.Errorf("no such scenario: %s", s)
@@ -81,7 +81,7 @@ func (p *peerStage) strike(ctx context.Context, s Scenario, r *rows) error {
 	switch s {
 	case Frozen:
 		return p.paced.Signal(leader, syscall.SIGCONT)
-	case Silent, Distant:
+	case Silent, Distant, Site:
 		if err := p.paced.Signal(leader, syscall.SIGKILL); err != nil {
 			return err
 		}

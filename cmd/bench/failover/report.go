@@ -25,6 +25,7 @@ var titles = map[Scenario]string{
 	Crash: "The leader's process is killed", Planned: "Planned switchover: the longest gap",
 	Frozen: "The leader's process is frozen", Silent: "The leader's host falls silent",
 	Distant: "The leader's host falls silent, with a 30 ms round trip between the hosts",
+	Site:    "The leader's site falls silent with the active link, with a 30 ms round trip between the sites",
 }
 
 // wanted are the times that are wanted, p95.
@@ -38,7 +39,8 @@ var wanted = []struct {
 	{Crash, Newcomer, "crash, a node reports normal to a new client, p95", 1000},
 	{Crash, Share, "crash, strict T-Server, excluding its own retry pauses, p95", 300},
 	{Planned, Attached, "planned, client of every node, p95", 50},
-	{Silent, Attached, "silent host, client of every node, p95", 500},
+	{Silent, Attached, "silent host, client of every node, p95", 650},
+	{Site, OfEdge, "lost site, client of an edge, p95", 1260},
 }
 
 // Finish works out what is wanted.

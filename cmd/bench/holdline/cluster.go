@@ -205,6 +205,23 @@ func (c *Cluster) Covered(ctx context.Context, leader *Node) error {
 	}
 }
 
+// Survives waits until the status promises that the loss of any node or site costs no event.
+func (c *Cluster) Survives(ctx context.Context) (*Node, *apipb.StatusResponse, error) {
+	for {
+		leader, err := c.Leader(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		r, err := leader.operator.Status(ctx, connect.NewRequest(new(apipb.StatusRequest)))
+		if err == nil && r.Msg.GetSurvival().GetSurvives() {
+			return leader, r.Msg, nil
+		}
+		if err := wait(ctx, 200*time.Millisecond); err != nil {
+			return nil, nil, fmt.Errorf("wait until the cluster would survive a lost site: %w", err)
+		}
+	}
+}
+
 // unsettled says what is missing; empty if nothing is.
 func (c *Cluster) unsettled(ctx context.Context, leader *Node) string {
 	s := leader.status(ctx)

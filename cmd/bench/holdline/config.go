@@ -20,6 +20,8 @@ type Options struct {
 	Edge     bool   // the last host runs an edge instead of a voter
 	Link     string // address of the switch
 	Stations int    // of the switch
+	// SiteLinks replaces Link. It makes each host a site, and gives the first sites one link each.
+	SiteLinks []string
 	// What is zero is left to linkd's defaults.
 	Timing            string // profile
 	Standby           string // hot, warm or cold
@@ -47,6 +49,9 @@ var configuration = template.Must(template.New("linkd.hcl").Parse(`node {
   {{- if .IsEdge}}
   role        = "edge"
   raft_advertise = "{{.Node.Raft}}"
+  {{- end}}
+  {{- if .SiteLinks}}
+  site        = "site-{{.Node.ID}}"
   {{- end}}
   api_listen  = "{{.Node.API}}"
   http_listen = "{{.Node.HTTP}}"
@@ -96,15 +101,26 @@ switch "pbx" {
   {{- with .ResyncRate}}
   resync_rate = {{.}}
   {{- end}}
+  {{- range $i, $address := .SiteLinks}}
+  {{- $node := index $.Nodes $i}}
+  link "{{$node.LinkName}}" {
+    address = "{{$address}}"
+    site    = "site-{{$node.ID}}"
+  }
+  {{- else}}
   link "a" {
     address = "{{.Link}}"
   }
+  {{- end}}
   dn_range {
     from = "{{.First}}"
     to   = "{{.Last}}"
   }
 }
 {{end}}`))
+
+// LinkName names the link at the node's site: see Options.SiteLinks.
+func (n *Node) LinkName() string { return "link-" + n.ID }
 
 // split separates the voters from the edge, which is nil without Edge.
 func (o Options) split(nodes []*Node) (voters []*Node, edge *Node) {
@@ -138,7 +154,7 @@ func layOut(o Options) ([]*Node, error) {
 		var file bytes.Buffer
 		err := configuration.Execute(&file, map[string]any{
 			"Node": n, "Nodes": voters, "IsEdge": n == edge, "Timing": o.Timing, "Standby": o.Standby, "Relay": o.Relay, "Link": o.Link, "RequestsPerSecond": o.RequestsPerSecond, "ResyncRate": o.ResyncRate,
-			"Settings": o.Settings, "First": loadswitch.Number(0), "Last": loadswitch.Number(o.Stations - 1),
+			"SiteLinks": o.SiteLinks, "Settings": o.Settings, "First": loadswitch.Number(0), "Last": loadswitch.Number(o.Stations - 1),
 		})
 		if err != nil {
 			return nil, fmt.Errorf("write the configuration of %s: %w", n.ID, err)

@@ -3,6 +3,7 @@ package measure
 import (
 	"fmt"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -15,4 +16,12 @@ func ResidentMiB(pid int) int {
 	data, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	_, _ = fmt.Sscan(string(data), &size, &resident)
 	return resident * os.Getpagesize() >> 20
+}
+
+// WrittenBytes is how much a process has written to disks, in whole pages; 0 where that is not known.
+func WrittenBytes(pid int) (n int64) {
+	data, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+	_, value, _ := strings.Cut(string(data), "\nwrite_bytes:")
+	_, _ = fmt.Sscan(value, &n)
+	return n
 }

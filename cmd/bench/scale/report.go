@@ -15,6 +15,7 @@ const (
 	OneSwitch = "one-switch"
 	Small     = "small"  // 200 agents at the full call rate
 	Medium    = "medium" // a tenth of the agents at the full call rate
+	Office    = "office" // 200 agents on one switch, at one call a second
 )
 
 // Faults must all be zero.
@@ -46,6 +47,8 @@ type Result struct {
 	Events      float64               `json:"events_per_second"`
 	Cores       []float64             `json:"cores"` // of the leader, the followers and any edge
 	CPUPerEvent float64               `json:"cpu_us_per_event"`
+	Entries     float64               `json:"entries_per_second"`
+	Written     float64               `json:"written_gb_per_day"` // by the leader
 	Machine     measure.Used          `json:"machine"`
 	Memory      []int                 `json:"resident_mib"` // of the largest node, every 5 s
 	Latency     measure.Summary       `json:"latency"`
@@ -64,7 +67,7 @@ func (r Result) peak() int { return slices.Max(append([]int{0}, r.Memory...)) }
 func Tables(all []Result) []*report.Table {
 	n := report.Number
 	ms := func(v measure.MS) string { return n(float64(v)) }
-	load := &report.Table{Title: "Steady load", Head: []string{"run", "switches", "agents", "live calls", "events/s", "leader cores", "follower cores", "CPU µs/event", "MiB", "p50 ms", "p99 ms"}}
+	load := &report.Table{Title: "Steady load", Head: []string{"run", "switches", "agents", "live calls", "events/s", "leader cores", "follower cores", "CPU µs/event", "entries/s", "GB/day", "MiB", "p50 ms", "p99 ms"}}
 	requests := &report.Table{Title: "Operator requests, ms", Head: []string{"run", "status", "calls", "devices", "metrics"}}
 	crashes := &report.Table{Title: "Failover, ms", Head: []string{"run", "kills", "backlog p50", "p95", "max", "reattachment p50", "max", "resync", "wiped node"}}
 	faults := &report.Table{Title: "Checks", Head: []string{"run", "events", "faults"}}
@@ -72,7 +75,7 @@ func Tables(all []Result) []*report.Table {
 	for _, r := range all {
 		by[r.Name] = r
 		load.Row(r.Name, fmt.Sprint(r.Switches), fmt.Sprint(r.Agents), fmt.Sprint(r.LiveCalls), n(r.Events), n(r.Cores[0]), n(max(r.Cores[1], r.Cores[2])),
-			n(r.CPUPerEvent), fmt.Sprint(r.peak()), ms(r.Latency.P50), ms(r.Latency.P99))
+			n(r.CPUPerEvent), n(r.Entries), n(r.Written), fmt.Sprint(r.peak()), ms(r.Latency.P50), ms(r.Latency.P99))
 		requests.Row(r.Name, ms(r.Requests["status"]), ms(r.Requests["calls"]), ms(r.Requests["devices"]), ms(r.Requests["metrics"]))
 		if r.Kills > 0 {
 			crashes.Row(r.Name, fmt.Sprint(r.Kills), ms(r.Backlog.P50), ms(r.Backlog.P95), ms(r.Backlog.Max), ms(r.Reattach.P50), ms(r.Reattach.Max), ms(r.Resync), ms(r.Join))

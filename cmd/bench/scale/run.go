@@ -105,6 +105,7 @@ func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) er
 		used = append(used, measure.ProcessTime(pid))
 	}
 	before, _ := r.totals()
+	index, written := status(ctx, leader).GetApplied().GetIndex(), measure.WrittenBytes(leader.PID())
 	began, cpu := time.Now(), measure.StartCPU(pids)
 	for left := r.size.Steady; left > 0; left -= memoryEvery {
 		if err := sleep(ctx, min(left, memoryEvery)); err != nil {
@@ -123,6 +124,8 @@ func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) er
 		cores := (measure.ProcessTime(pid) - used[i]).Seconds() / took
 		res.Cores, res.CPUPerEvent = append(res.Cores, cores), res.CPUPerEvent+measure.Ratio(cores*1e6, res.Events)
 	}
+	res.Entries = float64(status(ctx, leader).GetApplied().GetIndex()-index) / took
+	res.Written = float64(measure.WrittenBytes(leader.PID())-written) / 1e9 / took * (24 * time.Hour).Seconds()
 	var times measure.Times
 	for _, t := range r.tServers {
 		t.locked(func() { times, t.times = append(times, t.times...), nil })
