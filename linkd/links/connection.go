@@ -201,7 +201,7 @@ func (l *link) startTenure(s *switchLeader) *tenure {
 		close(l.tenure.reselected)
 	}
 	if h := l.standby; h != nil {
-		h.cancel() // its responses wait in its mailbox, in case it is restored
+		h.stop() // its responses wait in its mailbox, in case it is restored
 		t.standby, t.sink, t.attached = h, h.sink, true
 	} else {
 		t.sink = newFactSink(l.m, l.name, t.proof, settings)

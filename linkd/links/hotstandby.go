@@ -66,12 +66,25 @@ func (l *link) startHotStandby(ctx context.Context) {
 
 func (h *hotStandby) start(ctx context.Context) {
 	ctx, h.cancel = context.WithCancel(ctx)
+	h.readOnTicks(true)
 	h.work.Go(func() { h.run(ctx) })
+}
+
+// stop ends run, and has the connection read without delay again.
+func (h *hotStandby) stop() {
+	h.cancel()
+	h.readOnTicks(false)
+}
+
+func (h *hotStandby) readOnTicks(on bool) {
+	if conn, ok := h.conn.(interface{ ReadOnTicks(bool) }); ok {
+		conn.ReadOnTicks(on)
+	}
 }
 
 // end stops the standby and discards its buffer.
 func (h *hotStandby) end() {
-	h.cancel()
+	h.stop()
 	h.work.Wait()
 	h.conn.Lead(nil)
 	h.sink.close()

@@ -20,7 +20,7 @@ import (
 // be read the connection is closed, and the resync after the next association
 // makes good what was lost.
 func (c *Conn) read() {
-	r := bufio.NewReaderSize(c.nc, 64<<10)
+	r := bufio.NewReaderSize(&c.reader, 64<<10)
 	var buf []byte
 	decoder := c.o.newCutter()
 	for {
@@ -32,7 +32,9 @@ func (c *Conn) read() {
 		c.understood.Store(true)
 		c.heard.Store(int64(now.Sub(c.began)))
 		ref, sum, isEvent := relay.SumEvent(f.Body)
-		if isEvent && c.tellUnread(ref, driver.Unread{At: now, Sum: sum, Text: f.Body, Reader: &c.late}) {
+		buffered := isEvent && c.tellUnread(ref, driver.Unread{At: now, Sum: sum, Text: f.Body, Reader: &c.late})
+		c.reader.deferred = buffered && r.Buffered() == 0
+		if buffered {
 			continue
 		}
 		m, info, err := decoder.Decode(f.Body)

@@ -31,6 +31,7 @@ type wire struct {
 	o       Options
 	log     hclog.Logger
 	nc      net.Conn
+	reader  tickedReader      // of nc
 	ber     *cstaber.Endpoint // nil: the link speaks XML
 	unknown atomic.Uint64     // messages that nobody asked for
 
@@ -56,6 +57,7 @@ func newWire(nc net.Conn, o Options) *wire {
 		edition:        o.Edition, pending: make(map[uint16]*request),
 	}
 	w.answered, _ = lru.New[string, struct{}](recentAnswers) // fails only for a size below 1
+	w.reader = tickedReader{from: nc, expectsResponse: w.expectsResponse, closed: w.Done(), wake: make(chan struct{}, 1)}
 	w.Reserve()
 	w.Go(func() {
 		<-w.Done()
@@ -89,6 +91,12 @@ type request struct {
 	at      time.Time
 	timer   driver.Timer
 	expired bool
+}
+
+func (w *wire) expectsResponse() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return len(w.pending) > 0
 }
 
 // ask queues a request.
@@ -142,6 +150,7 @@ func (w *wire) send(r *request) {
 		}
 		if r.service = m.Name(); !r.oneWay {
 			id = w.expect(r)
+			w.reader.reconsider()
 		}
 		if err = w.write(id, m); err != nil {
 			err = errors.Join(driver.ErrNotWritten, err)
