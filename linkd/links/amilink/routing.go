@@ -82,7 +82,8 @@ func (r *request) command(next string, prepare func(channel string) error) error
 		}
 	}); c == nil {
 		// A connection that carries nothing has not seen the caller arrive, and gone ends the routing.
-		if _, err := r.query(ami.NewAction("Ping")); err != nil && !errors.Is(err, ami.ErrRefused) {
+		_, err := r.query(ami.NewAction("Ping"))
+		if shuttingDown(err) || err != nil && !errors.Is(err, ami.ErrRefused) {
 			return err
 		}
 		if r.InTurn(func() { c = r.waiter() }); c != nil {
@@ -94,7 +95,7 @@ func (r *request) command(next string, prepare func(channel string) error) error
 	if err == nil {
 		err = r.claim(c, v, next, data, gone)
 	}
-	if errors.Is(err, ami.ErrRefused) && r.refusedWith(err).Value != "securityViolation" {
+	if errors.Is(err, ami.ErrRefused) && !shuttingDown(err) && r.refusedWith(err).Value != "securityViolation" {
 		return gone // it has hung up
 	}
 	return err

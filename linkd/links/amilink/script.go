@@ -128,9 +128,17 @@ func channelGone(err error) bool {
 	return errors.Is(err, ami.ErrRefused) && strings.Contains(err.Error(), "No such channel")
 }
 
+// shuttingDown reports whether Asterisk refused an action as it refuses all, whatever they are about.
+func shuttingDown(err error) bool {
+	return errors.Is(err, ami.ErrRefused) && strings.Contains(err.Error(), "shutting down")
+}
+
 // refusedWith is the outcome of a request that Asterisk refused.
 func (r *request) refusedWith(err error) *fsmpb.Outcome {
 	r.log.Info("request refused", "intent", r.Intent, "error", err)
+	if shuttingDown(err) {
+		return refuse("systemResourceAvailibility", "resourceOutOfService") // a route's selection is then repeated
+	}
 	if strings.Contains(err.Error(), "Permission denied") {
 		return refuse("operation", "securityViolation") // the user lacks a right in manager.conf
 	}

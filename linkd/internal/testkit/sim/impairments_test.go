@@ -132,3 +132,15 @@ func TestSwitchoverDoesNotClaimALinkThatHasJustBegunToRefuse(t *testing.T) {
 		}
 	}
 }
+
+// A refusal of everything does not show that the caller has left, so the next link sends the selection again.
+func TestRouteSelectionOutlivesARefusingLink(t *testing.T) {
+	var episodes []Episode
+	for i := range 6 {
+		episodes = append(episodes, Episode{{LinkRefuses, 0, 3000 + 250*i, 4000, i}})
+	}
+	r := mustHold(t, Options{Seed: 2, Protocol: Asterisk, Traits: []Trait{Sites}, Brief: true, With: []ClientKind{Router}, Episodes: episodes})
+	if r.Routed == 0 {
+		t.Error("no caller was routed")
+	}
+}
