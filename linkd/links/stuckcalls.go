@@ -11,7 +11,11 @@ import (
 
 // How the calls are looked through.
 const (
-	stuckCallsGap  = 10 * time.Second
+	// A pass visits every device. The pause after it grows with their number, so that its share of the CPU time does not.
+	stuckCallsGap     = 10 * time.Second
+	stuckCallsGapEach = 10 * time.Millisecond
+	stuckCallsGapMost = time.Minute
+
 	stuckCallsMost = 64 // devices asked about in one pass
 )
 
@@ -21,9 +25,9 @@ const (
 // snapshot of the device shows whether it is there. The snapshot clears it if it isn't;
 // nothing else does.
 type stuckCalls struct {
-	a      *activeLink
-	asked  map[quietParty]time.Time // when the switch was last asked
-	looked time.Time                // when the calls were last looked through
+	a     *activeLink
+	asked map[quietParty]time.Time // when the switch was last asked
+	due   time.Time                // of the next pass
 }
 
 // quietParty is a connection that has been quiet for too long.
@@ -39,12 +43,12 @@ func (s *stuckCalls) step(ctx context.Context, v *fsm.State) {
 		return
 	}
 	now := time.Now()
-	if next := s.looked.Add(stuckCallsGap); now.Before(next) {
-		a.wakeAt(next)
+	if now.Before(s.due) {
+		a.wakeAt(s.due)
 		return
 	}
-	s.looked = now
-	a.wakeAt(now.Add(stuckCallsGap))
+	s.due = now.Add(stuckCallsGap)
+	a.wakeAt(s.due)
 	if a.current().StuckCalls == "ignore" {
 		return
 	}
@@ -88,4 +92,11 @@ func (s *stuckCalls) step(ctx context.Context, v *fsm.State) {
 		}
 	}
 	s.asked = still
+	if asked < stuckCallsMost { // no call is waiting for its turn
+		s.due = now.Add(stuckCallsPause(v.Census(a.sw).Monitored))
+	}
+}
+
+func stuckCallsPause(devices int) time.Duration {
+	return min(max(stuckCallsGap, time.Duration(devices)*stuckCallsGapEach), stuckCallsGapMost)
 }
