@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-var scaleRuns = []string{scale.Full, scale.Tenth, scale.OneSwitch, scale.Small, scale.Medium, scale.Office}
+var scaleRuns = []string{scale.Full, scale.Tenth, scale.OneSwitch, scale.Small, scale.Medium, scale.Office, scale.Sparse}
 
 func scaleCommand() *cli.Command {
 	fixed := func(f cli.Flag) bool { return f.Names()[0] == "standby" || f.Names()[0] == "relay" }
@@ -23,6 +23,7 @@ func scaleCommand() *cli.Command {
 		Description: "Runs: full is 12 switches with a T-Server pair each, and one Cisco client per 48 agents. tenth has a tenth of the\n" +
 			"agents and calls. one-switch has all agents on one switch. small (200 agents) and medium (a tenth) keep the\n" +
 			"full call rate, for the failover time by size. office has 200 agents and one call a second, for the disk writes.\n" +
+			"sparse adds idle agents up to the full size, which must not raise the cost of an entry.\n" +
 			"The exit status is 1 if a check fails.\n\n" +
 			"Example:\n  bench scale --runs full --duration 1m --kills 3",
 		Flags: append(slices.DeleteFunc(common(), fixed),
@@ -30,7 +31,7 @@ func scaleCommand() *cli.Command {
 			&cli.IntFlag{Name: "agents", Value: 48000, Usage: "agents at full size, 240 to 96000"},
 			&cli.Float64Flag{Name: "rate", Value: 330, Usage: "calls/s at full size, 10 to 10000"},
 			&cli.DurationFlag{Name: "duration", Value: 30 * time.Minute, Usage: "duration of the steady load in the full run"},
-			&cli.DurationFlag{Name: "other-duration", Value: time.Minute, Usage: "duration of the steady load in the tenth, one-switch and office runs"},
+			&cli.DurationFlag{Name: "other-duration", Value: time.Minute, Usage: "duration of the steady load in the tenth, one-switch, office and sparse runs"},
 			&cli.IntFlag{Name: "kills", Value: 20, Usage: "number of leader crashes in the full and small runs; one-switch and medium have a quarter as many"},
 			&cli.BoolFlag{Name: "edge", Usage: "connect all clients to an edge node, whose CPU time and memory count too"},
 			&cli.BoolFlag{Name: "profile", Usage: "serve Go profiles; --linkd must be built from cmd/bench/linkdprofile"},
@@ -59,8 +60,9 @@ func scaleSizes(c *cli.Context) (sizes []scale.Size, err error) {
 			scale.Small:     {Switches: switches, Agents: 204, Rate: rate, Steady: brief, Kills: kills},
 			scale.Medium:    {Switches: switches, Agents: agents / 10, Rate: rate, Steady: brief, Kills: (kills + 3) / 4},
 			scale.Office:    {Switches: 1, Agents: 200, Rate: 1, Steady: other},
+			scale.Sparse:    {Switches: 1, Agents: agents, Idle: agents - 200, Rate: 1, Steady: other},
 		}[name]
-		s.Name, s.Agents, s.Desks = name, s.Agents-s.Agents%s.Switches, min(s.Agents/48, 1000)
+		s.Name, s.Agents, s.Desks = name, s.Agents-s.Agents%s.Switches, min((s.Agents-s.Idle)/48, 1000)
 		s.Edge = c.Bool("edge")
 		sizes = append(sizes, s)
 	}

@@ -13,6 +13,7 @@ import (
 // Options are the size and load of one switch.
 type Options struct {
 	Agents int
+	Idle   int       // the last agents, who get no calls
 	Rate   float64   // new calls per second
 	Desks  int       // the first agents, whose events are recorded for Desk
 	Began  time.Time // from which marks count
@@ -69,7 +70,10 @@ func Start(listener net.Listener, o Options) *Switch {
 	for slot := range o.Agents + Queues(o.Agents) {
 		d := &device{slot: slot, number: Number(slot), monitors: make(map[*link]string)}
 		if s.devices = append(s.devices, d); slot < o.Agents {
-			d.agent, s.free = "agentReady", append(s.free, d)
+			d.agent = "agentReady"
+		}
+		if slot < o.Agents-o.Idle {
+			s.free = append(s.free, d)
 		}
 	}
 	s.after(0, s.arrive)

@@ -29,7 +29,7 @@ type party struct {
 }
 
 func (s *Switch) callLength() time.Duration {
-	return time.Duration(occupancy * float64(s.o.Agents) / s.o.Rate * float64(time.Second))
+	return time.Duration(occupancy * float64(s.o.Agents-s.o.Idle) / s.o.Rate * float64(time.Second))
 }
 
 // about is a random time around a share of the call length.

@@ -16,6 +16,7 @@ const (
 	Small     = "small"  // 200 agents at the full call rate
 	Medium    = "medium" // a tenth of the agents at the full call rate
 	Office    = "office" // 200 agents on one switch, at one call a second
+	Sparse    = "sparse" // Office, with idle agents up to the full size
 )
 
 // Faults must all be zero.
@@ -63,6 +64,9 @@ type Result struct {
 
 func (r Result) peak() int { return slices.Max(append([]int{0}, r.Memory...)) }
 
+// cpuPerEntry is the nodes' CPU time in µs, periodic work included, for each entry of the Raft log.
+func (r Result) cpuPerEntry() float64 { return measure.Ratio(r.CPUPerEvent*r.Events, r.Entries) }
+
 // Tables presents results, and the targets for which the runs are among them.
 func Tables(all []Result) []*report.Table {
 	n := report.Number
@@ -97,6 +101,7 @@ func Tables(all []Result) []*report.Table {
 		atMost("backlog p95, "+name+" run relative to the small run", 3, measure.Ratio(float64(by[name].Backlog.P95), float64(by[Small].Backlog.P95)), " ×")
 	}
 	atMost("CPU per event, full size relative to a tenth", 1.3, measure.Ratio(full.CPUPerEvent, tenth.CPUPerEvent), " ×")
+	atMost("CPU per entry, sparse run relative to the office run", 1.3, measure.Ratio(by[Sparse].cpuPerEntry(), by[Office].cpuPerEntry()), " ×")
 	atMost("memory per agent, full size relative to a tenth", 1.3, measure.Ratio(float64(full.peak()*tenth.Agents), float64(tenth.peak()*full.Agents)), " ×")
 	atMost("memory per node", 2048, float64(full.peak()), " MiB")
 	return []*report.Table{load, requests, crashes, faults, report.Targets(targets)}

@@ -70,7 +70,7 @@ func (r *rig) start(ctx context.Context) (err error) {
 			return err
 		}
 		desks := (size.Desks + size.Switches - 1 - i) / size.Switches
-		sw := centre.Start(l, centre.Options{Agents: size.Agents / size.Switches, Rate: size.Rate / float64(size.Switches), Desks: desks, Began: r.began, Seed: uint64(i)})
+		sw := centre.Start(l, centre.Options{Agents: size.Agents / size.Switches, Idle: size.Idle / size.Switches, Rate: size.Rate / float64(size.Switches), Desks: desks, Began: r.began, Seed: uint64(i)})
 		a, b := newTServer(i*listeners, sw.Devices(), r.began), newTServer(i*listeners+1, sw.Devices(), r.began)
 		a.peer, b.peer, a.say, b.say = b, a, r.Say, r.Say
 		r.switches, r.tServers = append(r.switches, sw), append(r.tServers, a, b)

@@ -27,6 +27,7 @@ type Size struct {
 	Name     string        `json:"name"`
 	Switches int           `json:"switches"`
 	Agents   int           `json:"agents"`
+	Idle     int           `json:"idle_agents"` // among Agents: monitored, but without calls
 	Rate     float64       `json:"calls_per_second"`
 	Desks    int           `json:"cisco_clients"`
 	Steady   time.Duration `json:"steady_ns"`
