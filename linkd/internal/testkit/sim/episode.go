@@ -47,6 +47,7 @@ func (w *world) episode(e Episode) {
 		}
 	}
 	want.lostServers = w.lostServers(e, target)
+	want.uncovered = w.losesOnlyCover(e, target)
 	w.lostLinks.Store(&want.lostServers)
 	defer w.watchSparedServers(want)()
 	for _, d := range w.domains {
@@ -161,6 +162,10 @@ func (w *world) settle(want *expectation) {
 		}
 		if len(problems) == 0 { // reading the figures takes time, so the control node is compared again
 			figures := w.figuresDisagreement(want)
+			if figures != "" && w.switchSeq() != seq { // a busy queue has had calls between two readings
+				lacks = figures
+				continue
+			}
 			w.control.awaitSilence(step)
 			if d := cmp.Or(figures, w.control.disagreement(want)); d != "" {
 				problems = append(problems, d)

@@ -76,6 +76,16 @@ func (w *world) leavesNoService(e Episode, target func(node int) *machine) bool 
 	return false
 }
 
+// losesOnlyCover reports whether an episode loses the only node that is connected to the working link, before
+// the other link's refusal can be known. No standby then has the events, and status cannot warn of that.
+func (w *world) losesOnlyCover(e Episode, target func(node int) *machine) bool {
+	if !e.impaired() || e[0].Kind != LinkRefuses || time.Duration(e[1].At-e[0].At)*time.Millisecond >= noticedImpairment {
+		return false
+	}
+	workingLink := 1 - e[0].Variant%2
+	return !slices.ContainsFunc(w.machines, func(m *machine) bool { return m != target(e[1].Node) && m.connectedTo(workingLink) })
+}
+
 // askBeforeLoss records what status says about the loss of an impaired episode. Once the cluster has had
 // time to notice the impairment, status must promise neither too much nor too little.
 func (w *world) askBeforeLoss(want *expectation, lost *machine) {

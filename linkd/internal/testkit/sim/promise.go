@@ -32,6 +32,8 @@ type expectation struct {
 	promised bool     // status said beforehand that the cluster would survive the fault
 	warned   bool     // status had a warning just before the loss of an impaired episode
 	targets  []string // the IP addresses of the faults' nodes
+	// uncovered is the result of losesOnlyCover.
+	uncovered bool
 	// lostServers has the links of the separate servers that no node can read for a time.
 	lostServers []string
 	// leaderStayed says that no other node than a fault's own led when that fault ended.
@@ -129,7 +131,7 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	switch {
 	case e.only(SlowStorage, StalledStorage): // the leader stays, and buffers the events
 		p.NoLoss, p.NoNotice = true, true
-	case !want.quorum, island, e.switchFails(), len(want.lostServers) > 0:
+	case !want.quorum, want.uncovered, island, e.switchFails(), len(want.lostServers) > 0:
 	case want.promised && !d.outlastsRedelivery(e):
 		p.NoLoss, p.NoNotice = true, true
 	case d.o.Gaps, d.o.has(SlowHeartbeat) && !planned:

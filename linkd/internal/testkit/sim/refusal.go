@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/transport/switchsim"
@@ -44,10 +45,13 @@ func (w *world) awaitReconnect(link int) {
 	connected := false
 	for end := time.Now().Add(reconnectLimit); !connected && time.Now().Before(end); {
 		time.Sleep(step)
-		for _, m := range w.machines {
-			w.net.each([]route{{switchIP, m.ip}}, func(c *conn) {
-				connected = connected || c.broken == nil && c.far.broken == nil && c.far.at.String() == w.linkAddress(link)
-			})
-		}
+		connected = slices.ContainsFunc(w.machines, func(m *machine) bool { return m.connectedTo(link) })
 	}
+}
+
+func (m *machine) connectedTo(link int) (connected bool) {
+	m.w.net.each([]route{{switchIP, m.ip}}, func(c *conn) {
+		connected = connected || c.broken == nil && c.far.broken == nil && c.far.at.String() == m.w.linkAddress(link)
+	})
+	return connected
 }
