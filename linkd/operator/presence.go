@@ -52,7 +52,7 @@ func expectedClients(v *fsm.State) map[string]bool {
 // An expected client that has gone gets one row, from any trace of it: its session, which soon expires;
 // a node's memory, which a restart erases; or its alarm, which lasts for as long as the row does.
 func clientsOf(v *fsm.State, r *apipb.StatusResponse) (all []*apipb.ClientStatus) {
-	candidates := slices.Concat(unobservedSessions(v, r), r.Clients, alarmedClients(v))
+	candidates := slices.Concat(sessionClients(v, r), r.Clients, alarmedClients(v))
 	missing := expectedClients(v)
 	for _, c := range candidates {
 		if c.State == clientAway {
@@ -75,16 +75,14 @@ func clientsOf(v *fsm.State, r *apipb.StatusResponse) (all []*apipb.ClientStatus
 	return slices.CompactFunc(all, func(a, b *apipb.ClientStatus) bool { return proto.Equal(a, b) })
 }
 
-// unobservedSessions returns what the sessions add to the members' observations.
-func unobservedSessions(v *fsm.State, r *apipb.StatusResponse) (all []*apipb.ClientStatus) {
+// sessionClients returns each session's client, in the state that applies if no member has observed it.
+func sessionClients(v *fsm.State, r *apipb.StatusResponse) (all []*apipb.ClientStatus) {
 	for s := range v.Sessions() {
 		c := clientOfSession(s)
 		row := &apipb.ClientStatus{Name: c.Name, Configured: c.Configured, Kind: string(c.Kind), Node: s.Node}
 		switch node := member(r, s.Node); {
-		case s.Attachment == 0:
+		case s.Attachment == 0, node.ListenersKnown: // such a node reports the connection, if there is one
 			row.State = clientAway
-		case node.ListenersKnown: // it has reported its connections
-			continue
 		case node.Error != "" || node.State == "": // the latter has been removed
 			row.State = clientUnreachable
 		default:

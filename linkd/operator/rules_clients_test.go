@@ -92,3 +92,15 @@ func TestClientOfAnUnreachableNodeIsNotAttached(t *testing.T) {
 		t.Errorf("findings: %v", found)
 	}
 }
+
+func TestStaleAttachmentHidesNoAbsence(t *testing.T) {
+	m, apply := threeSiteMachine(t)
+	for _, command := range []string{"add", "open", "attach"} {
+		apply(clientCommands[command])
+	}
+	r := well()
+	r.Members[2].ListenersKnown = true
+	if got := clientsOf(m.View(), r); len(got) != 1 || got[0].State != clientAway {
+		t.Errorf("its node reports no connection, but got %v", got)
+	}
+}

@@ -62,14 +62,16 @@ function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {
       "Holdline requests a snapshot of every monitored device. Calls that the switch no longer has are cleared, and clients receive the events.", "Resync", {switch: s.name}));
 }
 
-/** linkState sums up the nodes' connections on one link. An idle link counts as a standby unless a node has failed on it. */
-function linkState(s, connections, {health}) {
+/** linkState sums up the nodes' connections on one link. An idle link is a standby, unless it has failed or its site is lost. */
+function linkState(s, connections, {health, members}) {
   const has = states => connections.some(l => states.includes(l.state) && !l.silentMs);
   if (has(["active"])) return "active";
   if (s.link == connections[0].name && health == "no_leader") return "last active";
   if (has(["disabled"])) return "disabled";
   if (has(["spare", "standby"])) return "standby";
   if (connections.some(l => l.silentMs)) return "silent";
+  const atItsSite = members.filter(m => m.site && connections.some(l => l.site == m.site));
+  if (atItsSite.length && atItsSite.every(m => m.error)) return "site unreachable";
   return has(["idle"]) && !has(["down", "connecting"]) ? "standby" : "down";
 }
 
