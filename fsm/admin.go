@@ -132,6 +132,8 @@ const (
 )
 
 // Alarms yields the active and recently cleared alarms, oldest first.
+//
+//go:noinline
 func (s *State) Alarms() iter.Seq[*Alarm] {
 	return func(yield func(*Alarm) bool) {
 		for a := range dataOf(s).Alarms.Values() {
@@ -143,6 +145,8 @@ func (s *State) Alarms() iter.Seq[*Alarm] {
 }
 
 // Failovers yields the recorded changes of leader, by term.
+//
+//go:noinline
 func (s *State) Failovers() iter.Seq[*fsmpb.Failover] {
 	return func(yield func(*fsmpb.Failover) bool) {
 		for a := range dataOf(s).Alarms.Values() {
