@@ -39,11 +39,37 @@ func (s *Data) EndedCall(sw string, id uint64) *fsmpb.EndedCall {
 // HasEndedCall reports whether any switch's journal keeps the record of an ended call.
 func (s *Data) HasEndedCall(id uint64) bool { return s.endedByID.At(id) != 0 }
 
+// endedCallChanged maintains endedByID. The result must not depend on the order of the changes, because
+// a Raft snapshot restores the rows in another order than a backup does.
 func (s *Data) endedCallChanged(old, c *fsmpb.EndedCall) {
-	if c != nil {
-		s.endedByID.put(c.Call, c.Number)
-	} else if s.endedByID.At(old.Call) == old.Number {
-		s.endedByID.delete(old.Call)
+	if c == nil {
+		s.unindexEndedCall(old)
+		return
+	}
+	known := s.endedByID.At(c.Call)
+	if known != 0 && known != c.Number {
+		earlier := min(known, c.Number)
+		s.endedEarlier.put(IDKey(c.Call)+IDKey(earlier), earlier)
+	}
+	s.endedByID.put(c.Call, max(known, c.Number))
+}
+
+func (s *Data) unindexEndedCall(c *fsmpb.EndedCall) {
+	if s.endedByID.At(c.Call) != c.Number {
+		s.endedEarlier.delete(IDKey(c.Call) + IDKey(c.Number))
+		return
+	}
+	s.endedByID.delete(c.Call)
+	if s.endedEarlier.Len() == 0 {
+		return
+	}
+	var next uint64
+	for _, number := range Under(&s.endedEarlier, IDKey(c.Call)) {
+		next = max(next, number)
+	}
+	if next != 0 {
+		s.endedEarlier.delete(IDKey(c.Call) + IDKey(next))
+		s.endedByID.put(c.Call, next)
 	}
 }
 
