@@ -29,6 +29,8 @@ type elections struct {
 	announce atomic.Pointer[func(context.Context)] // see AnnounceSlowVotes
 	// writing is true while this node writes a vote.
 	writing atomic.Bool
+	// votedAt is when its last vote was written; nil: it has not voted.
+	votedAt atomic.Pointer[time.Time]
 	// ownVote is how long this node would take to write a vote, going by its last sync. It is 0 if that is
 	// too short to be announced.
 	ownVote atomic.Int64
@@ -141,6 +143,7 @@ func (b ballots) Set(key, value []byte) error {
 	defer written()
 	b.n.running.Go(func() { b.n.announceVote(writing) })
 	err := b.StableStore.Set(key, value)
+	b.n.elections.votedAt.Store(new(time.Now()))
 	b.n.noteSync(time.Since(began) / syncsPerVote)
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -203,6 +204,31 @@ func TestLargeAppendIsSplit(t *testing.T) {
 		}
 		if synctest.Wait(); !slices.Equal(counts, []int{1, 2, 2}) || f.Raft().CommitIndex() != 6 {
 			f.t.Errorf("parts of %v entries committed up to %d", counts, f.Raft().CommitIndex())
+		}
+	})
+}
+
+func TestCandidateGrantsNoPreVoteForItsOwnTerm(t *testing.T) {
+	withFollower(t, func(f *scripted) {
+		grants := func(term uint64) bool {
+			var a raft.RequestPreVoteResponse
+			q := &raft.RequestPreVoteRequest{RPCHeader: fromLeader, Term: term, LastLogIndex: 9, LastLogTerm: 1}
+			if err := f.leader.RequestPreVote("f", "f", q, &a); err != nil {
+				f.t.Fatal(err)
+			}
+			return a.Granted
+		}
+		if err := f.leader.TimeoutNow("f", "f", &raft.TimeoutNowRequest{RPCHeader: fromLeader}, new(raft.TimeoutNowResponse)); err != nil {
+			f.t.Fatal(err)
+		}
+		synctest.Wait()
+		term := f.Raft().CurrentTerm()
+		if grants(term) || !grants(term+1) {
+			f.t.Errorf("granted for its term: %t; for the next: %t", grants(term), grants(term+1))
+		}
+		time.Sleep(f.config.ElectionTimeout)
+		if !grants(term) {
+			f.t.Error("a node that has missed the election is refused for good")
 		}
 	})
 }

@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"time"
+
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/internal/cluster/checksum"
 )
@@ -27,6 +29,9 @@ func (n *Node) admit(rpc raft.RPC) {
 	case *raft.InstallSnapshotRequest:
 		n.running.Go(func() { n.download(rpc) })
 		return
+	case *raft.RequestPreVoteRequest:
+		rpc.Respond(n.preVote(rpc, q.Term))
+		return
 	case *raft.AppendEntriesRequest:
 		for _, l := range q.Entries {
 			if err := checksum.Verify(l); err != nil {
@@ -38,6 +43,19 @@ func (n *Node) admit(rpc raft.RPC) {
 		rpc.Command = narrow(*q, n.Raft().AppliedIndex())
 	}
 	n.deliver(rpc)
+}
+
+// preVote refuses a pre-vote for a term in which this node has just voted. Raft would grant it, and the
+// requester would split that term's vote. The refusal expires, because it does not show the requester
+// the new term.
+func (n *Node) preVote(rpc raft.RPC, term uint64) (any, error) {
+	response, err := n.call(rpc)
+	voted := n.elections.votedAt.Load()
+	justVoted := voted != nil && time.Since(*voted) < n.config.ElectionTimeout
+	if a, ok := response.(*raft.RequestPreVoteResponse); ok && justVoted && term == n.Raft().CurrentTerm() {
+		a.Granted = false
+	}
+	return response, err
 }
 
 // narrow rewrites an append so that Raft handles it as figure 2 of the Raft paper requires.
