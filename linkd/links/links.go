@@ -200,7 +200,7 @@ func (m *Manager) Run(ctx context.Context) error {
 		select { // the state changes a thousand times a second, and this seldom matters
 		case <-own:
 			continue
-		case <-time.After(provisionGap):
+		case <-time.After(provisionPause(m.o.Replica.View())):
 		case <-ctx.Done():
 		}
 		select {
@@ -220,8 +220,18 @@ func (m *Manager) drives(sw *fsm.Switch, v *fsm.State) bool {
 	return ok
 }
 
-// provisionGap is the least time between two looks at the state's links.
-const provisionGap = 10 * time.Millisecond
+// provisionGap, times the number of switches, is the least time between two looks at the state's links.
+const (
+	provisionGap     = 10 * time.Millisecond
+	provisionGapMost = 200 * time.Millisecond
+)
+
+func provisionPause(v *fsm.State) (pause time.Duration) {
+	for range v.Switches() {
+		pause += provisionGap
+	}
+	return min(max(pause, provisionGap), provisionGapMost)
+}
 
 // provision makes the links what the state wants.
 func (m *Manager) provision(ctx context.Context, v *fsm.State) {
