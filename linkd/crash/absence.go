@@ -25,6 +25,8 @@ type Hosts interface {
 	RoundTrip(address string) time.Duration
 	// Silence is the time since a node last sent anything.
 	Silence(node string) time.Duration
+	// Preconnect opens the connections that a leader needs to a member, without waiting.
+	Preconnect(address string)
 }
 
 // suspicion is one examination of a silent leader's host.
@@ -86,6 +88,18 @@ func (w *Watch) knock(ctx context.Context, s *suspicion) {
 			}
 		})
 		clock.Sleep(ctx, w.knockEvery())
+		if time.Since(s.began) > w.o.Hosts.RoundTrip(s.address)+w.knockEvery() && w.unanswered(s) {
+			w.preconnect(s.leader)
+		}
+	}
+}
+
+// preconnect uses the rest of the leader's time to prepare for leading.
+func (w *Watch) preconnect(leader string) {
+	for _, member := range w.o.Configuration().Servers {
+		if id := string(member.ID); id != leader && id != w.o.Port.NodeID() {
+			w.o.Hosts.Preconnect(string(member.Address))
+		}
 	}
 }
 

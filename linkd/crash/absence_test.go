@@ -25,6 +25,7 @@ type fakeHost struct {
 }
 
 func (h fakeHost) AbsenceLimit() time.Duration    { return cmp.Or(h.limit, 550*ms) }
+func (fakeHost) Preconnect(string)                {}
 func (h fakeHost) RoundTrip(string) time.Duration { return h.roundTrip }
 
 func (h fakeHost) Silence(string) time.Duration {

@@ -44,8 +44,11 @@ type streamLayer struct {
 	ctx   context.Context // ends with the layer, and with the port
 	end   context.CancelFunc
 	ready chan *stream
-	mu    sync.Mutex
-	open  map[*stream]struct{}
+	// spares has a chan *conn for each address that Preconnect has lately been called with.
+	spares sync.Map
+
+	mu   sync.Mutex
+	open map[*stream]struct{}
 }
 
 func newStreamLayer(p *Port) *streamLayer {
@@ -132,7 +135,7 @@ func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (n
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	c, err := l.port.dial(ctx, kindRaft, string(address))
+	c, err := l.spareOrNew(ctx, string(address))
 	if err != nil {
 		return nil, err
 	}
