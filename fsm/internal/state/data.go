@@ -95,6 +95,7 @@ type Data struct {
 	waitingOn       Tree[string, struct{}] // switch, a device or call ID of a waiting fact, and its WaitingKey
 	endedByID       Tree[uint64, uint64]   // call ID → its highest EndedCall.Number
 	endedEarlier    Tree[string, uint64]   // call ID and number → each lower number of a call that has ended more than once
+	endedLegacy     Tree[uint64, uint64]   // see legacy_ended.go
 	suspended       Tree[string, uint64]   // DeviceKey of a party, and call ID → call ID of a suspended record
 	queues          Tree[string, string]   // DeviceKey of an ACD device → the same
 	keyedByName     Tree[string, uint64]   // client and key → KeyedOutcome.Number
@@ -194,10 +195,10 @@ type index interface {
 }
 
 // indexes lists all indexes.
-func (s *Data) indexes() [31]index {
+func (s *Data) indexes() [32]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.deviceMonitors, &s.callFollowers, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
 		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.streams, &s.unreached, &s.waitingOn, &s.expiredOrder,
-		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.endedEarlier, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits, &s.departures}
+		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.endedEarlier, &s.endedLegacy, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits, &s.departures}
 }
 
 // Plan returns the configuration plan, if there is one.

@@ -30,18 +30,34 @@ func KeepsGap(j *fsmpb.Journal) bool { return j.GetLastGap() > j.GetEvents().Get
 
 // EndedCall finds an ended call by its ID; nil if it is not kept.
 func (s *Data) EndedCall(sw string, id uint64) *fsmpb.EndedCall {
-	if c := s.EndedCalls.At(JournalKey(sw, s.endedByID.At(id))); c.GetCall() == id {
+	if c := s.EndedCalls.At(JournalKey(sw, s.endedNumber(id))); c.GetCall() == id {
 		return c
 	}
 	return nil
 }
 
 // HasEndedCall reports whether any switch's journal keeps the record of an ended call.
-func (s *Data) HasEndedCall(id uint64) bool { return s.endedByID.At(id) != 0 }
+func (s *Data) HasEndedCall(id uint64) bool { return s.endedNumber(id) != 0 }
 
-// endedCallChanged maintains endedByID. The result must not depend on the order of the changes, because
-// a Raft snapshot restores the rows in another order than a backup does.
+// endedNumber is the number of a call's ended record, or 0.
+func (s *Data) endedNumber(call uint64) uint64 {
+	if s.Level < LevelLatestEndedRecord {
+		return s.legacyEndedNumber(call)
+	}
+	return s.endedByID.At(call)
+}
+
 func (s *Data) endedCallChanged(old, c *fsmpb.EndedCall) {
+	if s.Level < LevelLatestEndedRecord {
+		s.legacyEndedCallChanged(old, c)
+		return
+	}
+	s.indexEndedCall(old, c)
+}
+
+// indexEndedCall maintains endedByID. The result must not depend on the order of the changes, because
+// a Raft snapshot restores the rows in another order than a backup does.
+func (s *Data) indexEndedCall(old, c *fsmpb.EndedCall) {
 	if c == nil {
 		s.unindexEndedCall(old)
 		return

@@ -339,6 +339,9 @@ const (
 
 	// LevelFailoverHistory: the alarm history records failovers.
 	LevelFailoverHistory = 15
+
+	// LevelLatestEndedRecord: a call that has ended twice is found under its latest record that is still kept.
+	LevelLatestEndedRecord = 15
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
