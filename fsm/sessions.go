@@ -32,6 +32,11 @@ func Holders(s *State, c *fsmpb.OpenSession) []*Session {
 	return held
 }
 
+// SessionsOf lists the sessions of one identity on a switch.
+//
+//go:noinline
+func (s *State) SessionsOf(sw, identity string) []*Session { return dataOf(s).SessionsOf(sw, identity) }
+
 // NeedsProbe reports whether one of the Holders attached after they were probed. The next
 // OpenSession probes it.
 //

@@ -9,7 +9,6 @@ import (
 )
 
 // This file finds the link gaps that concern a client. Package ledger decides when they are reported.
-// the report after the last replay that has one.
 
 func isLinkGap(r *fsm.Record) bool { return r.GetStatus().GetStatus() == fsm.StatusMessagesLost }
 

@@ -21,7 +21,7 @@ func (s *Session) joinProgress() {
 func (c *Conn) reportSent(n int, onlyEvents bool) {
 	switch r := c.Session.reports; {
 	case r == nil:
-	case onlyEvents && c.resumesFromConfirmed():
+	case onlyEvents && c.resumesFromConfirmed() && !c.Session.needsPromptPositions():
 		r.sentDeferred(n)
 	default:
 		r.Sent(n)
@@ -32,6 +32,15 @@ func (c *Conn) reportSent(n int, onlyEvents bool) {
 // confirmed position however the connection ended.
 func (c *Conn) resumesFromConfirmed() bool {
 	return c.probesEvents() && c.confirmations.responds() && c.View().Level() >= fsm.LevelOneReplayRule
+}
+
+// needsPromptPositions reports whether more than the start of the events' replay depends on the positions.
+// An explicit session also has its responses replayed, and HA peers are told apart by when they left.
+func (s *Session) needsPromptPositions() bool {
+	if !s.hadPeer {
+		s.hadPeer = len(s.c.View().SessionsOf(s.c.l.place.Switch, s.c.client.Identity)) > 1
+	}
+	return s.Explicit || s.hadPeer
 }
 
 // delivery is what Progress records for a connection.

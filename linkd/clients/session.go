@@ -39,6 +39,8 @@ type Session struct {
 	inherited fsm.Position
 	// reports commits the positions. It is nil until the first Flush of the active attachment.
 	reports *Report
+	// hadPeer is true once another session of the same identity has been seen. It is never cleared.
+	hadPeer bool
 	// lastChallenge is the State.Asked up to which challenges were checked.
 	lastChallenge uint64
 

@@ -418,3 +418,26 @@ func TestEventsAloneCommitNoPositionOfAClientThatConfirms(t *testing.T) {
 		})
 	}
 }
+
+func TestEventsCommitThePositionOfAClientWithAPeer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newClusterAt(t, fsm.MaxLevel, "1000")
+		n := start(t, cl, probing)
+		c := n.client(4)
+		n.monitored(c, "1000")
+		c.expectEvents(cl.calls("1000", "1", 1))
+		c.confirm()
+		own, _ := cl.View().Session(1)
+		peer := &fsmpb.OpenSession{Switch: own.Switch, Identity: own.Identity, Name: own.Name, Explicit: true, LifeMs: 60_000}
+		if _, err := cl.Propose(t.Context(), &fsmpb.Command{Kind: &fsmpb.Command_OpenSession{OpenSession: peer}}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		c.expectEvents(cl.calls("1000", "1", 1))
+		time.Sleep(2 * clients.ProgressEvery)
+		own, _ = cl.View().Session(1)
+		if end := cl.View().Feed().Last(); fsm.PositionOf(own.Delivered) != end {
+			t.Errorf("delivered %v before the confirmation, want %v", own.Delivered, end)
+		}
+	})
+}
