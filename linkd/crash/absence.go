@@ -49,7 +49,7 @@ func (w *Watch) knockEvery() time.Duration { return w.o.Patience / 40 }
 // suspectHost begins to examine the leader's host, once for each silence.
 func (w *Watch) suspectHost() {
 	contact := w.o.Raft.LastContact()
-	if w.o.Hosts == nil || time.Since(contact) < w.suspectAfter() || w.present(contact) != nil {
+	if w.o.Hosts == nil || time.Since(contact) < w.suspectAfter() || w.suspicionFor(contact) != nil {
 		return
 	}
 	address, leader := w.o.Raft.LeaderWithID()
@@ -68,8 +68,8 @@ func (w *Watch) suspectHost() {
 	w.spawn(func(context.Context) { w.o.Noticed(Suspected, Process{Node: s.leader}) })
 }
 
-// present returns the suspicion about the silence that began with a contact, or nil.
-func (w *Watch) present(contact time.Time) *suspicion {
+// suspicionFor returns the suspicion about the silence that began with a contact, or nil.
+func (w *Watch) suspicionFor(contact time.Time) *suspicion {
 	if s := w.suspicion.Load(); s != nil && s.contact.Equal(contact) {
 		return s
 	}
@@ -126,7 +126,7 @@ func (w *Watch) Absent(node string) bool {
 func (w *Watch) timeLeft() time.Duration {
 	contact := w.o.Raft.LastContact()
 	left := w.o.Patience - time.Since(contact)
-	if s := w.present(contact); s != nil && w.unanswered(s) {
+	if s := w.suspicionFor(contact); s != nil && w.unanswered(s) {
 		left = min(left, time.Until(s.deadline))
 	}
 	return left + w.extension()

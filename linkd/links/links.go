@@ -117,7 +117,7 @@ type Options struct {
 	Detoured func(node string) bool
 	// Votes reports whether a node is a voter. May be nil: all are.
 	Votes func(node string) bool
-	// Unheard reports whether the last leader has been silent for its heartbeat timeout. May be nil.
+	// Unheard reports whether the last leader has been silent for as long as its followers allow. May be nil.
 	Unheard func(node string) bool
 	// Nearest moves leadership to the node that is nearest to the switches, and PreferredSite,
 	// which comes first, to a node of that site.

@@ -25,8 +25,14 @@ func (m *Manager) LeaderSuspected() {
 	}
 }
 
-// AllHot reports whether every switch has hot standby, so that a needless failover loses no event.
+// AllHot reports whether every switch has hot standby, and none of this node's standbys lacks monitors. A
+// needless failover then loses no event.
 func (m *Manager) AllHot() bool {
+	for _, p := range m.paths(nil) {
+		if p.Starting || p.Limited {
+			return false
+		}
+	}
 	return !slices.ContainsFunc(m.all(), func(l *link) bool {
 		c := l.config.Load()
 		return !c.Disabled && c.settings.Standby != Hot

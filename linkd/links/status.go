@@ -39,10 +39,14 @@ type LinkInfo struct {
 // Standing is how well this node could lead: each link that it could drive at once counts,
 // once more if its monitors are old enough, and once more if it has proved that nothing would be lost.
 // A large or busy system needs much longer for that proof. A proved standby on the link in use counts
-// once more, because it spares the cluster a change of link. A link that does not respond counts nothing.
+// once more, because it spares the cluster a change of link. A link that does not respond counts only for its
+// proof, which decides if the switch is slow on all links.
 func (m *Manager) Standing() (n int) {
 	for _, l := range m.all() {
 		if l.unresponsive() {
+			if l.wasEstablished() {
+				n++
+			}
 			continue
 		}
 		if s := l.status().State; s == StandingBy || s == Active || s == Draining {

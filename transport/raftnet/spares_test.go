@@ -34,7 +34,7 @@ func TestRaftTakesASpareStreamAndTheOthersExpire(t *testing.T) {
 		if _, err := stream.Write([]byte("append")); err != nil {
 			t.Errorf("the stream has expired with the other spares: %v", err)
 		}
-		if s := to.Stats(); s.Accepted != spareStreams+1 || s.RaftStreams != 1 || s.PeerConns != 1 {
+		if s := to.Stats(); s.Accepted != spareStreams+1 || s.RaftStreams != 1 || s.PeerConns != 1 || s.StreamEnds != 0 {
 			t.Errorf("the far port counted %+v, want %d connections, of which a stream and one for calls are open", s, spareStreams+1)
 		}
 	})

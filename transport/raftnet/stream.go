@@ -20,7 +20,7 @@ func (p *Port) Raft() raft.StreamLayer { return p.raft }
 // OnRaftStreamEnd sets the function that is called each time the far end closes
 // or loses a Raft stream that it had opened to this node: a leader that dies
 // ends all of its streams at once, so expect several calls. It is not called for
-// streams that this node closes. It runs on Raft's own goroutine and must return
+// streams that this node closes, or that were never used. It runs on Raft's own goroutine and must return
 // at once.
 func (p *Port) OnRaftStreamEnd(f func(Peer)) { p.streamEnd.Store(&f) }
 
@@ -153,11 +153,13 @@ type stream struct {
 	ctx      context.Context // ends with Close, and with the layer
 	end      context.CancelFunc
 	told     sync.Once
+	used     bool // Read has returned data
 }
 
 func (s *stream) Read(b []byte) (int, error) {
 	n, err := s.conn.Read(b)
-	if err != nil && s.accepted && !errors.Is(err, os.ErrDeadlineExceeded) && s.ctx.Err() == nil {
+	s.used = s.used || n > 0
+	if err != nil && s.accepted && s.used && !errors.Is(err, os.ErrDeadlineExceeded) && s.ctx.Err() == nil {
 		s.told.Do(s.reportEnd)
 	}
 	return n, err

@@ -44,7 +44,7 @@ func Choose(candidates []Candidate, target string, timedOut bool) string {
 	}
 	// An unresponsive link is passed over only where that costs no event.
 	if slices.ContainsFunc(working, func(c Candidate) bool { return c.Continues && !c.Unresponsive }) {
-		working = slices.DeleteFunc(working, func(c Candidate) bool { return c.Unresponsive })
+		working = slices.DeleteFunc(working, func(c Candidate) bool { return c.Unresponsive && c.Name != target })
 	}
 	best := working[0]
 	for _, c := range working {

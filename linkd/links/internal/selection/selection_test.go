@@ -33,6 +33,7 @@ func TestChoose(t *testing.T) {
 		"the target of a changeover":  {candidates: []Candidate{a, b}, target: "b", want: "b"},
 		"a proved link that responds": {candidates: []Candidate{late, proved}, want: "b"},
 		"a late link before a gap":    {candidates: []Candidate{late, b}, want: "a"},
+		"a late target":               {candidates: []Candidate{late, proved}, target: "a", want: "a"},
 		"none works":                  {candidates: []Candidate{pending}, target: "a", timedOut: true},
 	} {
 		if got := Choose(test.candidates, test.target, test.timedOut); got != test.want {
