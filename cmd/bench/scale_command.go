@@ -33,6 +33,7 @@ func scaleCommand() *cli.Command {
 			&cli.DurationFlag{Name: "duration", Value: 30 * time.Minute, Usage: "duration of the steady load in the full run"},
 			&cli.DurationFlag{Name: "other-duration", Value: time.Minute, Usage: "duration of the steady load in the tenth, one-switch, office and sparse runs"},
 			&cli.IntFlag{Name: "kills", Value: 20, Usage: "number of leader crashes in the full and small runs; one-switch and medium have a quarter as many"},
+			&cli.BoolFlag{Name: "brief", Usage: "skip the resync, restart and wiped node after the last crash"},
 			&cli.BoolFlag{Name: "edge", Usage: "connect all clients to an edge node, whose CPU time and memory count too"},
 			&cli.BoolFlag{Name: "profile", Usage: "serve Go profiles; --linkd must be built from cmd/bench/linkdprofile"},
 		),
@@ -64,6 +65,7 @@ func scaleSizes(c *cli.Context) (sizes []scale.Size, err error) {
 		}[name]
 		s.Name, s.Agents, s.Desks = name, s.Agents-s.Agents%s.Switches, min((s.Agents-s.Idle)/48, 1000)
 		s.Edge = c.Bool("edge")
+		s.Brief = c.Bool("brief")
 		sizes = append(sizes, s)
 	}
 	return sizes, nil

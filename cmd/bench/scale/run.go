@@ -33,7 +33,8 @@ type Size struct {
 	Steady   time.Duration `json:"steady_ns"`
 	Kills    int           `json:"kills"`
 	Wipe     bool          `json:"wipe"`
-	Edge     bool          `json:"edge"` // all clients use one edge node
+	Brief    bool          `json:"brief"` // the checks follow as soon as the clients are back from the last crash
+	Edge     bool          `json:"edge"`  // all clients use one edge node
 }
 
 // standbyAge is how long all standbys have had their monitors before a crash: they need 5 s.
@@ -76,7 +77,7 @@ func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 		backlog, reattach = append(backlog, b), append(reattach, a)
 	}
 	res.Backlog, res.Reattach = backlog.Summary(), reattach.Summary()
-	if size.Wipe {
+	if size.Wipe && !size.Brief {
 		if err := r.wipe(ctx, &res); err != nil {
 			return res, fmt.Errorf("wipe a node: %w", err)
 		}
@@ -178,9 +179,9 @@ func behind(observers []*tServer) (who string) {
 	return who
 }
 
-// crash kills the leader and starts it again. The next crash does not wait for the resync, unless
-// that is to be timed.
-func (r *rig) crash(ctx context.Context, resync bool, res *Result) (backlog, reattach time.Duration, err error) {
+// crash kills the leader and starts it again. The next crash does not wait for the resync, which is timed
+// only after the last one.
+func (r *rig) crash(ctx context.Context, isLast bool, res *Result) (backlog, reattach time.Duration, err error) {
 	leader, err := r.settled(ctx, false)
 	if err != nil {
 		return 0, 0, err
@@ -210,7 +211,11 @@ func (r *rig) crash(ctx context.Context, resync bool, res *Result) (backlog, rea
 		t.locked(func() { backlog = max(backlog, t.outage.delivered-t.outage.crash) })
 	}
 	r.Say("%s: all clients were back after %.1f s, and the backlog was delivered after %.1f s", r.size.Name, back.Seconds(), backlog.Seconds())
-	if resync {
+	reattach = max(0, last.Sub(crash)) // 0 if no T-Server was disconnected
+	if isLast && r.size.Brief {
+		return backlog, reattach, nil
+	}
+	if isLast {
 		if err := r.await(ctx, func() string { _, _, missing := r.leading(ctx, true); return missing }); err != nil {
 			return 0, 0, err
 		}
@@ -224,7 +229,6 @@ func (r *rig) crash(ctx context.Context, resync bool, res *Result) (backlog, rea
 	if err != nil {
 		return 0, 0, err
 	}
-	reattach = max(0, last.Sub(crash)) // 0 if no T-Server was disconnected
 	steps, _ := next.Steps(ctx)
 	var trace []string
 	for _, s := range steps {
