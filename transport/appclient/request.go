@@ -54,7 +54,8 @@ func (c *Client) Get(ctx context.Context, path string, result any) error {
 // outcome or until ctx or Config.Timeout ends.
 //
 // If the error is [ErrOutcomeUnknown], the request may have been executed. After any other error, this call
-// of Do has executed nothing. A rejection wraps a [Problem].
+// of Do has executed nothing, except that ending a conference may have cleared some of its parties. A
+// rejection wraps a [Problem].
 func (c *Client) Do(ctx context.Context, r Request, result any) error {
 	m, err := c.newMessage(cmp.Or(r.Method, http.MethodPost), r.Path)
 	if err != nil {

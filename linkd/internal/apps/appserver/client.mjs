@@ -111,7 +111,8 @@ export class Client {
   /**
    * send returns the JSON response to a call control request. It repeats the request on the other nodes
    * with the same idempotency key, so the switch executes it at most once. It throws OutcomeUnknown if the
-   * request may have been executed. After any other error it was not.
+   * request may have been executed. After any other error it was not, except that ending a conference may
+   * have cleared some of its parties.
    * @param {string} method such as POST
    * @param {string} path such as /v1/calls/1798576630066001/answer
    * @param {object} [body]
