@@ -171,7 +171,10 @@ func TestOverloadEndsByItself(t *testing.T) {
 				}
 				time.Sleep(peakLasts)
 				c.cost.Store(int64(usualCost))
-				c.await("the peak's backlog has drained", func() bool { return late() < liveLag/2 })
+				c.await("the peak's backlog has drained", func() bool {
+					uncommitted := c.leader().running().Lag() // a backlog that no entry holds yet
+					return max(late(), uncommitted) < liveLag/2
+				})
 				if c.allBack() {
 					t.Error("events waited for all returning clients")
 				}
