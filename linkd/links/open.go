@@ -41,7 +41,7 @@ func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 			break
 		}
 		way := l.name + " " + c.Address // that node's state may still have an older address
-		conn, far := l.openBy(ctx, c, node, l.m.dial, func(ctx context.Context) (net.Conn, error) { return l.m.o.Relay(ctx, node, way) })
+		conn, far := l.openBy(ctx, c, node, l.m.dialSiblingsThrough(node, c), func(ctx context.Context) (net.Conn, error) { return l.m.o.Relay(ctx, node, way) })
 		if far == nil {
 			l.m.log.Warn("switch unreachable from this node: tunnelling the link through another node", "link", l.name, "through", node, "reason", err)
 			l.via(node)
@@ -49,6 +49,22 @@ func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 		}
 	}
 	return nil, err
+}
+
+// dialSiblingsThrough returns a tunnelled link's dialer for other addresses than its own. The path to the
+// switch's other links has usually failed too, and BroadWorks' dead channels can be deleted only there.
+func (m *Manager) dialSiblingsThrough(node string, c *config) func(context.Context, string) (net.Conn, error) {
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		for _, sibling := range c.siblings {
+			if sibling.Address != address {
+				continue
+			}
+			if conn, err := m.o.Relay(ctx, node, sibling.Name+" "+address); err == nil {
+				return tunnelled{conn, address}, nil
+			}
+		}
+		return m.dial(ctx, address)
+	}
 }
 
 func (l *link) via(node string) {

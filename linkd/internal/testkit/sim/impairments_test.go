@@ -144,3 +144,12 @@ func TestRouteSelectionOutlivesARefusingLink(t *testing.T) {
 		t.Error("no caller was routed")
 	}
 }
+
+// Either XSP may be reached first, while the dead channel is at the other.
+func TestTunnelledLinkDeletesTheChannelAtAnotherXSP(t *testing.T) {
+	episodes := slices.Repeat([]Episode{{{SwitchCut, 0, 772, 15000, 0}}}, 2)
+	r := mustHold(t, Options{Seed: 1, Protocol: BroadWorks, Traits: []Trait{TwoLinks}, Brief: true, Episodes: episodes})
+	if n := logged(r, "cannot delete a previous leader's event channel"); n > 0 {
+		t.Errorf("%d dead channels were left", n)
+	}
+}
