@@ -61,6 +61,12 @@ func parseNewDNs(args []string) (rows []row, err error) {
 		if strings.Contains(arg, "=") {
 			continue
 		}
+		if i > 0 && strings.Contains(args[i-1], "=") {
+			return nil, usagef("%q follows a setting: name the DNs first, and quote a setting that has spaces", arg)
+		}
+		if slices.Contains(keywords["kind"], arg) {
+			return nil, usagef("%s is a kind of DN: write kind=%[1]s", arg)
+		}
 		ids, err := expandDNs(arg)
 		if err != nil {
 			return nil, err
@@ -88,6 +94,9 @@ func expandDNs(text string) (ids []string, err error) {
 	for item := range strings.FieldsSeq(strings.ReplaceAll(text, ",", " ")) {
 		if err := checkNoIPAddress(item); err != nil {
 			return nil, err
+		}
+		if strings.Trim(item, "-") != item {
+			return nil, usagef("%s is not a range: write it without spaces, such as 2000-2019", item)
 		}
 		ends := dnRange.FindStringSubmatch(item)
 		if ends == nil {

@@ -31,7 +31,12 @@ func (c *cmd) extendTimeout(by time.Duration) error {
 	if holder(c.Context, "timeout").IsSet("timeout") {
 		return nil
 	}
-	c.apiConfig.Timeout += by
+	return c.setTimeout(c.apiConfig.Timeout + by)
+}
+
+// setTimeout changes the time that each request gets.
+func (c *cmd) setTimeout(limit time.Duration) error {
+	c.apiConfig.Timeout = limit
 	client, err := api.NewClient(c.apiConfig)
 	if err != nil {
 		return err

@@ -21,6 +21,9 @@ func awaitRedundancy(ctx context.Context, c *cmd) error {
 	if holder(c.Context, "timeout").IsSet("timeout") {
 		limit = c.apiConfig.Timeout
 	}
+	if err := c.setTimeout(defaultTimeout); err != nil {
+		return err
+	}
 	v, err := pollStatus(ctx, c, limit)
 	if err != nil {
 		return err
@@ -74,6 +77,11 @@ func (v *statusView) missingRedundancy() string {
 		safe := loss.Quorum && len(loss.Switches)+len(loss.WithoutLogin) == 0
 		if loss.Kind == "node" && !safe {
 			return fmt.Sprintf("the loss of node %s would still %s: %s", loss.Name, or(loss.Effect, "lose events"), loss.Remedy)
+		}
+	}
+	for _, m := range v.Members {
+		if m.Edge && m.Leader == "" { // its client has no other node, so the HA peer's edge must stay up
+			return fmt.Sprintf("edge %s does not follow the leader: start it, or remove it with linkctl members remove", m.Id)
 		}
 	}
 	return ""

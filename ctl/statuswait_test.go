@@ -32,3 +32,12 @@ func TestStatusWaitCountsOnlyEventsLostWithANode(t *testing.T) {
 func TestStatusWaitExcludesWatch(t *testing.T) {
 	run(t, []string{serve(t, newFake())}, "status", "--wait", "--watch", "1s").want(t, exitUsage, "either")
 }
+
+func TestStatusWaitWaitsForEdges(t *testing.T) {
+	for leader, code := range map[string]int{"n1": exitOK, "": exitUnhealthy} {
+		f := newFake()
+		f.status.Survival.Losses = nil
+		f.status.Members = append(f.status.Members, &apipb.Member{Id: "e1", Edge: true, Leader: leader})
+		run(t, []string{serve(t, f)}, "status", "--wait", "--timeout", "1s").want(t, code, "")
+	}
+}

@@ -31,8 +31,8 @@ func (s *Service) DrainMember(ctx context.Context, req *connect.Request[apipb.Dr
 	}
 	r := &apipb.DrainMemberResponse{Id: req.Msg.Id, Leader: s.o.NodeID}
 	known, ok := v.Node(r.Id)
-	if !ok {
-		return nil, unknownNode(v, r.Id)
+	if !ok { // scripts rely on the exit status of a refusal
+		return nil, connect.NewError(connect.CodeFailedPrecondition, unknownNode(v, r.Id).Unwrap())
 	}
 	r.Already = known.GetDrained() != req.Msg.Back
 	if !r.Already && !req.Msg.Back {

@@ -70,7 +70,7 @@ func (s *Service) known(v *fsm.State) (others []*fsm.Node) {
 }
 
 // unknownNode is the error for a mistyped node ID.
-func unknownNode(v *fsm.State, id string) error {
+func unknownNode(v *fsm.State, id string) *connect.Error {
 	var ids []string
 	for n := range v.Nodes() {
 		ids = append(ids, n.Id)
