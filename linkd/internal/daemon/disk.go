@@ -59,7 +59,9 @@ func (w *diskWatch) report(ctx context.Context) diskhealth.Report {
 	for i, s := range voters {
 		probing.Go(func() { failures[i] = w.peers.prober.probe(ctx, s) })
 	}
-	r := diskhealth.Report{Sync: w.monitor.Probe(ctx), LostSwitches: w.lostSwitches(), Uncovered: w.hasIncompleteStandby()}
+	r := diskhealth.Report{Sync: w.monitor.Probe(ctx), LostSwitches: w.lostSwitches()}
+	// A node that has just started may not know yet what its standbys must cover.
+	r.Uncovered = !w.node.Role().Live() || w.hasIncompleteStandby()
 	probing.Wait()
 	for i, s := range voters {
 		if failures[i] != nil {
@@ -87,9 +89,11 @@ func (w *diskWatch) lostSwitches() (lost []string) {
 // may yet prevent.
 func (w *diskWatch) hasIncompleteStandby() bool {
 	v, own := w.node.Replica().View(), w.serving.links().Status()
+	reached := w.serving.links().Reachable()
 	return slices.ContainsFunc(survival.Configured(v).Switches, func(sw survival.Switch) bool {
 		state, _ := v.Switch(sw.Name)
 		covers := func(l links.LinkInfo) bool { return l.Switch == sw.Name && l.CoversAll }
-		return state.GetLinkUp() && sw.Recovery == survival.FromStandby && !slices.ContainsFunc(own, covers)
+		sendsEvents := state.GetLinkUp() || slices.Contains(reached, sw.Name) // the leader may be about to claim it
+		return sendsEvents && sw.Recovery == survival.FromStandby && !slices.ContainsFunc(own, covers)
 	})
 }
