@@ -47,6 +47,7 @@ func (t *tenure) awaitResponses(ctx context.Context) {
 // offer commits nothing for a link whose path is in doubt, so that the next leader assumes a gap.
 func (t *tenure) offer() {
 	t.link.set(Draining, t.epoch)
+	t.sink.draining.Store(true)
 	t.m.log.Info("reading the previous link until the next one is active", "link", t.link.name, "epoch", t.epoch)
 	if _, works := t.link.path(false); works {
 		report := &fsmpb.LinkReport{Link: t.link.name, Epoch: t.epoch, Up: true, Reason: HandingOver}

@@ -29,6 +29,9 @@ type factSink struct {
 	exam     *examiner
 	withheld withheld
 
+	// draining is true once the connection is read only until the next claim.
+	draining atomic.Bool
+
 	mu       sync.Mutex
 	kept     []*fsmpb.Fact // before the claim, unless the proof keeps them
 	resumed  *fsmpb.Fact   // the inheritance of a connection that was driven before; else nil
@@ -68,9 +71,23 @@ func (s *factSink) Fact(f *fsmpb.Fact) {
 		s.unsent()
 		return
 	}
+	if s.endsDraining(f) {
+		s.close()
+		return
+	}
 	if !s.withheld.takes(s.exam, f) {
 		s.sendUnlessCopy(f)
 	}
+}
+
+// endsDraining reports whether a draining connection doubts that it has received all events. Its epoch then
+// ends before that fact, which would remove the anchors of standbys that have missed nothing.
+func (s *factSink) endsDraining(f *fsmpb.Fact) bool {
+	ofWholeLink := f.GetLost() != nil && f.GetLost().Device == ""
+	if !ofWholeLink || !s.draining.Load() {
+		return false
+	}
+	return s.proof.Traits().OwnMonitors && s.m.o.Replica.View().Level() >= fsm.LevelContinuity
 }
 
 func (s *factSink) sendUnlessCopy(f *fsmpb.Fact) {

@@ -153,3 +153,22 @@ func TestTunnelledLinkDeletesTheChannelAtAnotherXSP(t *testing.T) {
 		t.Errorf("%d dead channels were left", n)
 	}
 }
+
+// The lost leader returns while a slow follower still has the only copy of the events.
+func TestReturningLeaderCausesNoGap(t *testing.T) {
+	for name, o := range map[string]Options{
+		"its draining link was silent": {
+			Seed: 2000, Witness: true, Episodes: []Episode{{{SlowFollower, 1, 300, 10766, 39}, {Isolation, 0, 3658, 6025, 19}}},
+		},
+		"it has just started": {
+			Seed: 2001, Protocol: Asterisk, Delay: betweenSites, Episodes: []Episode{{{SlowFollower, 1, 300, 13886, 14}, {SiteSilent, 0, 2026, 10410, 29}}},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o.Traits, o.Brief = []Trait{Sites}, true
+			if r := mustHold(t, o); r.Promised == 0 {
+				t.Error("status promised nothing")
+			}
+		})
+	}
+}
