@@ -168,7 +168,7 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	if c.delaysReceipt(want) || slices.ContainsFunc(w.o.Episodes, func(e Episode) bool { return e.has(ClockStep) }) {
 		t.Skew = math.MaxInt64
 	}
-	if !covered {
+	if !covered || e.stallsElections() { // the switch can be without a link for seconds
 		t.Ignored = streams.SwitchStream
 	}
 	if o.HasGap() && !covered || c.reordersForSeconds(want) {

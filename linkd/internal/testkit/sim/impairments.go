@@ -86,6 +86,12 @@ func (w *world) losesOnlyCover(e Episode, target func(node int) *machine) bool {
 	return !slices.ContainsFunc(w.machines, func(m *machine) bool { return m != target(e[1].Node) && m.connectedTo(workingLink) })
 }
 
+// refusesBeforeAnchors reports whether a link is about to refuse work while status warns of its loss, because
+// late monitors have kept the standbys from anchoring.
+func (w *world) refusesBeforeAnchors(e Episode, target func(node int) *machine) bool {
+	return e.impaired() && e[0].Kind == LinkRefuses && w.lag > 0 && !w.promisesToSurvive(e[:1], target)
+}
+
 // askBeforeLoss records what status says about the loss of an impaired episode. Once the cluster has had
 // time to notice the impairment, status must promise neither too much nor too little.
 func (w *world) askBeforeLoss(want *expectation, lost *machine) {

@@ -32,7 +32,7 @@ type expectation struct {
 	promised bool     // status said beforehand that the cluster would survive the fault
 	warned   bool     // status had a warning just before the loss of an impaired episode
 	targets  []string // the IP addresses of the faults' nodes
-	// uncovered is the result of losesOnlyCover.
+	// uncovered says that no standby can have the events of a link that refuses work.
 	uncovered bool
 	// lostServers has the links of the separate servers that no node can read for a time.
 	lostServers []string
