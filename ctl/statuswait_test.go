@@ -34,10 +34,12 @@ func TestStatusWaitExcludesWatch(t *testing.T) {
 }
 
 func TestStatusWaitWaitsForEdges(t *testing.T) {
-	for leader, code := range map[string]int{"n1": exitOK, "": exitUnhealthy} {
+	withEdge := func(leader string) []string {
 		f := newFake()
 		f.status.Survival.Losses = nil
 		f.status.Members = append(f.status.Members, &apipb.Member{Id: "e1", Edge: true, Leader: leader})
-		run(t, []string{serve(t, f)}, "status", "--wait", "--timeout", "1s").want(t, code, "")
+		return []string{serve(t, f)}
 	}
+	run(t, withEdge("n1"), "status", "--wait", "--timeout", "1s").want(t, exitOK, "")
+	run(t, withEdge(""), "status", "--wait", "--timeout", "1s").want(t, exitUnhealthy, "edge e1")
 }
