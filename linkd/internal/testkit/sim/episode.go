@@ -162,10 +162,6 @@ func (w *world) settle(want *expectation) {
 		}
 		if len(problems) == 0 { // reading the figures takes time, so the control node is compared again
 			figures := w.figuresDisagreement(want)
-			if figures != "" && w.switchSeq() != seq { // a busy queue has had calls between two readings
-				lacks = figures
-				continue
-			}
 			w.control.awaitSilence(step)
 			if d := cmp.Or(figures, w.control.disagreement(want)); d != "" {
 				problems = append(problems, d)

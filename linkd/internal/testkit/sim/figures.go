@@ -62,7 +62,8 @@ func (a *appClient) figuresDisagreement(want *expectation) string {
 		skew, compared = t.Skew, t.GapFrom.IsZero() && t.Skew != math.MaxInt64 && !w.control.reordered
 	}
 	if !compared {
-		a.figuresFrom = time.Now()
+		// The cluster's wall time can lag after a failover, so the period begins within the quiet that has preceded.
+		a.figuresFrom = time.Now().Add(-3 * step / 2)
 	}
 	var first *report.Queues
 	for _, m := range w.machines {

@@ -17,7 +17,8 @@ import (
 const (
 	operatorIP = "10.0.8.1"
 	// promiseLimit is how long a whole cluster on three sites may take until it survives any loss.
-	promiseLimit = 30 * time.Second
+	// The planner avoids a link for 30 s after it has failed.
+	promiseLimit = 45 * time.Second
 )
 
 // survival requests the leader's status as an operator does, and returns what it promises.
