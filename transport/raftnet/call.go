@@ -92,6 +92,7 @@ func (p *Port) runCaller(address string, at *dialing) {
 		return
 	}
 	at.caller = &caller{conn: c, out: newOutbox(c, p.cfg.IdleTimeout), setup: time.Since(began), sent: make(chan uint64, 1), waiting: make(map[uint64]chan answer)}
+	at.caller.handshake = at.caller.setup
 	close(at.ready)
 	var wg sync.WaitGroup
 	wg.Go(at.caller.out.run)
@@ -122,6 +123,8 @@ type caller struct {
 	mu      sync.Mutex
 	last    uint64
 	waiting map[uint64]chan answer
+	// handshake estimates an undisturbed handshake. It is at most setup.
+	handshake time.Duration
 }
 
 type answer struct {
@@ -145,6 +148,7 @@ func (c *caller) call(ctx context.Context, method string, payload []byte) ([]byt
 	if end, ok := ctx.Deadline(); ok {
 		limit = max(time.Until(end), time.Millisecond)
 	}
+	began := time.Now()
 	select {
 	case c.sent <- c.frames.Load():
 	default:
@@ -158,6 +162,7 @@ func (c *caller) call(ctx context.Context, method string, payload []byte) ([]byt
 	}
 	select {
 	case a := <-reply:
+		c.noteRoundTrip(time.Since(began))
 		return a.payload, a.err
 	case <-ctx.Done():
 		select { // best effort: the handler has the time limit as well

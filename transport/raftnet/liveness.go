@@ -15,11 +15,13 @@ import (
 // minPatience is the shortest silence that raises a doubt.
 const minPatience = 100 * time.Millisecond
 
+// handshakeTrips is the number of round trips that a new connection is assumed to need.
+const handshakeTrips = 4
+
 var errStale = errors.New("the connection is silent although a new one works")
 
 // watch returns errStale once the connection has proved stale, and nil when it ends otherwise.
 func (p *Port) watch(c *caller, address string) error {
-	patience := c.patience()
 	idle := time.NewTicker(p.cfg.IdleTimeout / 3)
 	defer idle.Stop()
 	for {
@@ -32,6 +34,7 @@ func (p *Port) watch(c *caller, address string) error {
 		case <-c.out.done:
 			return nil
 		}
+		patience := c.patience()
 		for since := time.Now(); c.silent(seen, patience); since = time.Now() {
 			c.conn.path.expect(since)
 			if c.ping(); !c.silent(seen, patience) {
@@ -48,7 +51,19 @@ func (p *Port) watch(c *caller, address string) error {
 }
 
 // patience is how long a response may take before the connection is doubted.
-func (c *caller) patience() time.Duration { return min(max(c.setup, minPatience), time.Second) }
+func (c *caller) patience() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return min(max(c.handshake, minPatience), time.Second)
+}
+
+// noteRoundTrip corrects the estimate of a handshake by the duration of a call. The connection's own
+// handshake can include an outage, and would then delay every later detection by seconds.
+func (c *caller) noteRoundTrip(took time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.handshake = min(c.handshake, handshakeTrips*took)
+}
 
 // silent waits, and reports whether the connection is still open and has had no frame since the
 // count seen.
