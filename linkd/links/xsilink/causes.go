@@ -2,9 +2,7 @@ package xsilink
 
 import (
 	"slices"
-	"time"
 
-	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -12,30 +10,36 @@ import (
 // milliseconds. Most changes of a call produce two events: the cause, for the user who acted, and
 // an effect, for the user at the other end. An effect waits until its cause has been mapped, and the
 // user's later events wait behind it. The facts of a call then do not depend on how the users'
-// events were interleaved.
+// events were interleaved. This file finds the missing cause, and causewait.go waits for it.
 
-// The limits of that wait. The cause may never come, as when two phones ring at once.
-const (
-	causeWait    = 50 * time.Millisecond // from the effect's receipt
-	failoverWait = time.Second           // from the claim, while events are redelivered; less than gapWait
-)
-
-// lacksCause reports whether an event of a device presupposes one of another device that is still to come.
-func (vs *views) lacksCause(device string, data xsi.EventData) bool {
+// missingCause returns the device whose event must precede this one and is still to come, or "".
+func (vs *views) missingCause(device string, data xsi.EventData) string {
 	switch e := data.(type) {
 	case *xsi.CallEvent:
-		return vs.callLacksCause(device, e)
+		return vs.missingCauseOfCall(device, e)
 	case *xsi.CallsRedirected: // a consultation rings before it is transferred
-		return slices.ContainsFunc(e.Calls, func(c xsi.Call) bool { return vs.userHasYetToJoin(vs.deviceOf(c.RemoteParty), c.ExtTrackingID) })
+		for _, c := range e.Calls {
+			if far := vs.deviceOf(c.RemoteParty); vs.userHasYetToJoin(far, c.ExtTrackingID) {
+				return far
+			}
+		}
 	case *xsi.QueueEvent:
-		return vs.entryLacksCause(device, e.Type, e.Entry.ExtTrackingID, e.Entry.RemoteParty, e.Entry.AnsweringUser)
+		return vs.missingCauseOfEntry(device, e.Type, e.Entry.ExtTrackingID, e.Entry.RemoteParty, e.Entry.AnsweringUser)
 	case *xsi.RoutePointEvent:
-		return vs.entryLacksCause(device, e.Type, e.Entry.ExtTrackingID, e.Entry.RemoteParty, e.Entry.AnsweringUser)
+		return vs.missingCauseOfEntry(device, e.Type, e.Entry.ExtTrackingID, e.Entry.RemoteParty, e.Entry.AnsweringUser)
 	}
-	return false
+	return ""
 }
 
-func (vs *views) callLacksCause(device string, e *xsi.CallEvent) bool {
+// deviceIf returns the device if its event is missing, and otherwise "".
+func deviceIf(device string, missing bool) string {
+	if missing {
+		return device
+	}
+	return ""
+}
+
+func (vs *views) missingCauseOfCall(device string, e *xsi.CallEvent) string {
 	call, was := &e.Call, new(half)
 	if v := vs.byDevice[device]; v != nil && v.half(call.CallID) != nil {
 		was = v.half(call.CallID)
@@ -46,46 +50,62 @@ func (vs *views) callLacksCause(device string, e *xsi.CallEvent) bool {
 	}
 	switch e.Type {
 	case xsi.CallReceived:
+		if call.Personality != xsi.Terminator {
+			return ""
+		}
 		offeredBy := ""
 		if call.ACD != nil {
 			offeredBy = vs.device(call.ACD.UserID)
 		}
-		return call.Personality == xsi.Terminator && (vs.hasYetToJoin(offeredBy, tracking) || vs.arrivesEarly(tracking, far, device, offeredBy))
+		if vs.hasYetToJoin(offeredBy, tracking) {
+			return offeredBy
+		}
+		return vs.missingCauseOfArrival(tracking, far, device, offeredBy)
 	case xsi.CallAnswered:
-		return (call.Personality != xsi.Terminator || was.answered) && vs.hasYetToAnswer(far, tracking)
+		return deviceIf(far, (call.Personality != xsi.Terminator || was.answered) && vs.hasYetToAnswer(far, tracking))
 	case xsi.CallWasHeld:
-		return call.State == xsi.CallRemoteHeld && vs.stillHas(far, tracking, toward(xsi.CallActive))
+		return deviceIf(far, call.State == xsi.CallRemoteHeld && vs.stillHas(far, tracking, toward(xsi.CallActive)))
 	case xsi.CallRetrieved:
-		return was.state == xsi.CallRemoteHeld && vs.stillHas(far, tracking, toward(xsi.CallHeld))
+		return deviceIf(far, was.state == xsi.CallRemoteHeld && vs.stillHas(far, tracking, toward(xsi.CallHeld)))
 	case xsi.CallTransferred, xsi.CallForwarded:
-		return was.far != far && vs.stillHas(was.far, was.tracking, toward())
+		return deviceIf(was.far, was.far != far && vs.stillHas(was.far, was.tracking, toward()))
 	case xsi.CallWasReleased:
-		cancelled := was.state == xsi.CallAlerting && was.personality == xsi.Originator && call.ReleasedBy != xsi.RemoteRelease
-		return cancelled && vs.userHasYetToJoin(far, tracking) || call.ReleasedBy == xsi.RemoteRelease && vs.stillHas(far, tracking, toward())
+		if call.ReleasedBy == xsi.RemoteRelease {
+			return deviceIf(far, vs.stillHas(far, tracking, toward()))
+		}
+		cancelled := was.state == xsi.CallAlerting && was.personality == xsi.Originator
+		return deviceIf(far, cancelled && vs.userHasYetToJoin(far, tracking))
 	}
-	return false
+	return ""
 }
 
-func (vs *views) entryLacksCause(queue string, typ xsi.EventType, tracking string, caller xsi.Party, agent string) bool {
+func (vs *views) missingCauseOfEntry(queue string, typ xsi.EventType, tracking string, caller xsi.Party, agent string) string {
 	far := vs.deviceOf(caller)
 	switch typ {
 	case xsi.ACDCallAdded, xsi.RoutePointCallAdded:
-		return vs.arrivesEarly(tracking, far, queue)
+		return vs.missingCauseOfArrival(tracking, far, queue)
 	case xsi.ACDCallAnsweredByAgent, xsi.RoutePointCallAnsweredByAgent:
-		return vs.hasYetToAnswer(vs.device(agent), tracking)
+		answering := vs.device(agent)
+		return deviceIf(answering, vs.hasYetToAnswer(answering, tracking))
 	case xsi.ACDCallAbandoned, xsi.RoutePointCallAbandoned:
-		return vs.stillHas(far, tracking, func(*half) bool { return true })
+		return deviceIf(far, vs.stillHas(far, tracking, func(*half) bool { return true }))
 	}
-	return false
+	return ""
 }
 
-// arrivesEarly reports whether a call reaches a device before its caller has dialled, or before it has
-// left the user or queue that sent it on. stay lists the devices that need not leave.
-func (vs *views) arrivesEarly(tracking, caller string, stay ...string) bool {
-	hasCaller := func(p driver.Party) bool {
-		return !slices.Contains(stay, p.Device) && vs.hasHalf(p.Device, tracking, func(h *half) bool { return h.far == caller })
+// missingCauseOfArrival returns the caller if it has not dialled yet, or else the user or queue that
+// the call has not left yet. stay lists the devices that need not leave.
+func (vs *views) missingCauseOfArrival(tracking, caller string, stay ...string) string {
+	if vs.userHasYetToJoin(caller, tracking) {
+		return caller
 	}
-	return vs.userHasYetToJoin(caller, tracking) || slices.ContainsFunc(vs.o.liveCall(tracking).Parties, hasCaller)
+	withCaller := func(h *half) bool { return h.far == caller }
+	for _, p := range vs.o.liveCall(tracking).Parties {
+		if !slices.Contains(stay, p.Device) && vs.hasHalf(p.Device, tracking, withCaller) {
+			return p.Device
+		}
+	}
+	return ""
 }
 
 // hasYetToJoin reports whether it is known that no event has shown a device in a call.
@@ -114,53 +134,4 @@ func (vs *views) hasHalf(device, tracking string, is func(*half) bool) bool {
 // stillHas is hasHalf for a far end. A queue keeps a call that rings at an agent, so only a user counts.
 func (vs *views) stillHas(far, tracking string, is func(*half) bool) bool {
 	return vs.hasHalf(far, tracking, is) && vs.o.kind(far) == person
-}
-
-// blocked is a subscription whose next event waits for its cause.
-type blocked struct {
-	device string
-	order  *ordering
-}
-
-// advance maps a subscription's events that are next in number, up to one that must wait for its cause.
-// That may unblock other subscriptions.
-func (i *inbox) advance(device string, o *ordering) {
-	i.blocked = slices.DeleteFunc(i.blocked, func(b blocked) bool { return b.order == o })
-	i.blocked = slices.Insert(i.blocked, 0, blocked{device, o})
-	i.unblock()
-}
-
-// unblock maps waiting events until all that remain lack their cause or a predecessor.
-func (i *inbox) unblock() {
-	for n := 0; n < len(i.blocked) && i.Sink != nil; {
-		b := i.blocked[n]
-		a, ok := b.order.waiting[b.order.next()]
-		switch {
-		case !ok || i.orders[b.order.key] != b.order:
-			i.blocked = slices.Delete(i.blocked, n, n+1)
-		case i.waitsForCause(b, a):
-			n++
-		default:
-			i.mapNext(b.device, b.order)
-			n = 0
-		}
-	}
-}
-
-// waitsForCause reports whether an event must still wait, and then makes sure that the wait ends.
-func (i *inbox) waitsForCause(b blocked, a arrival) bool {
-	left := max(time.Until(a.at.Add(causeWait)), time.Until(i.ledAt.Add(failoverWait)))
-	if left <= 0 || !i.views.lacksCause(b.device, a.event.Data) {
-		return false
-	}
-	if !a.timed {
-		a.timed = true
-		b.order.waiting[b.order.next()] = a
-		i.Go(func() {
-			if i.Pause(left) {
-				i.InTurn(i.unblock)
-			}
-		})
-	}
-	return true
 }

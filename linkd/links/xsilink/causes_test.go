@@ -52,6 +52,16 @@ func (r *rig) mapped() (facts []string) {
 	return slices.DeleteFunc(facts, func(f string) bool { return f == "" || strings.HasPrefix(f, "callinformation") })
 }
 
+// commitAll reports every fact so far as applied.
+func (r *rig) commitAll() {
+	r.c.InTurn(func() {
+		for _, settle := range r.settled {
+			settle(true)
+		}
+		r.settled = nil
+	})
+}
+
 // interleave shuffles events, and keeps each user's in order.
 func interleave(events []userEvent, rnd *rand.Rand) (shuffled []userEvent) {
 	for events = slices.Clone(events); len(events) > 0; {
@@ -136,6 +146,7 @@ func TestEventWithoutItsCauseIsMappedAtTheLimit(t *testing.T) {
 			r, receive := subscribedRig(t)
 			time.Sleep(sinceClaim)
 			receive(userEvent{"1000", told(xsi.CallReceived, call("a", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
+			r.commitAll()
 			receive(userEvent{"1001", told(xsi.CallReceived, call("b", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
 			receive(userEvent{"1001", told(xsi.CallAnswered, call("b", "x", xsi.Terminator, xsi.CallActive, "+555"))})
 			time.Sleep(limit - time.Millisecond)
@@ -144,6 +155,34 @@ func TestEventWithoutItsCauseIsMappedAtTheLimit(t *testing.T) {
 			r.want(strings.Join(r.mapped(), "; "), "delivered x/1001 calling=+555 called=1001; established x/1001 calling=+555 called=1001")
 			time.Sleep(3 * gapWait)
 			r.want(strings.Join(r.mapped(), "; "), "") // the wait is no gap
+		})
+	}
+}
+
+// The server holds 1000's next event until the slow commit of its previous one.
+func TestEffectWaitsWhileACommitDelaysItsCause(t *testing.T) {
+	for name, test := range map[string]struct{ commit, wait time.Duration }{
+		"slow commit":    {3 * time.Second, 3*time.Second + causeWait},
+		"stalled commit": {time.Minute, causeLimit},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r, receive := subscribedRig(t)
+				time.Sleep(failoverWait)
+				receive(userEvent{"1000", told(xsi.CallReceived, call("a", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
+				commit := time.AfterFunc(test.commit, r.commitAll)
+				defer commit.Stop()
+				receive(userEvent{"1001", told(xsi.CallReceived, call("b", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
+				// This event awaits 1001, whose stream is blocked in turn.
+				entry := xsi.RoutePointEntry{CallID: "r", ExtTrackingID: "z", RemoteParty: xsi.Party{Address: xsi.Address{URI: "tel:1001"}}}
+				receive(userEvent{"6000", &xsi.RoutePointEvent{Type: xsi.RoutePointCallAdded, Entry: entry}})
+				time.Sleep(test.wait - time.Millisecond)
+				r.want(strings.Join(r.mapped(), "; "), "delivered x/1000 calling=+555 called=1000")
+				time.Sleep(2 * time.Millisecond)
+				if got := r.mapped(); !slices.Contains(got, "delivered x/1001 calling=+555 called=1001") {
+					t.Errorf("the facts at the end of the wait are %q", got)
+				}
+			})
 		})
 	}
 }

@@ -20,8 +20,8 @@ type arrival struct {
 	extra   bool   // it is from a device's extra subscription
 	probed  bool   // a refresh was requested while it waited for older events
 
-	timed    bool // a timer ends its wait for its cause
-	afterGap bool // events before it were lost
+	recheckAt time.Time // when a timer next checks its wait for its cause
+	afterGap  bool      // events before it were lost
 }
 
 // Limits of what is kept of events.
@@ -52,7 +52,7 @@ type inbox struct {
 
 	strayed chan struct{} // has one slot, which an event fills while this node doesn't lead
 
-	blocked []blocked // see causes.go
+	blocked []blocked // see causewait.go
 
 	written map[string]*deviceNotes // by device
 }
