@@ -163,7 +163,7 @@ func TestEventWithoutItsCauseIsMappedAtTheLimit(t *testing.T) {
 func TestEffectWaitsWhileACommitDelaysItsCause(t *testing.T) {
 	for name, test := range map[string]struct{ commit, wait time.Duration }{
 		"slow commit":    {3 * time.Second, 3*time.Second + causeWait},
-		"stalled commit": {time.Minute, causeLimit},
+		"stalled commit": {time.Minute, time.Minute + causeWait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -185,6 +185,25 @@ func TestEffectWaitsWhileACommitDelaysItsCause(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestBusyDeviceDelaysAnEffectOnlyUntilTheLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, receive := subscribedRig(t)
+		ringing := call("a", "x", xsi.Terminator, xsi.CallAlerting, "+555")
+		receive(userEvent{"1000", told(xsi.CallReceived, ringing)})
+		receive(userEvent{"1001", told(xsi.CallReceived, call("b", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
+		began := time.Now()
+		for time.Since(began) < 2*causeLimit && !slices.Contains(r.mapped(), "delivered x/1001 calling=+555 called=1001") {
+			r.commitAll()
+			receive(userEvent{"1000", told(xsi.CallUpdated, ringing)})
+			time.Sleep(time.Second)
+			synctest.Wait()
+		}
+		if waited := time.Since(began); waited != causeLimit {
+			t.Errorf("the effect waited %s, want %s", waited, causeLimit)
+		}
+	})
 }
 
 func TestEventThatAwaitsItsCausePrecedesOneOutsideItsCount(t *testing.T) {

@@ -10,11 +10,21 @@ import (
 const (
 	causeWait    = 50 * time.Millisecond // from when the server is free to send the cause
 	failoverWait = time.Second           // from the claim, while events are redelivered; less than gapWait
-	causeLimit   = 5 * time.Second       // from the effect's receipt: the server awaits its acknowledgement too
+	causeLimit   = 5 * time.Second       // from when the effect could have been acknowledged, which the server awaits too
 )
 
-// receipt has the time at which a mapped event was acknowledged. It is nil while the commit is pending.
-type receipt = atomic.Pointer[time.Time]
+// commitMark has the time at which the facts before it were committed, or dropped.
+type commitMark struct{ at atomic.Pointer[time.Time] }
+
+func (m *commitMark) settle(bool) { m.at.Store(new(time.Now())) }
+
+// age is 0 while the commit is pending.
+func (m *commitMark) age() time.Duration {
+	if at := m.at.Load(); at != nil {
+		return time.Since(*at)
+	}
+	return 0
+}
 
 // blocked is a subscription whose next event waits for its cause.
 type blocked struct {
@@ -53,9 +63,12 @@ func (i *inbox) waitsForCause(b blocked, a arrival) bool {
 	if source == "" {
 		return false
 	}
-	waited := time.Since(a.at)
-	left := causeWait - min(waited, i.freeToSendFor(source))
-	left = min(left, causeLimit-waited)
+	if a.blockedAt == nil {
+		a.blockedAt = new(commitMark)
+		i.Sink.Settled(a.blockedAt.settle)
+	}
+	left := causeWait - min(time.Since(a.at), i.freeToSendFor(source))
+	left = min(left, causeLimit-a.blockedAt.age())
 	left = max(left, failoverWait-time.Since(i.ledAt))
 	if left <= 0 {
 		return false
@@ -84,12 +97,8 @@ func (i *inbox) freeToSendFor(device string) time.Duration {
 		if o == nil {
 			break
 		}
-		if o.receipt != nil {
-			acknowledged := o.receipt.Load()
-			if acknowledged == nil {
-				return 0
-			}
-			free = min(free, time.Since(*acknowledged))
+		if o.mapped != nil {
+			free = min(free, o.mapped.age())
 		}
 		next, arrived := o.waiting[o.next()]
 		if !arrived {

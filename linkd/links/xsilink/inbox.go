@@ -20,8 +20,9 @@ type arrival struct {
 	extra   bool   // it is from a device's extra subscription
 	probed  bool   // a refresh was requested while it waited for older events
 
-	recheckAt time.Time // when a timer next checks its wait for its cause
-	afterGap  bool      // events before it were lost
+	blockedAt *commitMark // where its wait for its cause began; nil: it has not waited
+	recheckAt time.Time   // when a timer next checks its wait for its cause
+	afterGap  bool        // events before it were lost
 }
 
 // Limits of what is kept of events.

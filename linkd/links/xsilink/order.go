@@ -43,7 +43,7 @@ type ordering struct {
 	droppedAt    time.Time          // when a snapshot outside the count was last dropped
 	droppedAfter uint32             // last, at that time
 	inherited    bool               // it is from the notes, and this link has had no event of it
-	receipt      *receipt           // of the device's last mapped event; nil: there is none
+	mapped       *commitMark        // follows the device's last mapped event; nil: there is none
 }
 
 func newOrdering(key, subscription string, last uint32) *ordering {
@@ -490,12 +490,12 @@ func (i *inbox) commit(device string, a arrival, facts []*fsmpb.Fact, restarted 
 		i.Tell(f)
 	}
 	i.known.set(id, eventPending)
-	acknowledged := new(receipt)
+	mark := new(commitMark)
 	if o := i.orders[device]; o != nil {
-		o.receipt = acknowledged
+		o.mapped = mark
 	}
 	i.Sink.Settled(func(applied bool) {
-		acknowledged.Store(new(time.Now()))
+		mark.settle(applied)
 		state, status := eventNew, xsi.StatusTryNext
 		if applied {
 			state, status = eventDone, xsi.StatusDelivered
