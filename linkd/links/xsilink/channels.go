@@ -83,16 +83,33 @@ func (c *channels) keep(priority int, channel *xsi.EventChannel) {
 			if c.Err() != nil {
 				return
 			}
-			c.log.Warn("event channel lost", "channel", channel.ID(), "priority", priority, "reason", err)
+			lost := channel.ID()
+			c.log.Warn("event channel lost", "channel", lost, "priority", priority, "reason", err)
 			if channel = c.reopen(priority, err); channel == nil {
 				return
 			}
 			ctx = c.put(priority, channel)
-			if priority == leadPriority {
-				c.Go(func() { c.regained(err) })
-			}
+			c.Go(func() {
+				c.deleteLost(lost, err)
+				if priority == leadPriority {
+					c.regained(err)
+				}
+			})
 		}
 	})
+}
+
+// deleteLost deletes a replaced channel, unless the server has terminated it. A server that has not
+// noticed the loss keeps the channel's events until they time out, and sends it half of the new ones.
+func (c *channels) deleteLost(id string, why error) {
+	if _, terminated := errors.AsType[*xsi.TerminatedError](why); terminated {
+		return
+	}
+	c.client.Close() // only its idle connections, which may have been lost with the channel's
+	err := c.client.DeleteChannel(c.Context(), id)
+	if err != nil && !errors.Is(err, xsi.ErrNotFound) && c.Err() == nil {
+		c.log.Warn("cannot delete a lost event channel", "channel", id, "error", err)
+	}
 }
 
 // put notes a channel. The context ends with it, or with the connection.

@@ -109,3 +109,12 @@ func TestSilentAMIConnectionOverlapsNoLaterOne(t *testing.T) {
 		}
 	})
 }
+
+// A firewall forgets the connections to an XSP, which still sends events on the leader's old channel.
+func TestReopenedBroadWorksChannelReceivesAllEvents(t *testing.T) {
+	episodes := slices.Repeat([]Episode{{{LinkMute, 0, 520, 15000, 0}}}, 2)
+	r := mustHold(t, Options{Seed: 3, Protocol: BroadWorks, Brief: true, Episodes: episodes})
+	if logged(r, "priority=1 reason") == 0 {
+		t.Error("the leader lost no channel")
+	}
+}
