@@ -43,7 +43,12 @@ func (p *Port) watch(c *caller, address string) error {
 			if c.conn.transferring(patience) { // the ping waits behind a large call
 				continue
 			}
-			if p.answers(c, address) && c.silent(seen, patience) {
+			took, ok := p.answers(c, address)
+			if ok && took > patience { // an outage may have ended during the attempt
+				took, ok = p.answers(c, address)
+			}
+			// An overloaded peer is slow on every connection, and closing its Raft streams can cost the lease.
+			if ok && c.silent(seen, max(patience, took)) {
 				return errStale
 			}
 		}
@@ -83,12 +88,13 @@ func (c *caller) ping() {
 	}
 }
 
-// answers reports whether a new connection to the address of c succeeds.
-func (p *Port) answers(c *caller, address string) bool {
+// answers reports whether a new connection to the address of c succeeds, and how long that takes.
+func (p *Port) answers(c *caller, address string) (took time.Duration, ok bool) {
 	ctx, cancel := context.WithTimeout(p.ctx, max(time.Second, 2*c.setup))
 	defer cancel()
+	began := time.Now()
 	_, _, err := p.Probe(ctx, address)
-	return err == nil
+	return time.Since(began), err == nil
 }
 
 // closeDialed closes the Raft streams that this node opened to another. It spares those that were
