@@ -228,17 +228,17 @@ func (src *Source) effectOn(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) Class
 
 // LeftRecently reports whether a former connection ended within the copy window.
 func (t *Calls) LeftRecently(gone *fsmpb.Connection) bool {
-	return gone != nil && t.TimeMS-gone.SinceMs <= t.Settings.TwinMs
+	return gone != nil && t.InCopyWindow(gone.SinceMs)
 }
 
 // endedRecently reports whether a call ended within the copy window.
 func (src *Source) endedRecently(b *fsmpb.Tombstone) bool {
-	return b.DueMs-src.Settings.TombstoneMs > src.TimeMS-src.Settings.TwinMs
+	return b.DueMs-src.Settings.TombstoneMs > src.ReceiptMS()-src.Settings.TwinMs
 }
 
 // startedRecently reports whether a call started within the copy window.
 func (src *Source) startedRecently(c *fsmpb.Call) bool {
-	return src.TimeMS-c.BeganMs <= src.Settings.TwinMs
+	return src.InCopyWindow(c.BeganMs)
 }
 
 // wasInCall reports whether a device is or was a party of a call.

@@ -60,7 +60,7 @@ type newTransition struct {
 // standby commits those that the log lacks; a reconstructed transition of an earlier epoch has none.
 func (src *Source) expectsCopies(tr *fsmpb.Transition) bool {
 	switch {
-	case tr.TimeMs < src.TimeMS-src.Settings.TwinMs:
+	case !src.InCopyWindow(tr.TimeMs):
 		return false
 	case tr.Epoch == src.Epoch, src.Level >= state.LevelSites && IsMerger(tr.Type):
 		return true

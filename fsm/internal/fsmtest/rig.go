@@ -24,6 +24,8 @@ type Rig struct {
 	Epoch   uint64
 	Ordinal uint64
 	Told    fsm.Position
+	// Received, if not 0, is when the link received the next facts.
+	Received int64
 }
 
 // NewRig makes a machine with switch "pbx", links "one" and "two", and watched
@@ -95,6 +97,9 @@ func (r *Rig) Fact(f *fsmpb.Fact) {
 	r.Helper()
 	r.Ordinal++
 	f.Link, f.Epoch, f.Ordinal = r.Link, r.Epoch, r.Ordinal
+	if r.Received != 0 {
+		f.ReceivedMs = r.Received
+	}
 	res := r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}})
 	if res[0].Err != nil || res[0].ID != r.Ordinal {
 		r.Fatalf("fact %d: %+v", r.Ordinal, res[0])

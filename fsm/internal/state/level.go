@@ -342,6 +342,9 @@ const (
 
 	// LevelLatestEndedRecord: a call that has ended twice is found under its latest record that is still kept.
 	LevelLatestEndedRecord = 15
+
+	// LevelLagAtReceipt: a monitor's lag is measured when the link receives its copy, not when that is committed.
+	LevelLagAtReceipt = 15
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -75,6 +75,25 @@ func (t *Txn) Now() Instant {
 	return Instant{steady + o.GetSteppedMs(), o.GetSteppedMs()}
 }
 
+// ReceiptMS is the log time at which the link received the fact that is being applied, or else the time
+// of the entry. A slow failover or disk delays a copy's commit, which must not count as its monitor's lag.
+func (t *Txn) ReceiptMS() int64 {
+	if t.Level < LevelLagAtReceipt || t.ReceivedMS <= 0 {
+		return t.TimeMS
+	}
+	latest := t.TimeMS
+	for _, o := range slices.Backward(t.WallClock.GetOffsets()) {
+		if logMS := t.ReceivedMS - o.PausedMs; logMS >= o.FromMs {
+			return min(latest, logMS)
+		}
+		latest = min(latest, o.FromMs)
+	}
+	return min(latest, t.ReceivedMS)
+}
+
+// InCopyWindow reports whether the present fact came soon enough to copy a change of some log time.
+func (t *Txn) InCopyWindow(changeMS int64) bool { return t.ReceiptMS()-changeMS <= t.Settings.TwinMs }
+
 // awaitWallTime notes that a term begins after an entry of some log time.
 func (s *Data) awaitWallTime(previousMS int64) {
 	if s.Level >= LevelWallTime && s.WallClock.GetUndatedFromMs() == 0 {

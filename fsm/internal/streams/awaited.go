@@ -65,7 +65,7 @@ func (t *Relay) willReport(device string, st fsmpb.ConnectionState) bool {
 // the start of a call; nil if there is none.
 func (t *Relay) awaited(c *fsmpb.RelayedCall, device string) *fsmpb.Hearer {
 	i := slices.IndexFunc(c.GetAwaited(), func(h *fsmpb.Hearer) bool { return h.Device == device })
-	if i < 0 || state.PartIn(c, device) != nil || !state.Ongoing(c) && t.TimeMS >= c.KeepMs || !t.willReport(device, c.Awaited[i].State) {
+	if i < 0 || state.PartIn(c, device) != nil || !state.Ongoing(c) && t.ReceiptMS() >= c.KeepMs || !t.willReport(device, c.Awaited[i].State) {
 		return nil
 	}
 	return c.Awaited[i]

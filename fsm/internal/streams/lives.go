@@ -112,7 +112,7 @@ func (t *Relay) eventContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
 	case !redirected && (e.Cause == callmodel.CauseNewCall || e.Cause == callmodel.CauseConsultation || e.Type == fsmpb.EventType_FAILED):
 		return false
 	}
-	justEnded := func(p *fsmpb.RelayedPart) bool { return t.TimeMS-p.TimeMs <= t.Settings.TwinMs }
+	justEnded := func(p *fsmpb.RelayedPart) bool { return t.InCopyWindow(p.TimeMs) }
 	mayLag := state.PartIn(c, t.via) == nil && slices.ContainsFunc(c.Parts, justEnded)
 	if t.isCaller(c, t.partyID(e.Calling)) {
 		return !c.CallerLeft || mayLag
@@ -149,7 +149,7 @@ func (t *Relay) copiesMerger(e *fsmpb.CallEvent) bool {
 	return slices.ContainsFunc([]*fsmpb.RelayedCall{primary, secondary}, func(c *fsmpb.RelayedCall) bool {
 		m, p := c.GetMerger(), state.PartIn(c, t.via)
 		same := m.GetType() == e.Type && m.Device == controller && m.Call == primary.GetId() && m.SecondaryCall == secondary.GetId()
-		return same && t.TimeMS < c.KeepMs && (p.GetType() != e.Type || p.Subject != controller)
+		return same && t.ReceiptMS() < c.KeepMs && (p.GetType() != e.Type || p.Subject != controller)
 	})
 }
 

@@ -97,7 +97,7 @@ func (t *Tracks) overlaps(r *row, epoch, ordinal uint64, timeMS int64) bool {
 	if s := listing(r.Fact); s != nil {
 		return epoch == r.Fact.Epoch && ordinal > s.Began
 	}
-	return epoch == r.Fact.Epoch && t.TimeMS-timeMS <= t.Settings.TwinMs
+	return epoch == r.Fact.Epoch && t.InCopyWindow(timeMS)
 }
 
 // hasOnlyStaleConnections reports whether the call with an ID has watched parties, of which none will report its end.
