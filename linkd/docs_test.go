@@ -162,6 +162,46 @@ func TestNamedPagesExist(t *testing.T) {
 	}
 }
 
+// Releases since 0.11 name these pages in messages, generated files and units. Each page keeps its
+// path, and the subjects for which it is named.
+func TestReleasedPathsKeepTheirSubjects(t *testing.T) {
+	all := pages(t)
+	for name, subjects := range map[string][]string{
+		"getting-started/install": {"apt-get install"},
+		"guides/applications":     {"/v1/events"},
+		"guides/archive":          {"holdline-archive"},
+		"guides/asterisk":         {"manager.conf"},
+		"guides/backup-restore":   {"linkd recover"},
+		"guides/broadworks":       {"## Configure BroadWorks"},
+		"guides/changes":          {"linkctl apply", "[add nodes]", "[replace a host]"},
+		"guides/edges":            {"--edges", "--haproxy"},
+		"guides/freeswitch":       {"listen-ip", "apply-inbound-acl", "#stalled-clients"},
+		"guides/islands":          {"rejoins"},
+		"guides/ivr":              {"/active"},
+		"guides/linkctl":          {"linkctl status"},
+		"guides/monitoring":       {"## Alarms", "alerts.yml"},
+		"guides/operations":       {"systemd", "## Add and remove nodes", "certificates"},
+		"guides/redundant-pbx":    {"separate_servers"},
+		"guides/relay":            {"relay = true"},
+		"guides/security":         {"## Certificates", "## Add a secret"},
+		"guides/switch-login":     {"--login-file", "--profile"},
+		"guides/troubleshooting":  {"## A node is excluded"},
+		"guides/tserver":          {"edge", "HAProxy"},
+		"reference/cli-json":      {"--json"},
+		"reference/compatibility": {"## CSTA services"},
+		"reference/configuration": {"feed_records"},
+		"reference/guarantees":    {"## Gaps"},
+		"reference/links":         {"## Standby"},
+	} {
+		page := "docs/" + name + ".md"
+		for _, subject := range subjects {
+			if !strings.Contains(all[page], subject) {
+				t.Errorf("%s is missing or lacks %q, for which a released program names it", page, subject)
+			}
+		}
+	}
+}
+
 // anchors are the names that GitHub gives a page's headings.
 func anchors(text string) []string {
 	var out []string
