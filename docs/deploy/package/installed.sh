@@ -12,7 +12,7 @@ if [ -d /run/systemd/system ]; then
 	systemctl try-restart --no-block holdline-archive
 	# All hosts may be upgraded at once, but only one node may restart at a time.
 	if systemctl is-active --quiet holdline 'holdline@*'; then
-		echo "The node still runs the previous version. Run systemctl restart holdline on one host at a time, when linkctl status prints ok."
+		echo "The node still runs the previous version. Run systemctl restart holdline on one host at a time: see /usr/share/doc/holdline/docs/guides/upgrade.md."
 	fi
 fi
 

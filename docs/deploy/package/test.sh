@@ -41,14 +41,12 @@ on() { nsenter --target "$(cat "$dir/$1/pid")" --all -- /bin/bash -euo pipefail 
 
 # documented prints the shell commands under a heading of the manual: all, or those of one block.
 documented() {
-	awk -v h="## $1" -v block="${2:-0}" '/^## /{in_it = $0 == h} /^ *```/{typed = in_it && /```sh$/ && (++n == block || !block); next} typed' \
-		docs/getting-started/install.md docs/guides/{changes,upgrade,backup-restore}.md | grep . || fail "the manual has no commands under $1"
-}
-
-# shown prints one of the commands that changes.md shows with their output under a heading.
-shown() {
-	awk -v h="## $1" -v wanted="$2" '/^## /{in_it = $0 == h} in_it && sub(/^\$ /, "") && ++n == wanted' docs/guides/changes.md |
-		grep . || fail "the manual has no command $2 under $1"
+	awk -v h="## $1" -v block="${2:-0}" '
+		/^##? / { in_it = $0 == h }
+		/^```/ { kind = in_it && /^```(sh|console)$/ && (++n == block || !block) ? substr($0, 4) : ""; next }
+		kind == "sh" || kind == "console" && sub(/^\$ /, "")' \
+		docs/getting-started/install.md docs/guides/{changes,edges,replace-host,upgrade,backup-restore}.md docs/reference/nodes.md |
+		grep . || fail "the manual has no commands under $1"
 }
 
 boot() {
@@ -71,7 +69,7 @@ reboot() {
 
 install_package() {
 	cp "$package" "$dir/$1/root/root/"
-	documented "Install the package" | sed 's/apt-get install/dpkg --install/' | { echo cd; cat; } | on "$1"
+	documented "Install" | sed 's/apt-get install/dpkg --install/' | { echo cd; cat; } | on "$1"
 }
 
 # The commands that linkd init prints reach host 10.0.0.N through these.
@@ -188,15 +186,15 @@ documented "Back up" | on n1
 for host in "${hosts[@]}"; do on "$host" <<<'systemctl stop holdline; find /var/lib/holdline -mindepth 1 -delete'; done
 for host in "${hosts[@]}"; do on "$host" <<<'systemctl start holdline'; done
 until_ok
-sed -n 's/^4. Run `\(sudo linkctl apply\)\([^`]*\)`.*/\1 --yes\2/p' docs/guides/backup-restore.md | on n1
+documented "Restore" | on n1
 recovered
 
 say "Add an application"
 for host in "${hosts[@]}"; do
-	shown "Add an application" 1 | on "$host"
+	documented "Add an application" 1 | on "$host"
 	until_ok
 done
-token=$(shown "Add an application" 2 | on n1)
+token=$(documented "Add an application" 2 | on n1)
 ip netns exec holdline-pbx curl --fail --silent --noproxy '*' -H "Authorization: Bearer $token" http://10.0.0.3:8480/v1/agents >/dev/null || fail "the application is not served"
 
 say "Add an edge"
@@ -211,7 +209,7 @@ on n1 <<<'linkctl members remove edge-10.0.0.4'
 say "Replace a host"
 on n2 <<<'systemctl disable --now holdline'
 install_package n4
-add_host "Replace a host"
+add_host "Replace the host"
 for host in n1 n3; do grep '^  sudo linkd edit' "$dir/init" | on "$host"; done
 recovered
 on n1 <<<'linkctl members' | grep -q '^n2 .* 10.0.0.4:7400' || fail "n2 has not moved"
