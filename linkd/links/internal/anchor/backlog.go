@@ -2,11 +2,16 @@ package anchor
 
 import (
 	"slices"
+	"sort"
 	"time"
 )
 
 // This file examines the events that the Raft log lacks. Surveys ask for them most often on an overloaded
 // node, so the work depends on those events, and not on the number of devices.
+
+// maxGuessed is the buffer's size up to which a survey guesses the offsets of devices without an anchor. A guess
+// compares all their events while Apply waits, and it is Apply that brings the probes that would anchor them.
+const maxGuessed = 512
 
 // noteBacklog lists a stream that has received an event.
 func (b *Buffer) noteBacklog(s *stream) {
@@ -52,12 +57,17 @@ func (b *Buffer) Unheard(before time.Time) (n int) {
 	return n
 }
 
+// uncommittedSince returns when a stream's first event arrived that the Raft log lacks; zero if there is none.
 func (b *Buffer) uncommittedSince(s *stream) time.Time {
 	next := 0
-	if q := s.search; q != nil && q.found {
+	switch q := s.search; {
+	case q == nil:
+	case q.found:
 		_, next = s.overlap(q.offset)
-	} else if q != nil {
+	case b.size <= maxGuessed:
 		_, next = s.overlap(s.guess(b.callIDs()))
+	default: // an estimate: the events that arrived after the last commit
+		next = sort.Search(len(s.own), func(i int) bool { return s.own[i].At.After(b.lastLogged) })
 	}
 	for i := next; i < len(s.own); i++ {
 		if s.own[i].parse() != nil {

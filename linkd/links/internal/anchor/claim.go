@@ -50,7 +50,10 @@ func (b *Buffer) Coverage(v *fsm.State) (covered, gaps int) {
 // Covers reports whether a claim would leave no gap for a device that clients want.
 func (b *Buffer) Covers(v *fsm.State) bool {
 	for device, s := range b.searching {
-		if d, _ := v.Device(b.sw, device); v.Wanted(d) && !s.covered(b.lag) {
+		if s.covered(b.lag) {
+			continue
+		}
+		if d, _ := v.Device(b.sw, device); v.Wanted(d) {
 			return false
 		}
 	}

@@ -21,7 +21,14 @@ type Round struct {
 func (b *Buffer) Searching() (provisional, uncovered int) { return len(b.searching), b.uncovered() }
 
 // Unsettled reports whether a planned claim should wait for further rounds.
-func (b *Buffer) Unsettled() bool { return b.uncovered() > 0 }
+func (b *Buffer) Unsettled() bool {
+	for _, s := range b.searching {
+		if !s.covered(b.lag) {
+			return true
+		}
+	}
+	return false
+}
 
 func (b *Buffer) uncovered() (n int) {
 	for _, s := range b.searching {
