@@ -46,12 +46,12 @@ func (s *factSink) Settled(tell func(applied bool)) {
 
 // flush waits until what was sent took effect, and tells whether it did. It gives up
 // when that is in vain, or the time is over.
-func (s *factSink) flush(ctx context.Context) (complete bool) {
+func (s *factSink) flush(ctx context.Context, limit time.Duration) (complete bool) {
 	told := make(chan bool, 1)
 	s.Settled(func(applied bool) { told <- applied })
 	select {
 	case complete = <-told:
-	case <-time.After(flushLimit):
+	case <-time.After(limit):
 	case <-ctx.Done():
 	}
 	return complete

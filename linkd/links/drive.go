@@ -77,7 +77,7 @@ func (t *tenure) endEpoch(fault error) phase.Handover {
 		return phase.Abrupt
 	}
 	reason := cmp.Or(t.conn.Err(), fault, errGivenUp)
-	flushed := t.sink.flush(t.m.run)
+	flushed := t.sink.flush(t.m.run, flushLimit)
 	ctx, cancel := context.WithTimeout(t.m.run, flushLimit)
 	defer cancel()
 	t.m.report(ctx, &fsmpb.LinkReport{Link: t.link.name, Epoch: t.epoch, Closed: true, Reason: reason.Error()})

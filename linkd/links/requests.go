@@ -296,7 +296,7 @@ func (r *requests) awaitAnswers(ctx context.Context) {
 			return
 		}
 	}
-	a.sink.flush(ctx)
+	a.sink.flush(ctx, flushLimit)
 }
 
 // unanswered are the intents that were written, or perhaps, and have no answer.

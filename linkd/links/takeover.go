@@ -32,13 +32,14 @@ func (t *tenure) attach() {
 	}
 }
 
-// flushEpoch buffers new facts, and waits until the older ones are committed in their own epoch.
+// flushEpoch buffers new facts, and waits until the older ones are committed in their own epoch. This
+// connection may have the only copy of them, so a slow Raft log gets as long as a slow successor does.
 func (t *tenure) flushEpoch(ctx context.Context) error {
 	t.earlier.withheld.retire(t.conn)
 	t.attach()
 	t.conn.Resume()
 	defer t.earlier.close()
-	if !t.earlier.flush(ctx) {
+	if !t.earlier.flush(ctx, successorWait) {
 		return errBehind
 	}
 	return nil

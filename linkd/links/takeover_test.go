@@ -167,3 +167,26 @@ func TestResumedClaimAfterAnotherNodesClaim(t *testing.T) {
 		}
 	})
 }
+
+// The leader loses its lease while commits are slow, and is elected again. No other connection has the events.
+func TestReelectedLeaderWaitsForItsSlowCommits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil, "a")
+		defer r.close()
+		a := r.nodes["a"]
+		r.begin("a")
+		time.Sleep(2 * anchor.MaxLag)
+		before := r.epoch()
+		a.Lag(2 * flushLimit)
+		r.do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})
+		a.resign()
+		time.Sleep(100 * time.Millisecond)
+		a.lead()
+		time.Sleep(2 * flushLimit)
+		a.Lag(0)
+		r.await(time.Minute, "the next epoch", func(v *fsm.State) bool { return r.epoch() > before && ready(v) })
+		if sw, _ := r.state().Switch("sw"); fsm.MonitorEpoch(sw) != before {
+			t.Errorf("the monitors are of epoch %d, want those of %d: the connection was closed", fsm.MonitorEpoch(sw), before)
+		}
+	})
+}
