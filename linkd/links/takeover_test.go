@@ -174,11 +174,12 @@ func TestReelectedLeaderWaitsForItsSlowCommits(t *testing.T) {
 		r := newRig(t, nil, "a")
 		defer r.close()
 		a := r.nodes["a"]
+		r.configure("standby", "warm")
 		r.begin("a")
-		time.Sleep(2 * anchor.MaxLag)
 		before := r.epoch()
 		a.Lag(2 * flushLimit)
 		r.do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})
+		time.Sleep(100 * time.Millisecond)
 		a.resign()
 		time.Sleep(100 * time.Millisecond)
 		a.lead()
