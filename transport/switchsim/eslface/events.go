@@ -318,7 +318,7 @@ func (t *tenant) conferenced(c *call, ev *model.Event) {
 		if t.hold(x, false); x.room != r && x.answer == "answered" {
 			t.detach(x)
 			t.enter(r, x)
-		} else if x.dialler == two {
+		} else if two != nil && x.dialler == two {
 			t.detach(x)
 			x.dialler = c.channels[0]
 		}

@@ -293,3 +293,18 @@ func TestRestartRecoversOnlyBridgedCalls(t *testing.T) {
 		})
 	}
 }
+
+func TestAddedPartyLeavesTheRoomsMembersInIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := start(t, switchsim.Options{})
+		c := p.connect("auth secret", subscription)
+		p.do("dial 1900 1901", "answer 1901", "join 1900 1902", "join 1900 1903")
+		actions := make(map[string]int)
+		for _, e := range c.all() {
+			actions[e["Action"]]++
+		}
+		if actions["add-member"] != 4 || actions["del-member"] != 0 {
+			t.Errorf("%d members entered the room and %d left, want 4 and 0", actions["add-member"], actions["del-member"])
+		}
+	})
+}
