@@ -168,7 +168,7 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	if c.delaysReceipt(want) || slices.ContainsFunc(w.o.Episodes, func(e Episode) bool { return e.has(ClockStep) }) {
 		t.Skew = math.MaxInt64
 	}
-	if !covered || e.stallsElections() { // the switch can be without a link for seconds
+	if !covered || e.slowsFailover() { // the switch can be without a link for long enough to be reported
 		t.Ignored = streams.SwitchStream
 	}
 	if o.HasGap() && !covered || c.reordersForSeconds(want) {

@@ -305,6 +305,10 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 	if d.o.Protocol == BroadWorks && want.episode.has(SiteSilent) { // only the silent XSP can delete its channels
 		allowed += timedOut
 	}
+	if d.o.Protocol == BroadWorks && want.episode.has(CutLine) { // only the heartbeat finds a tunnel over that line dead
+		allowed += timedOut
+	}
+	allowed += want.refusalGrace
 	if w.boundsGap(want) && gap > allowed+w.lag {
 		w.fail("no event of %s for %s with a healthy quorum; the bound is %s", d.name, gap, allowed)
 	}

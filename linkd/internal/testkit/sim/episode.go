@@ -48,6 +48,7 @@ func (w *world) episode(e Episode) {
 	}
 	want.lostServers = w.lostServers(e, target)
 	want.uncovered = w.losesOnlyCover(e, target) || w.refusesBeforeAnchors(e, target)
+	want.refusalGrace = w.refusalGrace(e, target(0))
 	w.lostLinks.Store(&want.lostServers)
 	defer w.watchSparedServers(want)()
 	for _, d := range w.domains {

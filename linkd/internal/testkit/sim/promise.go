@@ -34,6 +34,8 @@ type expectation struct {
 	targets  []string // the IP addresses of the faults' nodes
 	// uncovered says that no standby can have the events of a link that refuses work.
 	uncovered bool
+	// refusalGrace is how much longer than refusalGap the leader may keep a link that refuses work.
+	refusalGrace time.Duration
 	// lostServers has the links of the separate servers that no node can read for a time.
 	lostServers []string
 	// leaderStayed says that no other node than a fault's own led when that fault ended.
@@ -86,6 +88,11 @@ func (e Episode) stallsCommits() bool {
 // stallsElections reports whether a failover may take so many slow syncs that unharmed nodes count as isolated.
 func (e Episode) stallsElections() bool {
 	return len(e) > 1 && failoverSyncs*e.slowestFollower() >= requestLife/2
+}
+
+// slowsFailover reports whether a follower's slow syncs may add a second to a failover.
+func (e Episode) slowsFailover() bool {
+	return len(e) > 1 && failoverSyncs*e.slowestFollower() >= time.Second
 }
 
 // replay bounds the replay after a reconnect. Faults that delay commits lengthen it.

@@ -33,7 +33,16 @@ func refuseWork(ctx context.Context, m *machine, variant int) {
 
 // mayMeetRefusal reports whether a request may have gone to a refusing server before that was noticed.
 func (want *expectation) mayMeetRefusal(sent time.Time) bool {
-	return want.episode.has(LinkRefuses) && sent.Before(want.firstFault().Add(refusalGap))
+	return want.episode.has(LinkRefuses) && sent.Before(want.firstFault().Add(refusalGap+want.refusalGrace))
+}
+
+// refusalGrace is expectation.refusalGrace. A leader without a spare gives a refusing XSP 10 s in all.
+func (w *world) refusalGrace(e Episode, leader *machine) time.Duration {
+	lacksSpare := func(f Fault) bool { return f.Kind == LinkRefuses && !leader.connectedTo(1-f.Variant%2) }
+	if w.o.Protocol == BroadWorks && slices.ContainsFunc(e, lacksSpare) {
+		return 10*time.Second - refusalGap
+	}
+	return 0
 }
 
 // reconnectLimit is the longest pause between two attempts on a link, with its jitter.
