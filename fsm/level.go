@@ -50,6 +50,7 @@ const (
 	LevelWallTime          = state.LevelWallTime          // entries carry wall time, and facts their time of receipt
 	LevelVisits            = state.LevelVisits            // call records list their visits to queues
 	LevelJournalAgents     = state.LevelJournalAgents     // applications' agents have queues and a time
+	LevelTrunkJoins        = state.LevelTrunkJoins        // the drivers of separate servers report the legs of external parties
 	LevelRetention         = state.LevelRetention         // call records can be deleted by age, and erased
 	LevelReachableSignOns  = state.LevelReachableSignOns  // the leader reports the sites that have working links
 )
@@ -145,6 +146,8 @@ func Needs(c *fsmpb.Command) uint32 {
 	}
 	f := c.GetFact()
 	switch {
+	case f.GetDialog().GetChannel() != 0, len(f.GetCall().GetCourse().GetLegs()) > 0:
+		return state.LevelTrunkJoins
 	case f.GetAgent().GetMember() != nil, len(f.GetDeviceSnapshot().GetMembers()) > 0, f.GetCall().GetCourse().GetAgent() != "":
 		return state.LevelQueueMembers
 	case f.GetFollowed() != nil, f.GetCall().GetCourse() != nil:

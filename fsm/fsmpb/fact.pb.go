@@ -2061,6 +2061,7 @@ type Course struct {
 	FormerCaller  string                 `protobuf:"bytes,5,opt,name=former_caller,json=formerCaller,proto3" json:"former_caller,omitempty"` // the calling number before the dialplan rewrote it
 	Into          string                 `protobuf:"bytes,6,opt,name=into,proto3" json:"into,omitempty"`                                     // in the end: the switch's ID of the call that its last party has joined
 	Agent         string                 `protobuf:"bytes,82,opt,name=agent,proto3" json:"agent,omitempty"`                                  // level 14: the queue member for which the subject has answered
+	Legs          []*SipDialog           `protobuf:"bytes,83,rep,name=legs,proto3" json:"legs,omitempty"`                                    // level 15, on a switch with separate servers
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2156,6 +2157,13 @@ func (x *Course) GetAgent() string {
 		return x.Agent
 	}
 	return ""
+}
+
+func (x *Course) GetLegs() []*SipDialog {
+	if x != nil {
+		return x.Legs
+	}
+	return nil
 }
 
 // Hearer is a device and its connection state.
@@ -4380,11 +4388,16 @@ func (x *CallRecovered) GetFromServer() string {
 
 // SipDialog identifies the SIP dialog of a call's external party. Level 14.
 type SipDialog struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          string                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"` // only in a fact
-	Party         string                 `protobuf:"bytes,2,opt,name=party,proto3" json:"party,omitempty"`
-	Id            uint64                 `protobuf:"fixed64,3,opt,name=id,proto3" json:"id,omitempty"` // a hash of the Call-ID
-	Outgoing      bool                   `protobuf:"varint,4,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Call     string                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"` // only in a fact
+	Party    string                 `protobuf:"bytes,2,opt,name=party,proto3" json:"party,omitempty"`
+	Id       uint64                 `protobuf:"fixed64,3,opt,name=id,proto3" json:"id,omitempty"` // a hash of the Call-ID
+	Outgoing bool                   `protobuf:"varint,4,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
+	// Level 15. The message then describes a leg: one channel of an external party. id is 0 until it is known.
+	Channel       uint64 `protobuf:"fixed64,5,opt,name=channel,proto3" json:"channel,omitempty"`                           // a hash of the server and the channel's ID
+	Connected     bool   `protobuf:"varint,6,opt,name=connected,proto3" json:"connected,omitempty"`                        // the channel has called in, or its answer was accepted
+	ConnectedMs   int64  `protobuf:"varint,7,opt,name=connected_ms,json=connectedMs,proto3" json:"connected_ms,omitempty"` // only in a record: the wall time of that
+	NotedMs       int64  `protobuf:"varint,8,opt,name=noted_ms,json=notedMs,proto3" json:"noted_ms,omitempty"`             // only in a record: the log time of its first report
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4445,6 +4458,34 @@ func (x *SipDialog) GetOutgoing() bool {
 		return x.Outgoing
 	}
 	return false
+}
+
+func (x *SipDialog) GetChannel() uint64 {
+	if x != nil {
+		return x.Channel
+	}
+	return 0
+}
+
+func (x *SipDialog) GetConnected() bool {
+	if x != nil {
+		return x.Connected
+	}
+	return false
+}
+
+func (x *SipDialog) GetConnectedMs() int64 {
+	if x != nil {
+		return x.ConnectedMs
+	}
+	return 0
+}
+
+func (x *SipDialog) GetNotedMs() int64 {
+	if x != nil {
+		return x.NotedMs
+	}
+	return 0
 }
 
 // HangUps are the last parties of a call that have hung up themselves, oldest first. The switch has
@@ -4633,7 +4674,7 @@ const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExitB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
-	"\x0f_calls_in_front\"\x80\x03\n" +
+	"\x0f_calls_in_front\"\xb0\x03\n" +
 	"\x06Course\x121\n" +
 	"\aparties\x18\x01 \x03(\v2\x17.holdline.fsm.v1.HearerR\aparties\x12\x16\n" +
 	"\x06silent\x18\x02 \x01(\bR\x06silent\x12?\n" +
@@ -4643,7 +4684,8 @@ const file_fact_proto_rawDesc = "" +
 	"\bhang_ups\x18\x15 \x01(\v2\x18.holdline.fsm.v1.HangUpsR\ahangUps\x12#\n" +
 	"\rformer_caller\x18\x05 \x01(\tR\fformerCaller\x12\x12\n" +
 	"\x04into\x18\x06 \x01(\tR\x04into\x12\x14\n" +
-	"\x05agent\x18R \x01(\tR\x05agent\"7\n" +
+	"\x05agent\x18R \x01(\tR\x05agent\x12.\n" +
+	"\x04legs\x18S \x03(\v2\x1a.holdline.fsm.v1.SipDialogR\x04legs\"7\n" +
 	"\tDirection\x12\x0e\n" +
 	"\n" +
 	"BY_PARTIES\x10\x00\x12\f\n" +
@@ -4865,12 +4907,16 @@ const file_fact_proto_rawDesc = "" +
 	"\rCallRecovered\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x12\x1f\n" +
 	"\vfrom_server\x18\x02 \x01(\tR\n" +
-	"fromServer\"a\n" +
+	"fromServer\"\xd7\x01\n" +
 	"\tSipDialog\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x12\x14\n" +
 	"\x05party\x18\x02 \x01(\tR\x05party\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\x06R\x02id\x12\x1a\n" +
-	"\boutgoing\x18\x04 \x01(\bR\boutgoing\"#\n" +
+	"\boutgoing\x18\x04 \x01(\bR\boutgoing\x12\x18\n" +
+	"\achannel\x18\x05 \x01(\x06R\achannel\x12\x1c\n" +
+	"\tconnected\x18\x06 \x01(\bR\tconnected\x12!\n" +
+	"\fconnected_ms\x18\a \x01(\x03R\vconnectedMs\x12\x19\n" +
+	"\bnoted_ms\x18\b \x01(\x03R\anotedMs\"#\n" +
 	"\aHangUps\x12\x18\n" +
 	"\adevices\x18\x01 \x03(\tR\adevices*\xa3\x05\n" +
 	"\tEventType\x12\x11\n" +
@@ -5069,54 +5115,55 @@ var file_fact_proto_depIdxs = []int32{
 	22, // 48: holdline.fsm.v1.Course.parties:type_name -> holdline.fsm.v1.Hearer
 	6,  // 49: holdline.fsm.v1.Course.direction:type_name -> holdline.fsm.v1.Course.Direction
 	51, // 50: holdline.fsm.v1.Course.hang_ups:type_name -> holdline.fsm.v1.HangUps
-	1,  // 51: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	16, // 52: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	16, // 53: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	15, // 54: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 55: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 56: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	3,  // 57: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	27, // 58: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
-	29, // 59: holdline.fsm.v1.AgentEvent.member:type_name -> holdline.fsm.v1.QueueMember
-	28, // 60: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
-	7,  // 61: holdline.fsm.v1.Membership.reach:type_name -> holdline.fsm.v1.Membership.Reach
-	3,  // 62: holdline.fsm.v1.QueueMember.state:type_name -> holdline.fsm.v1.AgentState
-	0,  // 63: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	31, // 64: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	34, // 65: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	47, // 66: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	31, // 67: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	27, // 68: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
-	29, // 69: holdline.fsm.v1.DeviceSnapshot.members:type_name -> holdline.fsm.v1.QueueMember
-	1,  // 70: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	15, // 71: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	36, // 72: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	15, // 73: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	15, // 74: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	17, // 75: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	35, // 76: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
-	1,  // 77: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	38, // 78: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	38, // 79: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	38, // 80: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	4,  // 81: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	16, // 82: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	25, // 83: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	33, // 84: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	16, // 85: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	15, // 86: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	15, // 87: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	17, // 88: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	15, // 89: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	3,  // 90: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	3,  // 91: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	28, // 92: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
-	8,  // 93: holdline.fsm.v1.ServerReport.kind:type_name -> holdline.fsm.v1.ServerReport.Kind
-	94, // [94:94] is the sub-list for method output_type
-	94, // [94:94] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	50, // 51: holdline.fsm.v1.Course.legs:type_name -> holdline.fsm.v1.SipDialog
+	1,  // 52: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	16, // 53: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	16, // 54: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	15, // 55: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 56: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 57: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	3,  // 58: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	27, // 59: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
+	29, // 60: holdline.fsm.v1.AgentEvent.member:type_name -> holdline.fsm.v1.QueueMember
+	28, // 61: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
+	7,  // 62: holdline.fsm.v1.Membership.reach:type_name -> holdline.fsm.v1.Membership.Reach
+	3,  // 63: holdline.fsm.v1.QueueMember.state:type_name -> holdline.fsm.v1.AgentState
+	0,  // 64: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	31, // 65: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	34, // 66: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	47, // 67: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	31, // 68: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	27, // 69: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
+	29, // 70: holdline.fsm.v1.DeviceSnapshot.members:type_name -> holdline.fsm.v1.QueueMember
+	1,  // 71: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	15, // 72: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	36, // 73: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	15, // 74: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	15, // 75: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	17, // 76: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	35, // 77: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
+	1,  // 78: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	38, // 79: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	38, // 80: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	38, // 81: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	4,  // 82: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	16, // 83: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	25, // 84: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	33, // 85: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	16, // 86: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	15, // 87: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	15, // 88: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	17, // 89: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	15, // 90: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	3,  // 91: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	3,  // 92: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	28, // 93: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
+	8,  // 94: holdline.fsm.v1.ServerReport.kind:type_name -> holdline.fsm.v1.ServerReport.Kind
+	95, // [95:95] is the sub-list for method output_type
+	95, // [95:95] is the sub-list for method input_type
+	95, // [95:95] is the sub-list for extension type_name
+	95, // [95:95] is the sub-list for extension extendee
+	0,  // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }

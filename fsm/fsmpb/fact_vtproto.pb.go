@@ -1576,6 +1576,20 @@ func (m *Course) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Legs) > 0 {
+		for iNdEx := len(m.Legs) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Legs[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x5
+			i--
+			dAtA[i] = 0x9a
+		}
+	}
 	if len(m.Agent) > 0 {
 		i -= len(m.Agent)
 		copy(dAtA[i:], m.Agent)
@@ -3840,6 +3854,32 @@ func (m *SipDialog) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.NotedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NotedMs))
+		i--
+		dAtA[i] = 0x40
+	}
+	if m.ConnectedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ConnectedMs))
+		i--
+		dAtA[i] = 0x38
+	}
+	if m.Connected {
+		i--
+		if m.Connected {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
+	}
+	if m.Channel != 0 {
+		i -= 8
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Channel))
+		i--
+		dAtA[i] = 0x29
+	}
 	if m.Outgoing {
 		i--
 		if m.Outgoing {
@@ -4635,6 +4675,12 @@ func (m *Course) SizeVT() (n int) {
 	l = len(m.Agent)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.Legs) > 0 {
+		for _, e := range m.Legs {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5508,6 +5554,18 @@ func (m *SipDialog) SizeVT() (n int) {
 	}
 	if m.Outgoing {
 		n += 2
+	}
+	if m.Channel != 0 {
+		n += 9
+	}
+	if m.Connected {
+		n += 2
+	}
+	if m.ConnectedMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ConnectedMs))
+	}
+	if m.NotedMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.NotedMs))
 	}
 	n += len(m.unknownFields)
 	return n

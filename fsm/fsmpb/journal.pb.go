@@ -193,7 +193,7 @@ func (x Visit_Result) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Visit_Result.Descriptor instead.
 func (Visit_Result) EnumDescriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{1, 0}
+	return file_journal_proto_rawDescGZIP(), []int{2, 0}
 }
 
 type JournalEvent_Type int32
@@ -287,7 +287,7 @@ func (x JournalEvent_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use JournalEvent_Type.Descriptor instead.
 func (JournalEvent_Type) EnumDescriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{3, 0}
+	return file_journal_proto_rawDescGZIP(), []int{4, 0}
 }
 
 // CallRecord summarises the feed's records of one call. Its times, like a JournalEvent's, are wall
@@ -337,6 +337,7 @@ type CallRecord struct {
 	ConsultedFrom  uint64       `protobuf:"varint,43,opt,name=consulted_from,json=consultedFrom,proto3" json:"consulted_from,omitempty"`    // the call that its caller held when it began
 	Continues      uint64       `protobuf:"varint,80,opt,name=continues,proto3" json:"continues,omitempty"`                                 // level 14: the call's earlier record, which ended while its server was lost
 	Dialogs        []*SipDialog `protobuf:"bytes,81,rep,name=dialogs,proto3" json:"dialogs,omitempty"`                                      // level 14, only while it is live
+	Legs           []*SipDialog `protobuf:"bytes,82,rep,name=legs,proto3" json:"legs,omitempty"`                                            // level 15, only while it is live: they replace dialogs
 	DirectionFinal bool         `protobuf:"varint,44,opt,name=direction_final,json=directionFinal,proto3" json:"direction_final,omitempty"` // a merger has given it the direction of the customer's call
 	HangUpUnknown  bool         `protobuf:"varint,50,opt,name=hang_up_unknown,json=hangUpUnknown,proto3" json:"hang_up_unknown,omitempty"`  // level 14, just before its end: the switch has shown no party that ended it
 	unknownFields  protoimpl.UnknownFields
@@ -653,6 +654,13 @@ func (x *CallRecord) GetDialogs() []*SipDialog {
 	return nil
 }
 
+func (x *CallRecord) GetLegs() []*SipDialog {
+	if x != nil {
+		return x.Legs
+	}
+	return nil
+}
+
 func (x *CallRecord) GetDirectionFinal() bool {
 	if x != nil {
 		return x.DirectionFinal
@@ -665,6 +673,59 @@ func (x *CallRecord) GetHangUpUnknown() bool {
 		return x.HangUpUnknown
 	}
 	return false
+}
+
+// JoinedCall is a call that crosses trunks between the servers of a switch. Level 15.
+type JoinedCall struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Record        *CallRecord            `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`     // for applications
+	Segments      []*CallRecord          `protobuf:"bytes,2,rep,name=segments,proto3" json:"segments,omitempty"` // the servers' calls, live or ended; the customer's is the first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JoinedCall) Reset() {
+	*x = JoinedCall{}
+	mi := &file_journal_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JoinedCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JoinedCall) ProtoMessage() {}
+
+func (x *JoinedCall) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JoinedCall.ProtoReflect.Descriptor instead.
+func (*JoinedCall) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *JoinedCall) GetRecord() *CallRecord {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
+func (x *JoinedCall) GetSegments() []*CallRecord {
+	if x != nil {
+		return x.Segments
+	}
+	return nil
 }
 
 // Visit is one stay of a call in a queue. It includes the ringing at agents. Level 13.
@@ -685,7 +746,7 @@ type Visit struct {
 
 func (x *Visit) Reset() {
 	*x = Visit{}
-	mi := &file_journal_proto_msgTypes[1]
+	mi := &file_journal_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -697,7 +758,7 @@ func (x *Visit) String() string {
 func (*Visit) ProtoMessage() {}
 
 func (x *Visit) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[1]
+	mi := &file_journal_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -710,7 +771,7 @@ func (x *Visit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visit.ProtoReflect.Descriptor instead.
 func (*Visit) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{1}
+	return file_journal_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Visit) GetQueue() string {
@@ -792,7 +853,7 @@ type CallParty struct {
 
 func (x *CallParty) Reset() {
 	*x = CallParty{}
-	mi := &file_journal_proto_msgTypes[2]
+	mi := &file_journal_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -804,7 +865,7 @@ func (x *CallParty) String() string {
 func (*CallParty) ProtoMessage() {}
 
 func (x *CallParty) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[2]
+	mi := &file_journal_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -817,7 +878,7 @@ func (x *CallParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallParty.ProtoReflect.Descriptor instead.
 func (*CallParty) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{2}
+	return file_journal_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CallParty) GetDevice() string {
@@ -884,7 +945,7 @@ type JournalEvent struct {
 
 func (x *JournalEvent) Reset() {
 	*x = JournalEvent{}
-	mi := &file_journal_proto_msgTypes[3]
+	mi := &file_journal_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -896,7 +957,7 @@ func (x *JournalEvent) String() string {
 func (*JournalEvent) ProtoMessage() {}
 
 func (x *JournalEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[3]
+	mi := &file_journal_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +970,7 @@ func (x *JournalEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEvent.ProtoReflect.Descriptor instead.
 func (*JournalEvent) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{3}
+	return file_journal_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *JournalEvent) GetType() JournalEvent_Type {
@@ -979,7 +1040,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_journal_proto_msgTypes[4]
+	mi := &file_journal_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -991,7 +1052,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[4]
+	mi := &file_journal_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1004,7 +1065,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{4}
+	return file_journal_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Journal) GetSwitch() string {
@@ -1123,7 +1184,7 @@ type Outage struct {
 
 func (x *Outage) Reset() {
 	*x = Outage{}
-	mi := &file_journal_proto_msgTypes[5]
+	mi := &file_journal_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1135,7 +1196,7 @@ func (x *Outage) String() string {
 func (*Outage) ProtoMessage() {}
 
 func (x *Outage) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[5]
+	mi := &file_journal_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1148,7 +1209,7 @@ func (x *Outage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outage.ProtoReflect.Descriptor instead.
 func (*Outage) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{5}
+	return file_journal_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Outage) GetFromMs() int64 {
@@ -1177,7 +1238,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1250,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1263,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{6}
+	return file_journal_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Span) GetFloor() uint64 {
@@ -1243,7 +1304,7 @@ type JournalEntry struct {
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1316,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1329,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{7}
+	return file_journal_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *JournalEntry) GetSwitch() string {
@@ -1336,7 +1397,7 @@ type Before struct {
 
 func (x *Before) Reset() {
 	*x = Before{}
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1409,7 @@ func (x *Before) String() string {
 func (*Before) ProtoMessage() {}
 
 func (x *Before) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1422,7 @@ func (x *Before) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Before.ProtoReflect.Descriptor instead.
 func (*Before) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{8}
+	return file_journal_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Before) GetKind() isBefore_Kind {
@@ -1431,7 +1492,7 @@ type DeviceAgents struct {
 
 func (x *DeviceAgents) Reset() {
 	*x = DeviceAgents{}
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1443,7 +1504,7 @@ func (x *DeviceAgents) String() string {
 func (*DeviceAgents) ProtoMessage() {}
 
 func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1456,7 +1517,7 @@ func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAgents.ProtoReflect.Descriptor instead.
 func (*DeviceAgents) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{9}
+	return file_journal_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeviceAgents) GetDevice() string {
@@ -1488,7 +1549,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1561,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1574,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{10}
+	return file_journal_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *EndedCall) GetSwitch() string {
@@ -1569,7 +1630,7 @@ type Subscriptions struct {
 
 func (x *Subscriptions) Reset() {
 	*x = Subscriptions{}
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1642,7 @@ func (x *Subscriptions) String() string {
 func (*Subscriptions) ProtoMessage() {}
 
 func (x *Subscriptions) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1655,7 @@ func (x *Subscriptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscriptions.ProtoReflect.Descriptor instead.
 func (*Subscriptions) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{11}
+	return file_journal_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Subscriptions) GetNode() string {
@@ -1626,7 +1687,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1699,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1712,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{12}
+	return file_journal_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Subscription) GetSwitch() string {
@@ -1707,7 +1768,7 @@ type EventFilter struct {
 
 func (x *EventFilter) Reset() {
 	*x = EventFilter{}
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1780,7 @@ func (x *EventFilter) String() string {
 func (*EventFilter) ProtoMessage() {}
 
 func (x *EventFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1793,7 @@ func (x *EventFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventFilter.ProtoReflect.Descriptor instead.
 func (*EventFilter) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{13}
+	return file_journal_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *EventFilter) GetTypes() []JournalEvent_Type {
@@ -1762,7 +1823,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +1835,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +1848,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{14}
+	return file_journal_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Backlog) GetKey() string {
@@ -1834,7 +1895,7 @@ type ArchiveProgress struct {
 
 func (x *ArchiveProgress) Reset() {
 	*x = ArchiveProgress{}
-	mi := &file_journal_proto_msgTypes[15]
+	mi := &file_journal_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1846,7 +1907,7 @@ func (x *ArchiveProgress) String() string {
 func (*ArchiveProgress) ProtoMessage() {}
 
 func (x *ArchiveProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[15]
+	mi := &file_journal_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1859,7 +1920,7 @@ func (x *ArchiveProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveProgress.ProtoReflect.Descriptor instead.
 func (*ArchiveProgress) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{15}
+	return file_journal_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ArchiveProgress) GetClient() string {
@@ -1928,7 +1989,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_journal_proto_msgTypes[16]
+	mi := &file_journal_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1940,7 +2001,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[16]
+	mi := &file_journal_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,7 +2014,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{16}
+	return file_journal_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Webhook) GetName() string {
@@ -2052,7 +2113,7 @@ type HeldLane struct {
 
 func (x *HeldLane) Reset() {
 	*x = HeldLane{}
-	mi := &file_journal_proto_msgTypes[17]
+	mi := &file_journal_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +2125,7 @@ func (x *HeldLane) String() string {
 func (*HeldLane) ProtoMessage() {}
 
 func (x *HeldLane) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[17]
+	mi := &file_journal_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +2138,7 @@ func (x *HeldLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldLane.ProtoReflect.Descriptor instead.
 func (*HeldLane) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{17}
+	return file_journal_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HeldLane) GetLane() uint64 {
@@ -2104,7 +2165,7 @@ type Voicemail struct {
 
 func (x *Voicemail) Reset() {
 	*x = Voicemail{}
-	mi := &file_journal_proto_msgTypes[18]
+	mi := &file_journal_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2116,7 +2177,7 @@ func (x *Voicemail) String() string {
 func (*Voicemail) ProtoMessage() {}
 
 func (x *Voicemail) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[18]
+	mi := &file_journal_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2129,7 +2190,7 @@ func (x *Voicemail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voicemail.ProtoReflect.Descriptor instead.
 func (*Voicemail) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{18}
+	return file_journal_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Voicemail) GetCall() uint64 {
@@ -2158,7 +2219,7 @@ type KeyedOutcome struct {
 
 func (x *KeyedOutcome) Reset() {
 	*x = KeyedOutcome{}
-	mi := &file_journal_proto_msgTypes[19]
+	mi := &file_journal_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2170,7 +2231,7 @@ func (x *KeyedOutcome) String() string {
 func (*KeyedOutcome) ProtoMessage() {}
 
 func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[19]
+	mi := &file_journal_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2183,7 +2244,7 @@ func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedOutcome.ProtoReflect.Descriptor instead.
 func (*KeyedOutcome) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{19}
+	return file_journal_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *KeyedOutcome) GetNumber() uint64 {
@@ -2261,7 +2322,7 @@ var File_journal_proto protoreflect.FileDescriptor
 const file_journal_proto_rawDesc = "" +
 	"\n" +
 	"\rjournal.proto\x12\x0fholdline.fsm.v1\x1a\n" +
-	"fact.proto\"\xaf\f\n" +
+	"fact.proto\"\xdf\f\n" +
 	"\n" +
 	"CallRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -2311,7 +2372,8 @@ const file_journal_proto_rawDesc = "" +
 	"linkageIds\x12%\n" +
 	"\x0econsulted_from\x18+ \x01(\x04R\rconsultedFrom\x12\x1c\n" +
 	"\tcontinues\x18P \x01(\x04R\tcontinues\x124\n" +
-	"\adialogs\x18Q \x03(\v2\x1a.holdline.fsm.v1.SipDialogR\adialogs\x12'\n" +
+	"\adialogs\x18Q \x03(\v2\x1a.holdline.fsm.v1.SipDialogR\adialogs\x12.\n" +
+	"\x04legs\x18R \x03(\v2\x1a.holdline.fsm.v1.SipDialogR\x04legs\x12'\n" +
 	"\x0fdirection_final\x18, \x01(\bR\x0edirectionFinal\x12&\n" +
 	"\x0fhang_up_unknown\x182 \x01(\bR\rhangUpUnknown\"4\n" +
 	"\tDirection\x12\v\n" +
@@ -2327,7 +2389,11 @@ const file_journal_proto_rawDesc = "" +
 	"\tVOICEMAIL\x10\x05\x12\x0f\n" +
 	"\vTRANSFERRED\x10\x06\x12\n" +
 	"\n" +
-	"\x06FAILED\x10\a\"\xf8\x02\n" +
+	"\x06FAILED\x10\a\"z\n" +
+	"\n" +
+	"JoinedCall\x123\n" +
+	"\x06record\x18\x01 \x01(\v2\x1b.holdline.fsm.v1.CallRecordR\x06record\x127\n" +
+	"\bsegments\x18\x02 \x03(\v2\x1b.holdline.fsm.v1.CallRecordR\bsegments\"\xf8\x02\n" +
 	"\x05Visit\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1d\n" +
 	"\n" +
@@ -2508,70 +2574,74 @@ func file_journal_proto_rawDescGZIP() []byte {
 }
 
 var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_journal_proto_goTypes = []any{
 	(CallRecord_Direction)(0), // 0: holdline.fsm.v1.CallRecord.Direction
 	(CallRecord_Outcome)(0),   // 1: holdline.fsm.v1.CallRecord.Outcome
 	(Visit_Result)(0),         // 2: holdline.fsm.v1.Visit.Result
 	(JournalEvent_Type)(0),    // 3: holdline.fsm.v1.JournalEvent.Type
 	(*CallRecord)(nil),        // 4: holdline.fsm.v1.CallRecord
-	(*Visit)(nil),             // 5: holdline.fsm.v1.Visit
-	(*CallParty)(nil),         // 6: holdline.fsm.v1.CallParty
-	(*JournalEvent)(nil),      // 7: holdline.fsm.v1.JournalEvent
-	(*Journal)(nil),           // 8: holdline.fsm.v1.Journal
-	(*Outage)(nil),            // 9: holdline.fsm.v1.Outage
-	(*Span)(nil),              // 10: holdline.fsm.v1.Span
-	(*JournalEntry)(nil),      // 11: holdline.fsm.v1.JournalEntry
-	(*Before)(nil),            // 12: holdline.fsm.v1.Before
-	(*DeviceAgents)(nil),      // 13: holdline.fsm.v1.DeviceAgents
-	(*EndedCall)(nil),         // 14: holdline.fsm.v1.EndedCall
-	(*Subscriptions)(nil),     // 15: holdline.fsm.v1.Subscriptions
-	(*Subscription)(nil),      // 16: holdline.fsm.v1.Subscription
-	(*EventFilter)(nil),       // 17: holdline.fsm.v1.EventFilter
-	(*Backlog)(nil),           // 18: holdline.fsm.v1.Backlog
-	(*ArchiveProgress)(nil),   // 19: holdline.fsm.v1.ArchiveProgress
-	(*Webhook)(nil),           // 20: holdline.fsm.v1.Webhook
-	(*HeldLane)(nil),          // 21: holdline.fsm.v1.HeldLane
-	(*Voicemail)(nil),         // 22: holdline.fsm.v1.Voicemail
-	(*KeyedOutcome)(nil),      // 23: holdline.fsm.v1.KeyedOutcome
-	(*CallData)(nil),          // 24: holdline.fsm.v1.CallData
-	(*SipDialog)(nil),         // 25: holdline.fsm.v1.SipDialog
-	(ConnectionState)(0),      // 26: holdline.fsm.v1.ConnectionState
-	(*Agent)(nil),             // 27: holdline.fsm.v1.Agent
-	(OutcomeResult)(0),        // 28: holdline.fsm.v1.OutcomeResult
+	(*JoinedCall)(nil),        // 5: holdline.fsm.v1.JoinedCall
+	(*Visit)(nil),             // 6: holdline.fsm.v1.Visit
+	(*CallParty)(nil),         // 7: holdline.fsm.v1.CallParty
+	(*JournalEvent)(nil),      // 8: holdline.fsm.v1.JournalEvent
+	(*Journal)(nil),           // 9: holdline.fsm.v1.Journal
+	(*Outage)(nil),            // 10: holdline.fsm.v1.Outage
+	(*Span)(nil),              // 11: holdline.fsm.v1.Span
+	(*JournalEntry)(nil),      // 12: holdline.fsm.v1.JournalEntry
+	(*Before)(nil),            // 13: holdline.fsm.v1.Before
+	(*DeviceAgents)(nil),      // 14: holdline.fsm.v1.DeviceAgents
+	(*EndedCall)(nil),         // 15: holdline.fsm.v1.EndedCall
+	(*Subscriptions)(nil),     // 16: holdline.fsm.v1.Subscriptions
+	(*Subscription)(nil),      // 17: holdline.fsm.v1.Subscription
+	(*EventFilter)(nil),       // 18: holdline.fsm.v1.EventFilter
+	(*Backlog)(nil),           // 19: holdline.fsm.v1.Backlog
+	(*ArchiveProgress)(nil),   // 20: holdline.fsm.v1.ArchiveProgress
+	(*Webhook)(nil),           // 21: holdline.fsm.v1.Webhook
+	(*HeldLane)(nil),          // 22: holdline.fsm.v1.HeldLane
+	(*Voicemail)(nil),         // 23: holdline.fsm.v1.Voicemail
+	(*KeyedOutcome)(nil),      // 24: holdline.fsm.v1.KeyedOutcome
+	(*CallData)(nil),          // 25: holdline.fsm.v1.CallData
+	(*SipDialog)(nil),         // 26: holdline.fsm.v1.SipDialog
+	(ConnectionState)(0),      // 27: holdline.fsm.v1.ConnectionState
+	(*Agent)(nil),             // 28: holdline.fsm.v1.Agent
+	(OutcomeResult)(0),        // 29: holdline.fsm.v1.OutcomeResult
 }
 var file_journal_proto_depIdxs = []int32{
 	0,  // 0: holdline.fsm.v1.CallRecord.direction:type_name -> holdline.fsm.v1.CallRecord.Direction
-	6,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
+	7,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
 	1,  // 2: holdline.fsm.v1.CallRecord.outcome:type_name -> holdline.fsm.v1.CallRecord.Outcome
-	24, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
+	25, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
 	4,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
-	5,  // 5: holdline.fsm.v1.CallRecord.visits:type_name -> holdline.fsm.v1.Visit
-	25, // 6: holdline.fsm.v1.CallRecord.dialogs:type_name -> holdline.fsm.v1.SipDialog
-	2,  // 7: holdline.fsm.v1.Visit.result:type_name -> holdline.fsm.v1.Visit.Result
-	26, // 8: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	3,  // 9: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
-	4,  // 10: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
-	27, // 11: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
-	10, // 12: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
-	10, // 13: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
-	9,  // 14: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
-	4,  // 15: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
-	13, // 16: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	27, // 17: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
-	16, // 18: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	17, // 19: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
-	3,  // 20: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
-	21, // 21: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
-	17, // 22: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
-	18, // 23: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
-	19, // 24: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
-	28, // 25: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	6,  // 5: holdline.fsm.v1.CallRecord.visits:type_name -> holdline.fsm.v1.Visit
+	26, // 6: holdline.fsm.v1.CallRecord.dialogs:type_name -> holdline.fsm.v1.SipDialog
+	26, // 7: holdline.fsm.v1.CallRecord.legs:type_name -> holdline.fsm.v1.SipDialog
+	4,  // 8: holdline.fsm.v1.JoinedCall.record:type_name -> holdline.fsm.v1.CallRecord
+	4,  // 9: holdline.fsm.v1.JoinedCall.segments:type_name -> holdline.fsm.v1.CallRecord
+	2,  // 10: holdline.fsm.v1.Visit.result:type_name -> holdline.fsm.v1.Visit.Result
+	27, // 11: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	3,  // 12: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
+	4,  // 13: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
+	28, // 14: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
+	11, // 15: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
+	11, // 16: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
+	10, // 17: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
+	4,  // 18: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	14, // 19: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	28, // 20: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	17, // 21: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	18, // 22: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
+	3,  // 23: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
+	22, // 24: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	18, // 25: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
+	19, // 26: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
+	20, // 27: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
+	29, // 28: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }
@@ -2580,7 +2650,7 @@ func file_journal_proto_init() {
 		return
 	}
 	file_fact_proto_init()
-	file_journal_proto_msgTypes[8].OneofWrappers = []any{
+	file_journal_proto_msgTypes[9].OneofWrappers = []any{
 		(*Before_Call)(nil),
 		(*Before_Agents)(nil),
 		(*Before_SwitchUp)(nil),
@@ -2591,7 +2661,7 @@ func file_journal_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_journal_proto_rawDesc), len(file_journal_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

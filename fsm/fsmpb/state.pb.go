@@ -253,6 +253,7 @@ const (
 	DeadlineKind_UNUSED_WEBHOOK     DeadlineKind = 44
 	DeadlineKind_WAITING_FACTS      DeadlineKind = 50
 	DeadlineKind_SERVER_LINGER      DeadlineKind = 60
+	DeadlineKind_TRUNK_JOIN         DeadlineKind = 61
 )
 
 // Enum value maps for DeadlineKind.
@@ -282,6 +283,7 @@ var (
 		44: "UNUSED_WEBHOOK",
 		50: "WAITING_FACTS",
 		60: "SERVER_LINGER",
+		61: "TRUNK_JOIN",
 	}
 	DeadlineKind_value = map[string]int32{
 		"DEADLINE_NONE":      0,
@@ -308,6 +310,7 @@ var (
 		"UNUSED_WEBHOOK":     44,
 		"WAITING_FACTS":      50,
 		"SERVER_LINGER":      60,
+		"TRUNK_JOIN":         61,
 	}
 )
 
@@ -571,7 +574,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66, 0}
+	return file_state_proto_rawDescGZIP(), []int{67, 0}
 }
 
 // Position is a place in the feed.
@@ -3063,6 +3066,7 @@ type Call struct {
 	Merged          bool                   `protobuf:"varint,31,opt,name=merged,proto3" json:"merged,omitempty"`                                         // level 4: it came out of a transfer or conference, so that switches name one caller or another
 	SentTo          string                 `protobuf:"bytes,80,opt,name=sent_to,json=sentTo,proto3" json:"sent_to,omitempty"`                            // level 15: the destination for which it has left its last watched party
 	Returned        bool                   `protobuf:"varint,81,opt,name=returned,proto3" json:"returned,omitempty"`                                     // level 15: it is the return of linked_to from an unmonitored device
+	Origin          *CallOrigin            `protobuf:"bytes,82,opt,name=origin,proto3" json:"origin,omitempty"`                                          // level 15
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3321,6 +3325,75 @@ func (x *Call) GetReturned() bool {
 	return false
 }
 
+func (x *Call) GetOrigin() *CallOrigin {
+	if x != nil {
+		return x.Origin
+	}
+	return nil
+}
+
+// CallOrigin describes the call on another server to which a trunk joins a call. Clients receive it in place
+// of the trunk's numbers. Level 15.
+type CallOrigin struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Calling       *Party                 `protobuf:"bytes,1,opt,name=calling,proto3" json:"calling,omitempty"`
+	Called        *Party                 `protobuf:"bytes,2,opt,name=called,proto3" json:"called,omitempty"`
+	Queue         string                 `protobuf:"bytes,3,opt,name=queue,proto3" json:"queue,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallOrigin) Reset() {
+	*x = CallOrigin{}
+	mi := &file_state_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallOrigin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallOrigin) ProtoMessage() {}
+
+func (x *CallOrigin) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallOrigin.ProtoReflect.Descriptor instead.
+func (*CallOrigin) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *CallOrigin) GetCalling() *Party {
+	if x != nil {
+		return x.Calling
+	}
+	return nil
+}
+
+func (x *CallOrigin) GetCalled() *Party {
+	if x != nil {
+		return x.Called
+	}
+	return nil
+}
+
+func (x *CallOrigin) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
 // RelayedCall is a call of a relayed switch as the clients' event streams have carried it. It
 // binds the switch's call ID to the clients' one, whatever the call model concludes. Level 11.
 type RelayedCall struct {
@@ -3343,7 +3416,7 @@ type RelayedCall struct {
 
 func (x *RelayedCall) Reset() {
 	*x = RelayedCall{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3355,7 +3428,7 @@ func (x *RelayedCall) String() string {
 func (*RelayedCall) ProtoMessage() {}
 
 func (x *RelayedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3368,7 +3441,7 @@ func (x *RelayedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedCall.ProtoReflect.Descriptor instead.
 func (*RelayedCall) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RelayedCall) GetId() uint64 {
@@ -3480,7 +3553,7 @@ type RelayedPart struct {
 
 func (x *RelayedPart) Reset() {
 	*x = RelayedPart{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3492,7 +3565,7 @@ func (x *RelayedPart) String() string {
 func (*RelayedPart) ProtoMessage() {}
 
 func (x *RelayedPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3505,7 +3578,7 @@ func (x *RelayedPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPart.ProtoReflect.Descriptor instead.
 func (*RelayedPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RelayedPart) GetDevice() string {
@@ -3616,7 +3689,7 @@ type WaitingFact struct {
 
 func (x *WaitingFact) Reset() {
 	*x = WaitingFact{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3628,7 +3701,7 @@ func (x *WaitingFact) String() string {
 func (*WaitingFact) ProtoMessage() {}
 
 func (x *WaitingFact) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3641,7 +3714,7 @@ func (x *WaitingFact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingFact.ProtoReflect.Descriptor instead.
 func (*WaitingFact) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WaitingFact) GetSwitch() string {
@@ -3708,7 +3781,7 @@ type ClientCallID struct {
 
 func (x *ClientCallID) Reset() {
 	*x = ClientCallID{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3720,7 +3793,7 @@ func (x *ClientCallID) String() string {
 func (*ClientCallID) ProtoMessage() {}
 
 func (x *ClientCallID) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3733,7 +3806,7 @@ func (x *ClientCallID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCallID.ProtoReflect.Descriptor instead.
 func (*ClientCallID) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ClientCallID) GetCall() uint64 {
@@ -3790,7 +3863,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3802,7 +3875,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3815,7 +3888,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CallName) GetLink() string {
@@ -3868,7 +3941,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3880,7 +3953,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3893,7 +3966,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Connection) GetDevice() string {
@@ -4002,7 +4075,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4014,7 +4087,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4027,7 +4100,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Transition) GetType() EventType {
@@ -4095,7 +4168,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4107,7 +4180,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4120,7 +4193,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -4239,7 +4312,7 @@ type Departure struct {
 
 func (x *Departure) Reset() {
 	*x = Departure{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4251,7 +4324,7 @@ func (x *Departure) String() string {
 func (*Departure) ProtoMessage() {}
 
 func (x *Departure) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4264,7 +4337,7 @@ func (x *Departure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Departure.ProtoReflect.Descriptor instead.
 func (*Departure) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Departure) GetDestination() string {
@@ -4363,7 +4436,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4375,7 +4448,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4388,7 +4461,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Session) GetId() uint64 {
@@ -4624,7 +4697,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4636,7 +4709,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4649,7 +4722,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -4772,7 +4845,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4784,7 +4857,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4797,7 +4870,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -4853,7 +4926,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4865,7 +4938,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4878,7 +4951,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -4923,7 +4996,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4935,7 +5008,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4948,7 +5021,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Request) GetService() Service {
@@ -5095,7 +5168,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5107,7 +5180,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5120,7 +5193,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Relay) GetName() string {
@@ -5209,7 +5282,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5221,7 +5294,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5234,7 +5307,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -5407,7 +5480,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5419,7 +5492,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5432,7 +5505,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -5523,7 +5596,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5535,7 +5608,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5548,7 +5621,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Route) GetId() uint64 {
@@ -5720,7 +5793,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5732,7 +5805,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5745,7 +5818,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -5794,7 +5867,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5806,7 +5879,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5819,7 +5892,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -5864,7 +5937,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5876,7 +5949,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5889,7 +5962,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -5993,7 +6066,7 @@ type Failover struct {
 
 func (x *Failover) Reset() {
 	*x = Failover{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6005,7 +6078,7 @@ func (x *Failover) String() string {
 func (*Failover) ProtoMessage() {}
 
 func (x *Failover) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6018,7 +6091,7 @@ func (x *Failover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failover.ProtoReflect.Descriptor instead.
 func (*Failover) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Failover) GetNode() string {
@@ -6123,7 +6196,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6135,7 +6208,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6148,7 +6221,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -6439,7 +6512,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6451,7 +6524,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6464,7 +6537,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -6618,7 +6691,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6630,7 +6703,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6643,7 +6716,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -6673,7 +6746,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6685,7 +6758,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6698,7 +6771,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -6734,7 +6807,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6746,7 +6819,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6759,7 +6832,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -6809,6 +6882,7 @@ type Item struct {
 	//	*Item_Note
 	//	*Item_ClientCallId
 	//	*Item_WaitingFact
+	//	*Item_JoinedCall
 	//	*Item_Subscriptions
 	//	*Item_Journal
 	//	*Item_JournalEntry
@@ -6823,7 +6897,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6835,7 +6909,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6848,7 +6922,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -7110,6 +7184,15 @@ func (x *Item) GetWaitingFact() *WaitingFact {
 	return nil
 }
 
+func (x *Item) GetJoinedCall() *JoinedCall {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_JoinedCall); ok {
+			return x.JoinedCall
+		}
+	}
+	return nil
+}
+
 func (x *Item) GetSubscriptions() *Subscriptions {
 	if x != nil {
 		if x, ok := x.Kind.(*Item_Subscriptions); ok {
@@ -7289,6 +7372,10 @@ type Item_WaitingFact struct {
 	WaitingFact *WaitingFact `protobuf:"bytes,90,opt,name=waiting_fact,json=waitingFact,proto3,oneof"`
 }
 
+type Item_JoinedCall struct {
+	JoinedCall *JoinedCall `protobuf:"bytes,91,opt,name=joined_call,json=joinedCall,proto3,oneof"`
+}
+
 type Item_Subscriptions struct {
 	Subscriptions *Subscriptions `protobuf:"bytes,60,opt,name=subscriptions,proto3,oneof"`
 }
@@ -7373,6 +7460,8 @@ func (*Item_ClientCallId) isItem_Kind() {}
 
 func (*Item_WaitingFact) isItem_Kind() {}
 
+func (*Item_JoinedCall) isItem_Kind() {}
+
 func (*Item_Subscriptions) isItem_Kind() {}
 
 func (*Item_Journal) isItem_Kind() {}
@@ -7398,7 +7487,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7410,7 +7499,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7423,7 +7512,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -7477,7 +7566,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7489,7 +7578,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7502,7 +7591,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -7851,7 +7940,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7863,7 +7952,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7876,7 +7965,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -7940,7 +8029,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7952,7 +8041,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7965,7 +8054,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -7992,55 +8081,56 @@ func (x *RelayedMessage) GetEpoch() uint64 {
 // CallChange is a call event in our names. Who hears it: device-type monitors of the
 // devices in heard, and the call-type monitors in followers.
 type CallChange struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Type            EventType              `protobuf:"varint,1,opt,name=type,proto3,enum=holdline.fsm.v1.EventType" json:"type,omitempty"`
-	Call            uint64                 `protobuf:"varint,2,opt,name=call,proto3" json:"call,omitempty"`
-	Device          string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`                                     // of the subject connection, our name
-	State           ConnectionState        `protobuf:"varint,4,opt,name=state,proto3,enum=holdline.fsm.v1.ConnectionState" json:"state,omitempty"` // of the subject after the change
-	Heard           []*Hearer              `protobuf:"bytes,5,rep,name=heard,proto3" json:"heard,omitempty"`                                       // devices with a part in the call before or after, with their own state after
-	Followers       []uint64               `protobuf:"varint,6,rep,packed,name=followers,proto3" json:"followers,omitempty"`
-	Subject         *Party                 `protobuf:"bytes,7,opt,name=subject,proto3" json:"subject,omitempty"` // the subject device as the event names it
-	Cause           string                 `protobuf:"bytes,8,opt,name=cause,proto3" json:"cause,omitempty"`
-	Calling         *Party                 `protobuf:"bytes,9,opt,name=calling,proto3" json:"calling,omitempty"`
-	Called          *Party                 `protobuf:"bytes,10,opt,name=called,proto3" json:"called,omitempty"`
-	LastRedirection *Party                 `protobuf:"bytes,11,opt,name=last_redirection,json=lastRedirection,proto3" json:"last_redirection,omitempty"`
-	NewDestination  *Party                 `protobuf:"bytes,12,opt,name=new_destination,json=newDestination,proto3" json:"new_destination,omitempty"`
-	SecondaryCall   uint64                 `protobuf:"varint,13,opt,name=secondary_call,json=secondaryCall,proto3" json:"secondary_call,omitempty"` // Transferred, Conferenced: call is primaryOldCall's
-	SecondaryDevice string                 `protobuf:"bytes,14,opt,name=secondary_device,json=secondaryDevice,proto3" json:"secondary_device,omitempty"`
-	Other           *Party                 `protobuf:"bytes,15,opt,name=other,proto3" json:"other,omitempty"`
-	Connections     []*NewConnection       `protobuf:"bytes,16,rep,name=connections,proto3" json:"connections,omitempty"`
-	NumberQueued    *int32                 `protobuf:"varint,17,opt,name=number_queued,json=numberQueued,proto3,oneof" json:"number_queued,omitempty"`
-	CallsInFront    *int32                 `protobuf:"varint,18,opt,name=calls_in_front,json=callsInFront,proto3,oneof" json:"calls_in_front,omitempty"`
-	Digits          string                 `protobuf:"bytes,19,opt,name=digits,proto3" json:"digits,omitempty"`
-	Data            *CallData              `protobuf:"bytes,20,opt,name=data,proto3" json:"data,omitempty"` // as the event carried it. Variables: all, if a device joined or calls became one; those that changed, with CALL_INFORMATION
-	DataPresent     bool                   `protobuf:"varint,21,opt,name=data_present,json=dataPresent,proto3" json:"data_present,omitempty"`
-	Reconstructed   bool                   `protobuf:"varint,22,opt,name=reconstructed,proto3" json:"reconstructed,omitempty"` // from a snapshot, not from an event
-	Linkage         string                 `protobuf:"bytes,23,opt,name=linkage,proto3" json:"linkage,omitempty"`
-	Private         []byte                 `protobuf:"bytes,24,opt,name=private,proto3" json:"private,omitempty"`
-	ResultCall      uint64                 `protobuf:"varint,25,opt,name=result_call,json=resultCall,proto3" json:"result_call,omitempty"` // Transferred, Conferenced: the call that goes on
-	NetworkCalling  *Party                 `protobuf:"bytes,26,opt,name=network_calling,json=networkCalling,proto3" json:"network_calling,omitempty"`
-	NetworkCalled   *Party                 `protobuf:"bytes,27,opt,name=network_called,json=networkCalled,proto3" json:"network_called,omitempty"`
-	Originating     *Party                 `protobuf:"bytes,28,opt,name=originating,proto3" json:"originating,omitempty"`
-	Message         string                 `protobuf:"bytes,29,opt,name=message,proto3" json:"message,omitempty"`
-	Services        string                 `protobuf:"bytes,30,opt,name=services,proto3" json:"services,omitempty"`                       // servicesPermitted, raw
-	ServicesOf      string                 `protobuf:"bytes,31,opt,name=services_of,json=servicesOf,proto3" json:"services_of,omitempty"` // the device that they are for
-	Characteristics *Characteristics       `protobuf:"bytes,32,opt,name=characteristics,proto3" json:"characteristics,omitempty"`
-	Named           *CallName              `protobuf:"bytes,33,opt,name=named,proto3" json:"named,omitempty"`                                                          // level 6: with a call's first event: what the link that told of it calls it
-	Sites           []string               `protobuf:"bytes,34,rep,name=sites,proto3" json:"sites,omitempty"`                                                          // level 7: that the call belongs to, sorted
-	Attached        bool                   `protobuf:"varint,35,opt,name=attached,proto3" json:"attached,omitempty"`                                                   // level 11: data has all that is attached to the call, named variables included
-	Withheld        []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                                                    // level 12: Call.withheld_parties
-	Collected       *SecretRef             `protobuf:"bytes,36,opt,name=collected,proto3" json:"collected,omitempty"`                                                  // level 11, Stop: the digits that the caller entered
-	Course          *Course                `protobuf:"bytes,66,opt,name=course,proto3" json:"course,omitempty"`                                                        // level 13: of a followed call; without parties if the change is reconstructed
-	Context         *CallContext           `protobuf:"bytes,45,opt,name=context,proto3" json:"context,omitempty"`                                                      // level 13: of the call that goes on, if a device joined or calls became one
-	QueueExit       QueueExit              `protobuf:"varint,60,opt,name=queue_exit,json=queueExit,proto3,enum=holdline.fsm.v1.QueueExit" json:"queue_exit,omitempty"` // level 13
-	Gap             bool                   `protobuf:"varint,75,opt,name=gap,proto3" json:"gap,omitempty"`                                                             // level 15: earlier events of the call may be missing
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Type               EventType              `protobuf:"varint,1,opt,name=type,proto3,enum=holdline.fsm.v1.EventType" json:"type,omitempty"`
+	Call               uint64                 `protobuf:"varint,2,opt,name=call,proto3" json:"call,omitempty"`
+	Device             string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`                                     // of the subject connection, our name
+	State              ConnectionState        `protobuf:"varint,4,opt,name=state,proto3,enum=holdline.fsm.v1.ConnectionState" json:"state,omitempty"` // of the subject after the change
+	Heard              []*Hearer              `protobuf:"bytes,5,rep,name=heard,proto3" json:"heard,omitempty"`                                       // devices with a part in the call before or after, with their own state after
+	Followers          []uint64               `protobuf:"varint,6,rep,packed,name=followers,proto3" json:"followers,omitempty"`
+	Subject            *Party                 `protobuf:"bytes,7,opt,name=subject,proto3" json:"subject,omitempty"` // the subject device as the event names it
+	Cause              string                 `protobuf:"bytes,8,opt,name=cause,proto3" json:"cause,omitempty"`
+	Calling            *Party                 `protobuf:"bytes,9,opt,name=calling,proto3" json:"calling,omitempty"`
+	Called             *Party                 `protobuf:"bytes,10,opt,name=called,proto3" json:"called,omitempty"`
+	LastRedirection    *Party                 `protobuf:"bytes,11,opt,name=last_redirection,json=lastRedirection,proto3" json:"last_redirection,omitempty"`
+	NewDestination     *Party                 `protobuf:"bytes,12,opt,name=new_destination,json=newDestination,proto3" json:"new_destination,omitempty"`
+	SecondaryCall      uint64                 `protobuf:"varint,13,opt,name=secondary_call,json=secondaryCall,proto3" json:"secondary_call,omitempty"` // Transferred, Conferenced: call is primaryOldCall's
+	SecondaryDevice    string                 `protobuf:"bytes,14,opt,name=secondary_device,json=secondaryDevice,proto3" json:"secondary_device,omitempty"`
+	Other              *Party                 `protobuf:"bytes,15,opt,name=other,proto3" json:"other,omitempty"`
+	Connections        []*NewConnection       `protobuf:"bytes,16,rep,name=connections,proto3" json:"connections,omitempty"`
+	NumberQueued       *int32                 `protobuf:"varint,17,opt,name=number_queued,json=numberQueued,proto3,oneof" json:"number_queued,omitempty"`
+	CallsInFront       *int32                 `protobuf:"varint,18,opt,name=calls_in_front,json=callsInFront,proto3,oneof" json:"calls_in_front,omitempty"`
+	Digits             string                 `protobuf:"bytes,19,opt,name=digits,proto3" json:"digits,omitempty"`
+	Data               *CallData              `protobuf:"bytes,20,opt,name=data,proto3" json:"data,omitempty"` // as the event carried it. Variables: all, if a device joined or calls became one; those that changed, with CALL_INFORMATION
+	DataPresent        bool                   `protobuf:"varint,21,opt,name=data_present,json=dataPresent,proto3" json:"data_present,omitempty"`
+	Reconstructed      bool                   `protobuf:"varint,22,opt,name=reconstructed,proto3" json:"reconstructed,omitempty"` // from a snapshot, not from an event
+	Linkage            string                 `protobuf:"bytes,23,opt,name=linkage,proto3" json:"linkage,omitempty"`
+	Private            []byte                 `protobuf:"bytes,24,opt,name=private,proto3" json:"private,omitempty"`
+	ResultCall         uint64                 `protobuf:"varint,25,opt,name=result_call,json=resultCall,proto3" json:"result_call,omitempty"` // Transferred, Conferenced: the call that goes on
+	NetworkCalling     *Party                 `protobuf:"bytes,26,opt,name=network_calling,json=networkCalling,proto3" json:"network_calling,omitempty"`
+	NetworkCalled      *Party                 `protobuf:"bytes,27,opt,name=network_called,json=networkCalled,proto3" json:"network_called,omitempty"`
+	Originating        *Party                 `protobuf:"bytes,28,opt,name=originating,proto3" json:"originating,omitempty"`
+	Message            string                 `protobuf:"bytes,29,opt,name=message,proto3" json:"message,omitempty"`
+	Services           string                 `protobuf:"bytes,30,opt,name=services,proto3" json:"services,omitempty"`                       // servicesPermitted, raw
+	ServicesOf         string                 `protobuf:"bytes,31,opt,name=services_of,json=servicesOf,proto3" json:"services_of,omitempty"` // the device that they are for
+	Characteristics    *Characteristics       `protobuf:"bytes,32,opt,name=characteristics,proto3" json:"characteristics,omitempty"`
+	Named              *CallName              `protobuf:"bytes,33,opt,name=named,proto3" json:"named,omitempty"`                                                          // level 6: with a call's first event: what the link that told of it calls it
+	Sites              []string               `protobuf:"bytes,34,rep,name=sites,proto3" json:"sites,omitempty"`                                                          // level 7: that the call belongs to, sorted
+	Attached           bool                   `protobuf:"varint,35,opt,name=attached,proto3" json:"attached,omitempty"`                                                   // level 11: data has all that is attached to the call, named variables included
+	Withheld           []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                                                    // level 12: Call.withheld_parties
+	Collected          *SecretRef             `protobuf:"bytes,36,opt,name=collected,proto3" json:"collected,omitempty"`                                                  // level 11, Stop: the digits that the caller entered
+	Course             *Course                `protobuf:"bytes,66,opt,name=course,proto3" json:"course,omitempty"`                                                        // level 13: of a followed call; without parties if the change is reconstructed
+	Context            *CallContext           `protobuf:"bytes,45,opt,name=context,proto3" json:"context,omitempty"`                                                      // level 13: of the call that goes on, if a device joined or calls became one
+	QueueExit          QueueExit              `protobuf:"varint,60,opt,name=queue_exit,json=queueExit,proto3,enum=holdline.fsm.v1.QueueExit" json:"queue_exit,omitempty"` // level 13
+	Gap                bool                   `protobuf:"varint,75,opt,name=gap,proto3" json:"gap,omitempty"`                                                             // level 15: earlier events of the call may be missing
+	RedirectedByOrigin bool                   `protobuf:"varint,76,opt,name=redirected_by_origin,json=redirectedByOrigin,proto3" json:"redirected_by_origin,omitempty"`   // level 15: last_redirection is a queue on another server
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8052,7 +8142,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8065,7 +8155,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -8355,6 +8445,13 @@ func (x *CallChange) GetGap() bool {
 	return false
 }
 
+func (x *CallChange) GetRedirectedByOrigin() bool {
+	if x != nil {
+		return x.RedirectedByOrigin
+	}
+	return false
+}
+
 // CallContext is what a client that meets a call in a record learns of it. The state may be ahead of that.
 type CallContext struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8368,7 +8465,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8380,7 +8477,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8393,7 +8490,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -8438,7 +8535,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8450,7 +8547,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8463,7 +8560,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -8526,7 +8623,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8538,7 +8635,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8551,7 +8648,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -8640,7 +8737,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8652,7 +8749,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8665,7 +8762,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -8739,7 +8836,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8751,7 +8848,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8764,7 +8861,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -8824,7 +8921,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8836,7 +8933,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8849,7 +8946,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -8916,7 +9013,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8928,7 +9025,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8941,7 +9038,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -9075,7 +9172,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9087,7 +9184,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9100,7 +9197,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -9184,7 +9281,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9196,7 +9293,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9209,7 +9306,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -9249,7 +9346,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9261,7 +9358,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9274,7 +9371,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -9342,7 +9439,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9354,7 +9451,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9367,7 +9464,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -9389,7 +9486,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9401,7 +9498,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9414,7 +9511,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -9459,7 +9556,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9471,7 +9568,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9484,7 +9581,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -9539,7 +9636,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9551,7 +9648,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9564,7 +9661,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67}
+	return file_state_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -9598,7 +9695,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9610,7 +9707,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9623,7 +9720,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{68}
+	return file_state_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -9705,7 +9802,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9717,7 +9814,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9730,7 +9827,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{69}
+	return file_state_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -9795,7 +9892,7 @@ type UnseenMerger struct {
 
 func (x *UnseenMerger) Reset() {
 	*x = UnseenMerger{}
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9807,7 +9904,7 @@ func (x *UnseenMerger) String() string {
 func (*UnseenMerger) ProtoMessage() {}
 
 func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9820,7 +9917,7 @@ func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
 func (*UnseenMerger) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{70}
+	return file_state_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *UnseenMerger) GetCall() uint64 {
@@ -9863,7 +9960,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9875,7 +9972,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9888,7 +9985,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{71}
+	return file_state_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9937,7 +10034,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9949,7 +10046,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9962,7 +10059,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{72}
+	return file_state_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Server) GetLink() string {
@@ -10042,7 +10139,7 @@ type ServerView struct {
 
 func (x *ServerView) Reset() {
 	*x = ServerView{}
-	mi := &file_state_proto_msgTypes[73]
+	mi := &file_state_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10054,7 +10151,7 @@ func (x *ServerView) String() string {
 func (*ServerView) ProtoMessage() {}
 
 func (x *ServerView) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[73]
+	mi := &file_state_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10067,7 +10164,7 @@ func (x *ServerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerView.ProtoReflect.Descriptor instead.
 func (*ServerView) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{73}
+	return file_state_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ServerView) GetServer() string {
@@ -10115,7 +10212,7 @@ type Failover_Gap struct {
 
 func (x *Failover_Gap) Reset() {
 	*x = Failover_Gap{}
-	mi := &file_state_proto_msgTypes[74]
+	mi := &file_state_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10127,7 +10224,7 @@ func (x *Failover_Gap) String() string {
 func (*Failover_Gap) ProtoMessage() {}
 
 func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[74]
+	mi := &file_state_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10140,7 +10237,7 @@ func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failover_Gap.ProtoReflect.Descriptor instead.
 func (*Failover_Gap) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42, 0}
+	return file_state_proto_rawDescGZIP(), []int{43, 0}
 }
 
 func (x *Failover_Gap) GetSwitch() string {
@@ -10431,7 +10528,7 @@ const file_state_proto_rawDesc = "" +
 	" \x01(\x03R\vformerDueMs\"3\n" +
 	"\aTypical\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x18\n" +
-	"\asamples\x18\x02 \x01(\rR\asamples\"\x88\t\n" +
+	"\asamples\x18\x02 \x01(\rR\asamples\"\xbd\t\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -10469,7 +10566,13 @@ const file_state_proto_rawDesc = "" +
 	"\bfollowed\x18B \x01(\bR\bfollowed\x12\x16\n" +
 	"\x06merged\x18\x1f \x01(\bR\x06merged\x12\x17\n" +
 	"\asent_to\x18P \x01(\tR\x06sentTo\x12\x1a\n" +
-	"\breturned\x18Q \x01(\bR\breturned\"\x9a\x03\n" +
+	"\breturned\x18Q \x01(\bR\breturned\x123\n" +
+	"\x06origin\x18R \x01(\v2\x1b.holdline.fsm.v1.CallOriginR\x06origin\"\x84\x01\n" +
+	"\n" +
+	"CallOrigin\x120\n" +
+	"\acalling\x18\x01 \x01(\v2\x16.holdline.fsm.v1.PartyR\acalling\x12.\n" +
+	"\x06called\x18\x02 \x01(\v2\x16.holdline.fsm.v1.PartyR\x06called\x12\x14\n" +
+	"\x05queue\x18\x03 \x01(\tR\x05queue\"\x9a\x03\n" +
 	"\vRelayedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12-\n" +
@@ -10845,7 +10948,7 @@ const file_state_proto_rawDesc = "" +
 	"stepped_ms\x18\x03 \x01(\x12R\tsteppedMs\"7\n" +
 	"\vCallIDRange\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x12\n" +
-	"\x04base\x18\x02 \x01(\x04R\x04base\"\xb9\x0f\n" +
+	"\x04base\x18\x02 \x01(\x04R\x04base\"\xf9\x0f\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
 	"\x04link\x18\x02 \x01(\v2\x15.holdline.fsm.v1.LinkH\x00R\x04link\x12+\n" +
@@ -10876,7 +10979,9 @@ const file_state_proto_rawDesc = "" +
 	"\x0fexpired_monitor\x18- \x01(\v2\x1f.holdline.fsm.v1.ExpiredMonitorH\x00R\x0eexpiredMonitor\x12+\n" +
 	"\x04note\x182 \x01(\v2\x15.holdline.fsm.v1.NoteH\x00R\x04note\x12E\n" +
 	"\x0eclient_call_id\x18P \x01(\v2\x1d.holdline.fsm.v1.ClientCallIDH\x00R\fclientCallId\x12A\n" +
-	"\fwaiting_fact\x18Z \x01(\v2\x1c.holdline.fsm.v1.WaitingFactH\x00R\vwaitingFact\x12F\n" +
+	"\fwaiting_fact\x18Z \x01(\v2\x1c.holdline.fsm.v1.WaitingFactH\x00R\vwaitingFact\x12>\n" +
+	"\vjoined_call\x18[ \x01(\v2\x1b.holdline.fsm.v1.JoinedCallH\x00R\n" +
+	"joinedCall\x12F\n" +
 	"\rsubscriptions\x18< \x01(\v2\x1e.holdline.fsm.v1.SubscriptionsH\x00R\rsubscriptions\x124\n" +
 	"\ajournal\x18= \x01(\v2\x18.holdline.fsm.v1.JournalH\x00R\ajournal\x12D\n" +
 	"\rjournal_entry\x18> \x01(\v2\x1d.holdline.fsm.v1.JournalEntryH\x00R\fjournalEntry\x12>\n" +
@@ -10934,7 +11039,7 @@ const file_state_proto_rawDesc = "" +
 	"\x0eRelayedMessage\x128\n" +
 	"\amessage\x18\x01 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageR\amessage\x125\n" +
 	"\bverbatim\x18\x02 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x14\n" +
-	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\x88\x0e\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xba\x0e\n" +
 	"\n" +
 	"CallChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
@@ -10981,7 +11086,8 @@ const file_state_proto_rawDesc = "" +
 	"\acontext\x18- \x01(\v2\x1c.holdline.fsm.v1.CallContextR\acontext\x129\n" +
 	"\n" +
 	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExit\x12\x10\n" +
-	"\x03gap\x18K \x01(\bR\x03gapB\x10\n" +
+	"\x03gap\x18K \x01(\bR\x03gap\x120\n" +
+	"\x14redirected_by_origin\x18L \x01(\bR\x12redirectedByOriginB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
 	"\x0f_calls_in_front\"\xb0\x01\n" +
 	"\vCallContext\x120\n" +
@@ -11169,7 +11275,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\x91\x03\n" +
+	"EVERYTHING\x10\x02*\xa1\x03\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -11200,7 +11306,9 @@ const file_state_proto_rawDesc = "" +
 	"\tRETENTION\x10+\x12\x12\n" +
 	"\x0eUNUSED_WEBHOOK\x10,\x12\x11\n" +
 	"\rWAITING_FACTS\x102\x12\x11\n" +
-	"\rSERVER_LINGER\x10<*7\n" +
+	"\rSERVER_LINGER\x10<\x12\x0e\n" +
+	"\n" +
+	"TRUNK_JOIN\x10=*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
 	"\x06NOBODY\x10\x00\x12\n" +
@@ -11257,7 +11365,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -11288,292 +11396,298 @@ var file_state_proto_goTypes = []any{
 	(*SignOn)(nil),            // 26: holdline.fsm.v1.SignOn
 	(*Typical)(nil),           // 27: holdline.fsm.v1.Typical
 	(*Call)(nil),              // 28: holdline.fsm.v1.Call
-	(*RelayedCall)(nil),       // 29: holdline.fsm.v1.RelayedCall
-	(*RelayedPart)(nil),       // 30: holdline.fsm.v1.RelayedPart
-	(*WaitingFact)(nil),       // 31: holdline.fsm.v1.WaitingFact
-	(*ClientCallID)(nil),      // 32: holdline.fsm.v1.ClientCallID
-	(*CallName)(nil),          // 33: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 34: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 35: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 36: holdline.fsm.v1.Tombstone
-	(*Departure)(nil),         // 37: holdline.fsm.v1.Departure
-	(*Session)(nil),           // 38: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 39: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 40: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 41: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 42: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 43: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 44: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 45: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 46: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 47: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 48: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 49: holdline.fsm.v1.Alarm
-	(*Failover)(nil),          // 50: holdline.fsm.v1.Failover
-	(*Counters)(nil),          // 51: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 52: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 53: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 54: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 55: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 56: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 57: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 58: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 59: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 60: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 61: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 62: holdline.fsm.v1.CallContext
-	(*NewConnection)(nil),     // 63: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 64: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 65: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 66: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 67: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 68: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 69: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 70: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 71: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 72: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 73: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 74: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 75: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 76: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 77: holdline.fsm.v1.Unsynced
-	(*UnseenMerger)(nil),      // 78: holdline.fsm.v1.UnseenMerger
-	(*CallsRenamed)(nil),      // 79: holdline.fsm.v1.CallsRenamed
-	(*Server)(nil),            // 80: holdline.fsm.v1.Server
-	(*ServerView)(nil),        // 81: holdline.fsm.v1.ServerView
-	(*Failover_Gap)(nil),      // 82: holdline.fsm.v1.Failover.Gap
-	(*KeyedOutcome)(nil),      // 83: holdline.fsm.v1.KeyedOutcome
-	(*Note)(nil),              // 84: holdline.fsm.v1.Note
-	(*CallRecord)(nil),        // 85: holdline.fsm.v1.CallRecord
-	(*Agent)(nil),             // 86: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 87: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 88: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 89: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),       // 90: holdline.fsm.v1.QueueMember
-	(*Party)(nil),             // 91: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 92: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 93: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 94: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 95: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 96: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 97: holdline.fsm.v1.Verbatim
-	(*Subscriptions)(nil),     // 98: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 99: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 100: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 101: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 102: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 103: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 104: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 105: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 106: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 107: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 108: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 109: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 110: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 111: holdline.fsm.v1.OutcomeResult
+	(*CallOrigin)(nil),        // 29: holdline.fsm.v1.CallOrigin
+	(*RelayedCall)(nil),       // 30: holdline.fsm.v1.RelayedCall
+	(*RelayedPart)(nil),       // 31: holdline.fsm.v1.RelayedPart
+	(*WaitingFact)(nil),       // 32: holdline.fsm.v1.WaitingFact
+	(*ClientCallID)(nil),      // 33: holdline.fsm.v1.ClientCallID
+	(*CallName)(nil),          // 34: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 35: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 36: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 37: holdline.fsm.v1.Tombstone
+	(*Departure)(nil),         // 38: holdline.fsm.v1.Departure
+	(*Session)(nil),           // 39: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 40: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 41: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 42: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 43: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 44: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 45: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 46: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 47: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 48: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 49: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 50: holdline.fsm.v1.Alarm
+	(*Failover)(nil),          // 51: holdline.fsm.v1.Failover
+	(*Counters)(nil),          // 52: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 53: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 54: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 55: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 56: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 57: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 58: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 59: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 60: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 61: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 62: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 63: holdline.fsm.v1.CallContext
+	(*NewConnection)(nil),     // 64: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 65: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 66: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 67: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 68: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 69: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 70: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 71: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 72: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 73: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 74: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 75: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 76: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 77: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 78: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 79: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 80: holdline.fsm.v1.CallsRenamed
+	(*Server)(nil),            // 81: holdline.fsm.v1.Server
+	(*ServerView)(nil),        // 82: holdline.fsm.v1.ServerView
+	(*Failover_Gap)(nil),      // 83: holdline.fsm.v1.Failover.Gap
+	(*KeyedOutcome)(nil),      // 84: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 85: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 86: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 87: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 88: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 89: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 90: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),       // 91: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 92: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 93: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 94: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 95: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 96: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 97: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 98: holdline.fsm.v1.Verbatim
+	(*JoinedCall)(nil),        // 99: holdline.fsm.v1.JoinedCall
+	(*Subscriptions)(nil),     // 100: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 101: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 102: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 103: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 104: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 105: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 106: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 107: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 108: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 109: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 110: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 111: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 112: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 113: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
 	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	80,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
+	81,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
 	16,  // 4: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
 	28,  // 5: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
 	26,  // 6: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
 	26,  // 7: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	40,  // 8: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	41,  // 8: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	23,  // 9: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	83,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	32,  // 11: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	84,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	84,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	33,  // 11: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	85,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
 	21,  // 13: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
-	85,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	86,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
 	0,   // 15: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 16: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 17: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	86,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	87,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	87,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	88,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	27,  // 20: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	27,  // 21: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	27,  // 22: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	27,  // 23: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	88,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	64,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	89,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	65,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	24,  // 26: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
 	25,  // 27: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
-	89,  // 28: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	90,  // 29: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
-	81,  // 30: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
-	42,  // 31: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
-	86,  // 32: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
-	33,  // 33: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	34,  // 34: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	91,  // 35: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	91,  // 36: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	91,  // 37: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	92,  // 38: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	35,  // 39: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	34,  // 40: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	61,  // 41: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	93,  // 42: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	33,  // 43: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	30,  // 44: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	61,  // 45: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	94,  // 46: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	95,  // 47: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	94,  // 48: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	96,  // 49: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	88,  // 50: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	95,  // 51: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	96,  // 52: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	33,  // 53: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	34,  // 54: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	92,  // 55: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	37,  // 56: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
-	33,  // 57: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
-	92,  // 58: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
-	8,   // 59: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 60: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 61: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 62: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 63: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 64: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 65: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 66: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	41,  // 67: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	41,  // 68: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	92,  // 69: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	43,  // 70: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	42,  // 71: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	91,  // 72: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	91,  // 73: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	92,  // 74: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	97,  // 75: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	42,  // 76: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 77: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	50,  // 78: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
-	82,  // 79: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
-	9,   // 80: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	51,  // 81: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 82: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	53,  // 83: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 84: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	55,  // 85: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	54,  // 86: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 87: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 88: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 89: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	23,  // 90: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	28,  // 91: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	36,  // 92: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	38,  // 93: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	39,  // 94: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	44,  // 95: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	45,  // 96: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	46,  // 97: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	48,  // 98: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	58,  // 99: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	57,  // 100: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	47,  // 101: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 102: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 103: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 104: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 105: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	22,  // 106: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	49,  // 107: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	26,  // 108: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 109: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	29,  // 110: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	40,  // 111: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	84,  // 112: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	32,  // 113: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	31,  // 114: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	98,  // 115: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	99,  // 116: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	100, // 117: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	85,  // 118: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	101, // 119: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	102, // 120: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	83,  // 121: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 122: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	61,  // 123: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	64,  // 124: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	65,  // 125: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	103, // 126: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	66,  // 127: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	68,  // 128: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	73,  // 129: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	74,  // 130: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	75,  // 131: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	76,  // 132: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	77,  // 133: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	79,  // 134: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	67,  // 135: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	59,  // 136: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	60,  // 137: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	104, // 138: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	61,  // 139: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	78,  // 140: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	96,  // 141: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	97,  // 142: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	61,  // 143: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	64,  // 144: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	105, // 145: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	97,  // 146: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	96,  // 147: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	95,  // 148: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	94,  // 149: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	91,  // 150: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	91,  // 151: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	91,  // 152: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	91,  // 153: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	91,  // 154: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	91,  // 155: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	63,  // 156: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	92,  // 157: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	91,  // 158: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	91,  // 159: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	91,  // 160: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	106, // 161: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	33,  // 162: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	107, // 163: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	108, // 164: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	62,  // 165: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	109, // 166: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	91,  // 167: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	91,  // 168: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	91,  // 169: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	95,  // 170: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	96,  // 171: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	110, // 172: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	96,  // 173: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	87,  // 174: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	69,  // 175: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	71,  // 176: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	72,  // 177: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	70,  // 178: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 179: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	39,  // 180: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	42,  // 181: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	111, // 182: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	41,  // 183: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	63,  // 184: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	97,  // 185: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 186: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	46,  // 187: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	91,  // 188: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	97,  // 189: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	95,  // 190: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	95,  // 191: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	2,   // 192: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
-	86,  // 193: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
-	89,  // 194: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
-	90,  // 195: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
-	196, // [196:196] is the sub-list for method output_type
-	196, // [196:196] is the sub-list for method input_type
-	196, // [196:196] is the sub-list for extension type_name
-	196, // [196:196] is the sub-list for extension extendee
-	0,   // [0:196] is the sub-list for field type_name
+	90,  // 28: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	91,  // 29: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	82,  // 30: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
+	43,  // 31: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
+	87,  // 32: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	34,  // 33: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	35,  // 34: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	92,  // 35: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	92,  // 36: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	92,  // 37: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	93,  // 38: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	36,  // 39: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	35,  // 40: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	62,  // 41: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	94,  // 42: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	29,  // 43: holdline.fsm.v1.Call.origin:type_name -> holdline.fsm.v1.CallOrigin
+	92,  // 44: holdline.fsm.v1.CallOrigin.calling:type_name -> holdline.fsm.v1.Party
+	92,  // 45: holdline.fsm.v1.CallOrigin.called:type_name -> holdline.fsm.v1.Party
+	34,  // 46: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	31,  // 47: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	62,  // 48: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	95,  // 49: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	96,  // 50: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	95,  // 51: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	97,  // 52: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	89,  // 53: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	96,  // 54: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	97,  // 55: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	34,  // 56: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	35,  // 57: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	93,  // 58: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	38,  // 59: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
+	34,  // 60: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
+	93,  // 61: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
+	8,   // 62: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 63: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 64: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 65: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 66: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 67: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 68: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 69: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	42,  // 70: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	42,  // 71: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	93,  // 72: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	44,  // 73: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	43,  // 74: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	92,  // 75: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	92,  // 76: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	93,  // 77: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	98,  // 78: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	43,  // 79: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 80: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	51,  // 81: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
+	83,  // 82: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
+	9,   // 83: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	52,  // 84: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 85: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	54,  // 86: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 87: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	56,  // 88: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	55,  // 89: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 90: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 91: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 92: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	23,  // 93: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	28,  // 94: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	37,  // 95: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	39,  // 96: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	40,  // 97: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	45,  // 98: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	46,  // 99: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	47,  // 100: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	49,  // 101: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	59,  // 102: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	58,  // 103: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	48,  // 104: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 105: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 106: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 107: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 108: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	22,  // 109: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	50,  // 110: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	26,  // 111: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 112: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	30,  // 113: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	41,  // 114: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	85,  // 115: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	33,  // 116: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	32,  // 117: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	99,  // 118: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
+	100, // 119: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	101, // 120: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	102, // 121: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	86,  // 122: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	103, // 123: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	104, // 124: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	84,  // 125: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 126: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	62,  // 127: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	65,  // 128: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	66,  // 129: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	105, // 130: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	67,  // 131: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	69,  // 132: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	74,  // 133: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	75,  // 134: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	76,  // 135: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	77,  // 136: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	78,  // 137: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	80,  // 138: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	68,  // 139: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	60,  // 140: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	61,  // 141: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	106, // 142: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	62,  // 143: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	79,  // 144: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	97,  // 145: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	98,  // 146: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	62,  // 147: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	65,  // 148: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	107, // 149: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	98,  // 150: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	97,  // 151: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	96,  // 152: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	95,  // 153: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	92,  // 154: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	92,  // 155: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	92,  // 156: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	92,  // 157: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	92,  // 158: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	92,  // 159: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	64,  // 160: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	93,  // 161: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	92,  // 162: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	92,  // 163: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	92,  // 164: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	108, // 165: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	34,  // 166: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	109, // 167: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	110, // 168: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	63,  // 169: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	111, // 170: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	92,  // 171: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	92,  // 172: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	92,  // 173: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	96,  // 174: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	97,  // 175: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	112, // 176: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	97,  // 177: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	88,  // 178: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	70,  // 179: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	72,  // 180: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	73,  // 181: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	71,  // 182: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 183: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	40,  // 184: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	43,  // 185: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	113, // 186: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	42,  // 187: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	64,  // 188: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	98,  // 189: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 190: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	47,  // 191: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	92,  // 192: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	98,  // 193: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	96,  // 194: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	96,  // 195: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 196: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	87,  // 197: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	90,  // 198: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	91,  // 199: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	200, // [200:200] is the sub-list for method output_type
+	200, // [200:200] is the sub-list for method input_type
+	200, // [200:200] is the sub-list for extension type_name
+	200, // [200:200] is the sub-list for extension extendee
+	0,   // [0:200] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -11583,7 +11697,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[48].OneofWrappers = []any{
+	file_state_proto_msgTypes[49].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -11612,6 +11726,7 @@ func file_state_proto_init() {
 		(*Item_Note)(nil),
 		(*Item_ClientCallId)(nil),
 		(*Item_WaitingFact)(nil),
+		(*Item_JoinedCall)(nil),
 		(*Item_Subscriptions)(nil),
 		(*Item_Journal)(nil),
 		(*Item_JournalEntry)(nil),
@@ -11620,7 +11735,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[50].OneofWrappers = []any{
+	file_state_proto_msgTypes[51].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -11640,8 +11755,8 @@ func file_state_proto_init() {
 		(*Record_Unmonitored)(nil),
 		(*Record_UnseenMerger)(nil),
 	}
-	file_state_proto_msgTypes[53].OneofWrappers = []any{}
-	file_state_proto_msgTypes[60].OneofWrappers = []any{
+	file_state_proto_msgTypes[54].OneofWrappers = []any{}
+	file_state_proto_msgTypes[61].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -11653,7 +11768,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   75,
+			NumMessages:   76,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -41,7 +41,7 @@ func edit(s *state.Data, c *fsmpb.CallRecord, at state.Instant) record {
 		HoldMs: c.HoldMs, Offered: c.Offered, Data: c.Data, DataSequence: c.DataSequence, FirstEvent: c.FirstEvent,
 		Suspended: c.Suspended, Found: c.Found, SeenGap: c.SeenGap, AtGap: c.AtGap, HangUpUnknown: c.HangUpUnknown,
 		Visits: c.Visits, SwitchCallIds: c.SwitchCallIds, LinkageIds: c.LinkageIds, ConsultedFrom: c.ConsultedFrom, DirectionFinal: c.DirectionFinal,
-		Continues: c.Continues, Dialogs: c.Dialogs,
+		Continues: c.Continues, Dialogs: c.Dialogs, Legs: c.Legs,
 	}, s, 0}
 	r.elapse(at)
 	return r

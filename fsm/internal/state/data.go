@@ -65,6 +65,7 @@ type Data struct {
 	Journals       Table[string, *fsmpb.Journal]
 	JournalEntries Table[string, *fsmpb.JournalEntry] // by JournalKey
 	CallRecords    Table[uint64, *fsmpb.CallRecord]   // of the live calls of switches with a journal
+	JoinedCalls    Table[uint64, *fsmpb.JoinedCall]   // by the ID of the record
 	EndedCalls     Table[string, *fsmpb.EndedCall]    // by JournalKey
 	Webhooks       Table[string, *fsmpb.Webhook]
 	KeyedOutcomes  Table[uint64, *fsmpb.KeyedOutcome]
@@ -97,6 +98,8 @@ type Data struct {
 	endedEarlier    Tree[string, uint64]   // call ID and number → each lower number of a call that has ended more than once
 	endedLegacy     Tree[uint64, uint64]   // see legacy_ended.go
 	suspended       Tree[string, uint64]   // DeviceKey of a party, and call ID → call ID of a suspended record
+	joinedBySegment Tree[uint64, uint64]   // call ID of a segment → key in JoinedCalls
+	legs            Tree[string, uint64]   // see legKeys
 	queues          Tree[string, string]   // DeviceKey of an ACD device → the same
 	keyedByName     Tree[string, uint64]   // client and key → KeyedOutcome.Number
 	keyedOrder      Tree[string, uint64]   // client and number → KeyedOutcome.Number
@@ -157,6 +160,7 @@ func (s *Data) init() {
 		Journals:       newTable((*fsmpb.Journal).GetSwitch, nil),
 		JournalEntries: newTable(func(e *fsmpb.JournalEntry) string { return JournalKey(e.Switch, e.Number) }, nil),
 		CallRecords:    newTable((*fsmpb.CallRecord).GetId, s.callRecordChanged),
+		JoinedCalls:    newTable(func(j *fsmpb.JoinedCall) uint64 { return j.GetRecord().GetId() }, s.joinedCallChanged),
 		EndedCalls:     newTable(func(c *fsmpb.EndedCall) string { return JournalKey(c.Switch, c.Number) }, s.endedCallChanged),
 		Webhooks:       newTable((*fsmpb.Webhook).GetName, nil),
 		KeyedOutcomes:  newTable((*fsmpb.KeyedOutcome).GetNumber, s.keyedOutcomeChanged),
@@ -183,7 +187,7 @@ func (s *Data) tables() [tableCount]stored {
 		storedOf(&s.Clients), storedOf(&s.Plans), storedOf(&s.Steps), storedOf(&s.Alarms), storedOf(&s.SignOns),
 		storedOf(&s.IslandParts), storedOf(&s.RelayedCalls), storedOf(&s.ExpiredMonitors), storedOf(&s.Notes), storedOf(&s.ClientCallIDs),
 		storedOf(&s.Subscriptions), storedOf(&s.Journals), storedOf(&s.JournalEntries), storedOf(&s.CallRecords), storedOf(&s.EndedCalls),
-		storedOf(&s.Webhooks), storedOf(&s.KeyedOutcomes), storedOf(&s.WaitingFacts),
+		storedOf(&s.Webhooks), storedOf(&s.KeyedOutcomes), storedOf(&s.WaitingFacts), storedOf(&s.JoinedCalls),
 	}
 }
 
@@ -195,10 +199,11 @@ type index interface {
 }
 
 // indexes lists all indexes.
-func (s *Data) indexes() [32]index {
+func (s *Data) indexes() [34]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.deviceMonitors, &s.callFollowers, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
 		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.streams, &s.unreached, &s.waitingOn, &s.expiredOrder,
-		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.endedEarlier, &s.endedLegacy, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits, &s.departures}
+		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.endedEarlier, &s.endedLegacy, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits, &s.departures,
+		&s.joinedBySegment, &s.legs}
 }
 
 // Plan returns the configuration plan, if there is one.

@@ -46,6 +46,7 @@ const (
 	tableWebhook
 	tableKeyedOutcome
 	tableWaitingFact
+	tableJoinedCall
 	tableCount
 
 	// The kinds that are hashed besides the tables.

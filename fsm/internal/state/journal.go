@@ -96,6 +96,7 @@ func (s *Data) SuspendedAt(sw, device string) iter.Seq[uint64] {
 }
 
 func (s *Data) callRecordChanged(old, c *fsmpb.CallRecord) {
+	s.indexLegs(old, c)
 	for _, key := range suspendedKeys(old) {
 		s.suspended.delete(key)
 	}

@@ -324,6 +324,9 @@ const (
 	// LevelServiceReturns: a CSTA device that returns to service gets a snapshot.
 	LevelServiceReturns = 15
 
+	// LevelTrunkJoins: the calls at both ends of a trunk between two servers have one record while they are live.
+	LevelTrunkJoins = 15
+
 	// LevelSlowMonitors: facts keep waiting for snapshots while the switch is still starting monitors.
 	LevelSlowMonitors = 15
 

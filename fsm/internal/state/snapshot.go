@@ -66,6 +66,7 @@ var fields = map[byte]protowire.Number{
 	tableToken: 21, tableAction: 22, tablePlan: 23, tableStep: 24, tableClient: 25, tableAlarm: 26, tableSignOn: 27, tableIslandPart: 40,
 	tableRelayedCall: 41, tableExpiredMonitor: 45, tableNote: 50,
 	tableWaitingFact:   90,
+	tableJoinedCall:    91,
 	tableClientCallID:  80,
 	tableSubscriptions: 60, tableJournal: 61, tableJournalEntry: 62, tableCallRecord: 63, tableEndedCall: 64, tableWebhook: 65, tableKeyedOutcome: 66,
 }
