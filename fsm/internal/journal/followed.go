@@ -93,6 +93,7 @@ func foldEnd(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 		return
 	}
 	r := open(ch.Call)
+	r.abandonInDialplan(ch.Course.HangUps)
 	r.confirmHangUp(ch.Course.HangUps)
 	switch {
 	case r.Into != 0:

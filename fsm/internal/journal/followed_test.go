@@ -172,3 +172,19 @@ func TestCallerFoundInAQueueThatIsNoDNHasAVisit(t *testing.T) {
 		t.Errorf("record %v", c)
 	}
 }
+
+func TestCallerWhoHangsUpAfterRingingOutHasAbandoned(t *testing.T) {
+	for want, hangUps := range map[string][]string{"1 ABANDONED": {"55"}, "1 NO_ANSWER": nil} {
+		r := newSoftswitch(t)
+		r.event("Originated x/55", "55:connected")
+		r.event("A: Delivered x/A", "55:connected", "A:alerting")
+		r.event("A: Diverted x/A", "55:connected", "A:null")
+		r.event("A: ConnectionCleared x/55", "55:null")
+		end := r.followed("CallCleared x/")
+		end.Course.HangUps = &fsmpb.HangUps{Devices: hangUps}
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: end}})
+		if got := records(r.Rig); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

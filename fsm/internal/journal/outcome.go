@@ -224,6 +224,17 @@ func (r record) clear(ch *fsmpb.CallChange, was fsmpb.ConnectionState) {
 	}
 }
 
+// abandonInDialplan handles a caller who has hung up after a phone or a queue gave the call up. Only the
+// driver's list distinguishes that from a hang-up by the dialplan.
+func (r record) abandonInDialplan(shown *fsmpb.HangUps) {
+	if r.s.Level < state.LevelDialplanHangUps || r.Direction == fsmpb.CallRecord_OUTBOUND {
+		return
+	}
+	if r.Outcome == fsmpb.CallRecord_NO_ANSWER && r.Offered && slices.Contains(shown.GetDevices(), r.Calling) {
+		r.Outcome, r.HungUpBy = fsmpb.CallRecord_ABANDONED, r.Calling
+	}
+}
+
 // lost handles a call whose end the switch has not reported. It may have been answered meanwhile.
 func (r record) lost() {
 	r.Gap = true

@@ -337,6 +337,9 @@ const (
 	// device is a new call, which continues the old one and has its data.
 	LevelDepartures = 15
 
+	// LevelDialplanHangUps: a caller who hangs up in the dialplan has abandoned, also after ringing out.
+	LevelDialplanHangUps = 15
+
 	// LevelOptionalClients: a client can be optional.
 	LevelOptionalClients = 15
 
