@@ -84,10 +84,6 @@ func (p *picture) TakeQueues(drawn *picture) {
 	p.TakeMembers(drawn.Graph)
 }
 
-func (p *picture) callerJoins(m *ami.Message) {
-	p.JoinQueue(p.seen(m, ""), m.Get("Queue"), m.Get("Exten"), int32(m.Int("Position")), int32(m.Int("Count")))
-}
-
 // placeholder stands for the DN in the settings member_interface and member_state_interface.
 const placeholder = "{dn}"
 

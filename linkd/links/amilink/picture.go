@@ -80,11 +80,11 @@ var handlers = map[string]func(*picture, *ami.Message){
 	"DialBegin":   (*picture).dialBegin,
 	"DialState":   (*picture).dialState,
 	"DialEnd":     (*picture).dialEnd,
-	"BridgeEnter": func(p *picture, m *ami.Message) {
-		p.EnterBridge(p.seen(m, ""), bridgeOf(m), m.Get("SwapUniqueid") != "")
+	"BridgeEnter": (*picture).bridgeEnter,
+	"BridgeLeave": func(p *picture, m *ami.Message) { p.LeaveBridge(p.known(m), bridgeOf(m)) },
+	"BridgeMerge": func(p *picture, m *ami.Message) {
+		p.MergeBridges(m.Get("FromBridgeUniqueid"), m.Get("ToBridgeUniqueid"))
 	},
-	"BridgeLeave":        func(p *picture, m *ami.Message) { p.LeaveBridge(p.known(m), bridgeOf(m)) },
-	"BridgeMerge":        func(p *picture, m *ami.Message) { p.MergeInto(m.Get("ToBridgeUniqueid")) },
 	"Hold":               func(p *picture, m *ami.Message) { p.Hold(p.seen(m, ""), true, m.Get("ConnectedLineNum")) },
 	"Unhold":             func(p *picture, m *ami.Message) { p.Hold(p.seen(m, ""), false, "") },
 	"HangupRequest":      (*picture).hangupRequest,
@@ -96,8 +96,8 @@ var handlers = map[string]func(*picture, *ami.Message){
 	"UnParkedCall":       func(p *picture, m *ami.Message) { p.Unpark(p.seen(m, "Retriever"), p.seen(m, "Parkee")) },
 	"ParkedCall":         func(p *picture, m *ami.Message) { p.Park(p.seen(m, "Parkee"), m.Get("ParkingSpace")) },
 	"QueueCallerJoin":    (*picture).callerJoins,
-	"QueueCallerAbandon": func(p *picture, m *ami.Message) { p.GiveUpQueue(p.Successor(p.known(m))) },
-	"QueueCallerLeave":   func(p *picture, m *ami.Message) { p.LeaveQueue(p.seen(m, "")) },
+	"QueueCallerAbandon": (*picture).callerGivenUp,
+	"QueueCallerLeave":   (*picture).callerLeaves,
 	"AgentConnect":       func(p *picture, m *ami.Message) { p.ConnectAgent(p.deviceOf(keyOf(m)), p.seen(m, "Dest")) },
 	"AgentComplete":      (*picture).agentComplete,
 	"QueueMemberAdded":   (*picture).memberChanged,
@@ -151,6 +151,7 @@ func (p *picture) dialEnd(m *ami.Message) {
 	if to == nil {
 		return
 	}
+	p.ContinueDial(from, to)
 	p.EndDial(from, to, callgraph.DialResult{
 		Answered: status == "ANSWER", Unconfirmed: mayBeFollowMe(to, m), Forward: m.Get("Forward"), TimedOut: status == "NOANSWER", Failure: unreached[status],
 	})
@@ -160,6 +161,14 @@ func (p *picture) dialEnd(m *ami.Message) {
 // and leaves them their own extension, where Dial clears it at the answer.
 func mayBeFollowMe(to *callgraph.Channel, m *ami.Message) bool {
 	return to.Pair != nil && m.Get("DestExten") == interfaceDevice(to.Name)
+}
+
+func (p *picture) bridgeEnter(m *ami.Message) {
+	if replaced := m.Get("SwapUniqueid"); replaced != "" {
+		p.SwapIntoBridge(p.seen(m, ""), bridgeOf(m), p.Touch(replaced))
+	} else {
+		p.EnterBridge(p.seen(m, ""), bridgeOf(m))
+	}
 }
 
 // bridgeOf reads a bridge's headers.

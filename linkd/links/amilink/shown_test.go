@@ -30,6 +30,19 @@ var recordFlows = map[string]string{
 	"straight-to-mailbox":               `inbound 5552100>5559200 voicemail "Pat Caller" [1201] hangup=5552100`,
 	"transferred-caller-is-cut-off":     `inbound 5552100>5559200 answered by 1201 "Pat Caller" [1201] hangup=`,
 	"withheld":                          `inbound >5559500 answered by 1501 withheld [1501] hangup=5555100`,
+
+	// These have no channelvars.
+	"call-back":                        `outbound 1101>95551100 answered by 95551100 (7100 answered) [7100 1101] hangup=1101`,
+	"call-back-rings-three":            `outbound 1202>95552100 answered by 95552100 (7200 answered) [7200 1202 1201 1203] hangup=95552100`,
+	"call-back-in-vain":                `outbound 1301>95553100 no_answer (7300 answered) [7300 1301] hangup=1301`,
+	"call-back-finds-no-agent":         `outbound > no_answer (7400 abandoned) [7400 1401] hangup=`,
+	"call-back-reaches-customer-first": `outbound 95555100>7500 answered by 1501 (7500 answered) [7500 1501] hangup=1501`,
+	"call-back-rings-both":             `outbound 95556100>7600 answered by 1601 (7600 answered) [7600 1601] hangup=1601`,
+	"phone-replaces-another":           `inbound 5556100>5559600 answered by 1601 "Pat Caller" [1601 1602] hangup=5556100`,
+	"queue-times-out-to-menu":          `inbound 5552100>5559200 abandoned (7201 timed_out) "Pat Caller" [7201] hangup=5552100`,
+	"redirected-from-queue-to-menu":    `inbound 5555100>5559500 abandoned (7501 diverted) "Pat Caller" [7501] hangup=5555100`,
+	"rings-out-to-congestion":          `inbound 5551100>5559100 failed "Pat Caller" [1101] hangup=`,
+	"rings-out-to-menu":                `inbound 5553100>5559300 abandoned "Pat Caller" [1301] hangup=5553100`,
 }
 
 func recordFlow(t *testing.T, name string) (events []*ami.Message) {

@@ -245,7 +245,7 @@ func (p *picture) threeWay(c, host *callgraph.Channel) {
 	}
 	for _, x := range []*callgraph.Channel{c, host} {
 		if bridge != "" && x.Bridge != bridge {
-			p.EnterBridge(x, callgraph.Bridge{ID: bridge}, false)
+			p.EnterBridge(x, callgraph.Bridge{ID: bridge})
 		}
 	}
 }
@@ -265,7 +265,7 @@ func (p *picture) room(c *callgraph.Channel, e esl.Event) {
 			p.Hold(c, false, "")
 		}
 		p.unbridge(c)
-		p.EnterBridge(c, room, false)
+		p.EnterBridge(c, room)
 	}
 }
 

@@ -3,7 +3,6 @@ package callgraph
 import (
 	"slices"
 	"strings"
-	"time"
 )
 
 // BridgeKind is the purpose of a bridge.
@@ -25,21 +24,29 @@ type Bridge struct {
 
 func (b Bridge) holds() bool { return b.Kind == HoldingBridge || b.Kind == AgentBridge }
 
-// meetingWait is how long the event of a transfer may follow those of its bridges. Recordings show
-// microseconds.
-const meetingWait = 250 * time.Millisecond
+// EnterBridge takes a channel's entry into a bridge.
+func (g *Graph) EnterBridge(c *Channel, b Bridge) {
+	seated := g.seat(c, b)
+	switch {
+	case !seated:
+	case c.counterpart != nil: // see meeting.go
+	case g.merging[c.Bridge] > 0:
+		g.legacyMeetLater(c)
+	default:
+		g.meet(c)
+	}
+}
 
-// EnterBridge takes a channel's entry into a bridge. replaces means that it takes another's place. A PBX
-// reports only afterwards whether that was a transfer, so the meeting of the two calls waits.
-func (g *Graph) EnterBridge(c *Channel, b Bridge, replaces bool) {
+// seat puts a channel, which may be nil, into a bridge, and reports whether it can meet others there.
+func (g *Graph) seat(c *Channel, b Bridge) bool {
 	if c == nil {
-		return
+		return false
 	}
 	if b.Kind == AgentBridge {
 		g.agentWaits(c)
 	}
 	if b.holds() {
-		return
+		return false
 	}
 	if c.Call == nil { // it was transferred away, and yet it goes on
 		g.enter(c, g.newCall(c.ID))
@@ -47,11 +54,7 @@ func (g *Graph) EnterBridge(c *Channel, b Bridge, replaces bool) {
 	g.leaveRoutePoint(c, partyOr(""))
 	g.addToBridge(c, b.ID)
 	c.bridgeKind = b.Kind
-	if replaces || g.merging[c.Bridge] > 0 {
-		g.later(meetingWait, timer{kind: meetTimer, subject: c.ID})
-		return
-	}
-	g.meet(c)
+	return true
 }
 
 // BridgeTwo is EnterBridge for two channels that enter a bridge of their own at once. If they are in
@@ -85,11 +88,6 @@ func (g *Graph) LeaveBridge(c *Channel, b Bridge) {
 	if room {
 		g.roomLeft(id)
 	}
-}
-
-// MergeInto announces that the channels of another bridge are about to enter one.
-func (g *Graph) MergeInto(bridge string) {
-	g.later(meetingWait, timer{kind: mergeTimer, subject: strings.Clone(bridge)})
 }
 
 func (g *Graph) addToBridge(c *Channel, bridge string) {

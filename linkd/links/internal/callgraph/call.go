@@ -194,6 +194,7 @@ func (g *Graph) update(c *Call, device string, w detail) {
 	g.report(c, typ, device, w)
 	if is == fsmpb.ConnectionState_NULL {
 		g.end(c, device)
+		g.keepOrphansAlerting(c)
 		g.endIfEmpty(c)
 	}
 }

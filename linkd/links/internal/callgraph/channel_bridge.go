@@ -2,13 +2,14 @@ package callgraph
 
 // bridging is a channel's seat in a bridge. bridge.go and room.go have the operations.
 type bridging struct {
-	Bridge     string     // the bridge's ID; empty if it is in none, or in a holding bridge
-	bridgeKind BridgeKind // TalkBridge or RoomBridge
-	place      int        // orders the channels of a bridge
-	seat       seat
-	attendance attendance
-	departure  departure
-	Peers      int64 // how many channels it has been bridged to; 2 if that is not known
+	Bridge      string     // the bridge's ID; empty if it is in none, or in a holding bridge
+	bridgeKind  BridgeKind // TalkBridge or RoomBridge
+	place       int        // orders the channels of a bridge
+	seat        seat
+	attendance  attendance
+	departure   departure
+	counterpart *Channel // while a transfer's event is awaited: a channel of the call that it is to meet
+	Peers       int64    // how many channels it has been bridged to; 2 if that is not known
 }
 
 // seat is a phone's function in a conference room.

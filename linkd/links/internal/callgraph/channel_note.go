@@ -83,6 +83,7 @@ func (c *Channel) appendFields(list []field, f *noteFlags) []field {
 		{"alerts", &f.alerts}, {"holdEvent", &c.HoldEvent}, {"moveEvent", &c.MoveEvent}, {"peers", &c.Peers}, {"dormant", &f.dormant},
 		{"dialplan", (*int32)(&c.dialplan)},
 		{"addressee", &c.addressee}, {"line", (*int32)(&c.line)}, {"privacy", (*int32)(&c.privacy)},
+		{"counterpart", &c.counterpart}, {"queueStep", &c.queueStep},
 	}...)
 	if c.IsPhone() || f.masked && !c.IsWithheld() && c.InCall() && c.Call.followed {
 		list = append(list, field{"callerName", &c.callerName})

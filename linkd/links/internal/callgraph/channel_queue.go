@@ -8,6 +8,7 @@ type routing struct {
 	Visit     *Visit // its stay at that route point
 	addressee string // the last phone's DN that the dialplan has handled the call for, since its last queue
 	wait      waitState
+	queueStep string // the step of the dialplan that runs its queue; empty if it is unknown
 	exited    string // the queue that it has left for a reason that is not known yet
 	private   words  // variables whose next value is not call data
 }

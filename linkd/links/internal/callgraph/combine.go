@@ -23,7 +23,7 @@ func (s groups) root(id string) string {
 // link groups the channels of a graph that refer to each other.
 func (s groups) link(g *Graph) {
 	for id, c := range g.Channels {
-		related := []*Channel{c.Pair, c.Dialler, c.successor, c.awaits, c.Tap.Target}
+		related := []*Channel{c.Pair, c.Dialler, c.successor, c.awaits, c.counterpart, c.Tap.Target}
 		for _, list := range [][]*Channel{c.Call.Members(), g.HeldCall(c).Members(), g.Calls[c.recalls].Members(), g.Bridges[c.Bridge]} {
 			related = append(related, list[:min(1, len(list))]...)
 		}

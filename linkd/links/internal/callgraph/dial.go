@@ -28,6 +28,8 @@ func (g *Graph) Create(c *Channel, context, exten string, first bool) {
 		c.Call.Called = cmp.Or(c.Call.Called, c.exten)
 	case c.Phase == PhaseCalling || c.Phase == PhaseUp && first:
 		g.originates(c, exten)
+	case c.IsWire() && first:
+		g.noteOriginatedWire(c)
 	}
 }
 
@@ -156,11 +158,13 @@ func (g *Graph) BeginDial(from, to *Channel, exten string) {
 	if from.Call == nil { // it was transferred away, and yet it goes on
 		g.enter(from, g.newCall(from.ID))
 	}
+	g.reviveOrphan(from)
 	g.originates(from, exten)
 	if g.splitsOff(from) {
 		g.depart(from, g.newCall(to.ID))
 	}
 	g.locateDial(from, to)
+	g.dialForCallBack(from, to, exten)
 	if to.isAway() {
 		to.Call.disownVariables()
 	} else {
@@ -240,7 +244,7 @@ func (g *Graph) answers(c *Channel) {
 	if !c.IsWire() && c.WasDialled() && c.awaits == nil && !g.AsReleased() {
 		c.awaits = c.screener()
 	}
-	if c.awaits != nil {
+	if c.awaits != nil || g.isOrphan(c) {
 		return
 	}
 	if c.Call.clicked && c.Call.alone(c) && !c.IsWire() {

@@ -7,7 +7,7 @@
 //	Channels    See, Create, EnterPhase, Pair, Hold, RetrieveSoon, RequestHangup, PartyHangsUp, EndDialplan, Hangup
 //	Caller IDs  Present, KeepWithheld
 //	Dials       BeginDial, Originate, EarlyMedia, EndDial
-//	Bridges     EnterBridge, BridgeTwo, LeaveBridge, MergeInto
+//	Bridges     EnterBridge, SwapIntoBridge, BridgeTwo, LeaveBridge, MergeBridges
 //	Transfers   BlindTransfer, AttendedTransfer, Conference, PickUp, Park, Unpark
 //	Queues      JoinQueue, GiveUpQueue, LeaveQueue, ExplainExit, KeepLine, OfferToLine, FreeLine
 //	Agents      PutMember, RemoveMember, SetMembers, ConnectAgent, CompleteAgent

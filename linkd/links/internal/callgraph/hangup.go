@@ -62,7 +62,11 @@ func (g *Graph) EndDialplan(c *Channel) {
 
 // noteHangupRequest gives a channel its place among those of its call that asked to hang up.
 func (g *Graph) noteHangupRequest(c *Channel) {
-	g.proceed(c)
+	if g.at(levelDecidingEvents) {
+		g.beginRecord(c.Call) // the request can overtake the reason for its exit from a queue
+	} else {
+		g.proceed(c)
+	}
 	last := 0
 	for _, x := range c.Call.Members() {
 		last = max(last, x.request)
@@ -106,6 +110,10 @@ const overFor = 10 * time.Second
 func (g *Graph) Hangup(c *Channel, q850 int) {
 	if c == nil {
 		return
+	}
+	if c.Talks() {
+		g.presumeTransfer(c)
+		defer g.meetArrivals(g.arrivalsWith(c))
 	}
 	g.proceed(c)
 	if c.hasHungUp() {

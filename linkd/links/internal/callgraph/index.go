@@ -11,6 +11,7 @@ type indexes struct {
 	bySpace    index[*Call] // of parked calls
 
 	consulted map[*Channel]bool // includes every channel that consults or may be recalled
+	arrivals  map[*Channel]bool // the channels that have a counterpart
 }
 
 // index lists objects by a name, in no order. It omits the empty name.
@@ -37,11 +38,14 @@ func (x index[T]) remove(name string, object T) {
 func (g *Graph) reindex() {
 	g.indexes = indexes{
 		byEndpoint: make(index[*Channel]), byQueue: make(index[*Channel]), byParty: make(index[*Call]), bySpace: make(index[*Call]),
-		consulted: make(map[*Channel]bool),
+		consulted: make(map[*Channel]bool), arrivals: make(map[*Channel]bool),
 	}
 	for _, c := range g.Channels {
 		g.byEndpoint.add(c.Endpoint, c)
 		g.byQueue.add(c.Queue, c)
+		if c.counterpart != nil {
+			g.arrivals[c] = true
+		}
 		if c.IsConsulting() || c.recalls != "" {
 			g.consulted[c] = true
 		}
@@ -69,6 +73,7 @@ func (g *Graph) removeChannel(c *Channel) {
 	delete(g.Channels, c.ID)
 	delete(g.Taps, c.ID)
 	delete(g.consulted, c)
+	delete(g.arrivals, c)
 	g.byEndpoint.remove(c.Endpoint, c)
 	g.byQueue.remove(c.Queue, c)
 }
@@ -85,6 +90,16 @@ func (g *Graph) startConsulting(c *Channel) {
 	c.consultation = inSecondCall
 	if g.Channels[c.ID] == c {
 		g.consulted[c] = true
+	}
+}
+
+func (g *Graph) setCounterpart(c, counterpart *Channel) {
+	c.counterpart = counterpart
+	g.changed.channel(c)
+	if counterpart == nil {
+		delete(g.arrivals, c)
+	} else {
+		g.arrivals[c] = true
 	}
 }
 

@@ -17,6 +17,7 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 	}
 	queue = strings.Clone(queue)
 	g.AddQueue(queue)
+	g.reviveOrphan(c)
 	g.originates(c, exten)
 	g.Locate(c, g.ownerOf(queue), "")
 	device := g.QueueDevice(c, queue)
@@ -29,6 +30,7 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 	g.leaveRoutePoint(c, party(device))
 	g.leaveDialplan(c, party(queue))
 	g.setQueue(c, device)
+	g.beginCallBack(c)
 	c.wait, c.addressee = waiting, ""
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(c.Queue)})
 	g.update(c.Call, c.Queue, detail{more: func(e *fsmpb.CallEvent) {
@@ -76,40 +78,23 @@ func (g *Graph) LeaveQueue(c *Channel) {
 	case g.follow(c.Call):
 		c.exited = queue
 		w.more = func(e *fsmpb.CallEvent) { e.Course.Silent = true }
-		g.later(meetingWait, timer{kind: exitTimer, subject: c.ID})
+		defer g.awaitExit(c) // after the event for CSTA clients
 	}
 	g.update(c.Call, queue, w)
 }
 
-func withExit(exit fsmpb.QueueExit) func(*fsmpb.CallEvent) {
-	return func(e *fsmpb.CallEvent) { e.QueueExit = exit }
-}
-
-// ExplainExit takes the reason for which a channel has just left a queue. A visit's result is final, so
-// applications receive the exit only now.
-func (g *Graph) ExplainExit(c *Channel, exit fsmpb.QueueExit) {
-	if queue := c.exited; queue != "" && c.Call != nil {
-		c.exited = ""
-		g.cancel(exitTimer, "", c.ID)
-		g.supplement(c.Call, fsmpb.EventType_DIVERTED, queue, detail{to: partyOr(""), more: withExit(exit)})
-	}
-}
-
-// settleExit reports an exit from a queue that no event explains.
-func (g *Graph) settleExit(c *Channel) {
-	if c.isGivenUp() {
-		g.ExplainExit(c, fsmpb.QueueExit_EXIT_DIVERTED) // another program has moved it
-	} else {
-		g.ExplainExit(c, fsmpb.QueueExit_EXIT_KEY)
-	}
-}
-
 // proceed precedes a channel's next step in the dialplan, and reports what applications still lack.
 func (g *Graph) proceed(c *Channel) {
-	if g.begin(c.Call); c.Call != nil {
-		g.follow(c.Call)
-	}
+	g.beginRecord(c.Call)
 	g.settleExit(c)
+}
+
+// beginRecord starts the record of a call, which may be nil, unless it has one.
+func (g *Graph) beginRecord(c *Call) {
+	if c != nil {
+		g.begin(c)
+		g.follow(c)
+	}
 }
 
 // A queue may play an announcement to the agent before it connects the caller. The phone is connected

@@ -13,6 +13,9 @@ const levelShownRecords = 14
 // that shows them. If not, they are inferred as release 0.13 does.
 func (d Directory) RecordsOnlyShown() bool { return d.at(levelShownRecords) }
 
+// levelDialplanHangUps is the feature level from which a caller's own hang-up decides a call's outcome.
+const levelDialplanHangUps = 15
+
 // maxHangUps bounds Call.hangUps. Only one of a call's last two parties can have ended it.
 const maxHangUps = 2
 
@@ -22,12 +25,24 @@ func (g *Graph) PartyHangsUp(c *Channel) {
 	if !c.InCall() || !c.Talks() || c.IsListener() || !g.RecordsOnlyShown() {
 		return
 	}
+	if c.IsHangingUp() && c.request == 0 && g.at(levelDialplanHangUps) {
+		return // its dialplan has ended first
+	}
+	if !g.isTransferring(c) {
+		g.presumeTransfer(c)
+	}
 	for _, call := range []*Call{c.Call, g.HeldCall(c)} {
-		if call != nil && !slices.Contains(call.hangUps, c.Device) {
-			call.hangUps = append(call.hangUps, c.Device)
-			call.hangUps = call.hangUps[max(len(call.hangUps)-maxHangUps, 0):]
+		if call != nil {
+			call.noteHangUp(c.Device)
 			g.changed.call(call)
 		}
+	}
+}
+
+func (c *Call) noteHangUp(device string) {
+	if !slices.Contains(c.hangUps, device) {
+		c.hangUps = append(c.hangUps, device)
+		c.hangUps = c.hangUps[max(len(c.hangUps)-maxHangUps, 0):]
 	}
 }
 

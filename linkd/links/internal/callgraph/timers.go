@@ -20,13 +20,13 @@ type timer struct {
 
 // The kinds of timer.
 const (
-	meetTimer   = "meet"   // no transfer has explained why the channel entered its bridge
+	meetTimer   = "meet"   // legacy: no transfer has explained why the channel entered its bridge
 	answerTimer = "answer" // the application device has answered the channel
 	exitTimer   = "exit"   // no event has said why the channel left its queue
 	freeTimer   = "free"   // the agent at device is no longer busy with the channel
 	wrapUpTimer = "wrapUp" // a wrap-up time of the agent at device is over
 	overTimer   = "over"   // no event names the ended channel any more
-	mergeTimer  = "merge"  // all channels of a merge have entered the bridge
+	mergeTimer  = "merge"  // legacy: all channels of a merge have entered the bridge
 
 	allOverTimer   = "allOver"   // overTimer for several channels
 	restTimer      = "rest"      // the delay of the member with the interface in subject is over
@@ -37,6 +37,10 @@ const (
 	registerTimer   = "register"   // the endpoint in device has stayed registered
 	unregisterTimer = "unregister" // it has stayed unregistered
 )
+
+// meetingWait is the wait for an event of the same moment that may never come. The design of links gives
+// the reason for each timer.
+const meetingWait = 250 * time.Millisecond
 
 // queueOf returns the queue of a timer. Housekeeping can wait for the next event. The other timers
 // may produce facts, so on a quiet PBX the leader sets a fence for them.

@@ -14,6 +14,10 @@ func (g *Graph) BlindTransfer(c *Channel, exten string) {
 	if !c.InCall() {
 		return
 	}
+	if !g.isTransferring(c) {
+		g.presumeTransfer(c)
+	}
+	defer g.meetArrivals(g.arrivalsWith(c))
 	call, to := c.Call, c.Call.shownTarget(strings.Clone(exten))
 	g.restate(call)
 	g.leave(call, c.Device)
@@ -32,6 +36,7 @@ func (g *Graph) BlindTransfer(c *Channel, exten string) {
 // Conference joins the two calls of a consulting party, which stays. one is its channel in the held call
 // and two that in the consultation. They may be the same.
 func (g *Graph) Conference(one, two *Channel) {
+	defer g.meetArrivals(g.arrivalsWith(one, two))
 	if first, second := g.endConsultation(one, two, true); first != nil {
 		g.confer(first, second, two.Device)
 	}
@@ -40,6 +45,7 @@ func (g *Graph) Conference(one, two *Channel) {
 // AttendedTransfer is conference for a consulting party that leaves. If the consultation has only reached
 // an application, successor is the transferred channel that takes its place there.
 func (g *Graph) AttendedTransfer(one, two, successor *Channel) {
+	defer g.meetArrivals(g.arrivalsWith(one, two))
 	first, second := g.endConsultation(one, two, false)
 	if first == nil {
 		return
@@ -70,6 +76,7 @@ func (g *Graph) AttendedTransfer(one, two, successor *Channel) {
 	g.report(first, fsmpb.EventType_TRANSFERRED, device, detail{cause: "transfer", more: func(e *fsmpb.CallEvent) {
 		e.Other, e.SecondaryOld, e.Connections = partyOr(first.Shown(far)), old, items
 	}})
+	g.settleHangUps(first, second)
 }
 
 // endConsultation returns the call that survives a transfer or conference, and the other one; nil if
@@ -104,7 +111,7 @@ func (g *Graph) succeed(transferee, c *Channel) {
 		}
 	}
 	g.setQueue(transferee, c.Queue)
-	transferee.App, transferee.Visit = c.App, c.Visit
+	transferee.App, transferee.Visit, transferee.queueStep = c.App, c.Visit, ""
 	transferee.forgetTaken()
 	transferee.dialplan = c.dialplan
 	g.setQueue(c, "")

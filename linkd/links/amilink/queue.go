@@ -1,0 +1,27 @@
+package amilink
+
+import "github.com/holdline/holdline/transport/ami"
+
+func (p *picture) callerJoins(m *ami.Message) {
+	c := p.seen(m, "")
+	p.JoinQueue(c, m.Get("Queue"), m.Get("Exten"), int32(m.Int("Position")), int32(m.Int("Count")))
+	p.QueuedByStep(c, stepOf(m))
+}
+
+func (p *picture) callerGivenUp(m *ami.Message) {
+	c := p.Successor(p.known(m))
+	p.ContinueQueue(c, m.Get("Queue"))
+	p.GiveUpQueue(c)
+}
+
+func (p *picture) callerLeaves(m *ami.Message) {
+	c := p.seen(m, "")
+	p.ContinueQueue(c, m.Get("Queue"))
+	p.LeaveQueue(c)
+	p.LeftQueueForStep(c, stepOf(m))
+}
+
+// stepOf identifies the step of the dialplan that an event's channel is at.
+func stepOf(m *ami.Message) string {
+	return m.Get("Context") + "," + m.Get("Exten") + "," + m.Get("Priority")
+}
