@@ -185,7 +185,7 @@ var flows = map[string]string{
 	"flows/unregistered-phone-goes-to-voicemail":  `inbound 5551100>5559100 voicemail "Pat Caller"`,
 
 	"call-parked":        `inbound 5550100>1001 answered by 1001; inbound 5550101>1002 answered by 1002; outbound 1003>701 transferred into #1`, // 1003 hangs up first
-	"call-pickup":        `inbound 5550100>1001 answered by 1003 "Caller"; internal 1003>*81001 transferred by *81001 into #1`,                  // it waits for audio
+	"call-pickup":        `inbound 5550100>1001 answered by 1003 "Caller"`,                                                                      // it waits for audio
 	"originate-fails":    `outbound 1001> failed; outbound 1001> failed`,
 	"pickup-by-replaces": `inbound 5550100>1010 answered by 1012`,
 }
@@ -205,6 +205,7 @@ func TestEachCallerHasOneRecord(t *testing.T) {
 
 func TestClientsReceiveTheSameEventsOfFollowedCalls(t *testing.T) {
 	corrected := []string{
+		"call-pickup",                             // the feature code was a party
 		"flows/api-transfers-to-a-mobile",         // the mobile's part was a second call without a DN
 		"flows/blind-transfer-reported-late",      // the caller started another call, and the first stayed in the queue
 		"flows/number-normalised-by-the-dialplan", // the caller's number

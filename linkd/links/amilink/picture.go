@@ -133,6 +133,7 @@ func (p *picture) dialBegin(m *ami.Message) {
 	if from == nil {
 		p.Originate(to, m.Get("DestConnectedLineNum"))
 	} else {
+		p.PresumeQueueDial(p.Channels[m.Get("Linkedid")], from)
 		p.BeginDial(from, to, m.Get("Exten"))
 	}
 }

@@ -36,7 +36,7 @@ func stamped(m *ami.Message, at time.Time) *ami.Message {
 
 // decides reports whether an event explains earlier ones.
 func decides(m *ami.Message) bool {
-	return slices.Contains([]string{"AttendedTransfer", "BlindTransfer", "AgentComplete"}, m.Event()) || m.Get("Variable") == queueStatusVariable
+	return slices.Contains([]string{"AttendedTransfer", "BlindTransfer", "Pickup", "AgentComplete"}, m.Event()) || m.Get("Variable") == queueStatusVariable
 }
 
 // awaitsApplication reports whether the timer runs after which an application counts as a party.
@@ -179,4 +179,19 @@ func TestAnswerAfterTheCallersHangupConnectsNoParty(t *testing.T) {
 	if want := []string{"delivered a/1501", "connection_cleared a/1501"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestMemberMayDeclineBeforeTheQueueReportsItsDial(t *testing.T) {
+	events := eventsOf(t, "queue-local-busy")
+	events = moved(events, indexOf(t, events, "DialBegin", "PJSIP/trunk"), indexOf(t, events, "DialEnd", "Local/1013"))
+	followingScene(t, scope{}).play(events).expectRecords("late dial", "inbound 5550100>7001 answered by 1014 (7001 answered)")
+}
+
+func TestCallBackIsUnansweredUntilTheCustomerAnswers(t *testing.T) {
+	events := recordFlow(t, "call-back-rings-both")
+	answer := slices.IndexFunc(events, func(m *ami.Message) bool {
+		return strings.HasPrefix(m.Get("Channel"), "PJSIP/trunk") && m.Get("ChannelStateDesc") == "Up"
+	})
+	events = slices.Concat(events[:answer], events[indexOf(t, events, "HangupRequest", "PJSIP/1601"):])
+	followingScene(t, scope{}).play(events).expectRecords("agent alone", "outbound 95556100>7600 no_answer (7600 answered)")
 }

@@ -19,6 +19,7 @@ import (
 // recordFlows has the records of the calls in testdata/records. Their dialplan behaves like FusionPBX's.
 var recordFlows = map[string]string{
 	"agent-leaves-during-the-announcement":  `5559001 answered [600 101 102] by=102 hangup=102 (answered)`,
+	"call-back":                             `5559002 answered [600 101] by=101 hangup=101 (answered)`,
 	"caller-leaves-during-the-announcement": `5559001 abandoned [600 101] by= hangup=5559001 (abandoned)`,
 	"client-clears-callee":                  `5559001 answered [101] by=101 hangup=101`,
 	"cut-off-caller-is-not-blamed":          `5559001 answered [101] by=101 hangup=`,
@@ -29,6 +30,8 @@ var recordFlows = map[string]string{
 	"mailbox-from-a-phone":                  `102 voicemail [102 101] by= hangup=102`,
 	"mailbox-of-an-absent-phone":            `5559001 voicemail [105] by= hangup=5559001`,
 	"queue-agent-stays-on-the-line":         `101 answered [101] by=699 hangup=; 5559001 answered [600 101] by=101 hangup=5559001 (answered); 5559003 answered [600 101] by=101 hangup=5559003 (answered)`,
+	"rings-out-to-announcement":             `5559001 no_answer [101] by= hangup=`,
+	"rings-out-to-menu":                     `5559001 abandoned [101] by= hangup=5559001`,
 	"standby-agent-hears-announcements":     `101 answered [101] by=699 hangup=; 5559001 abandoned [600 101] by= hangup=5559001 (abandoned); 5559003 answered [600 101] by=101 hangup=101 (answered)`,
 	"switch-clears-call":                    `5559001 answered [101] by=101 hangup=`,
 }

@@ -1,6 +1,7 @@
 package callgraph
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -36,37 +37,58 @@ func (g *Graph) seeksAgent(c *Call) bool {
 }
 
 // beginCallBack follows a channel's entry into a queue.
-func (g *Graph) beginCallBack(c *Channel) {
-	call := c.Call
+func (g *Graph) beginCallBack(call *Call) {
 	if call.requested || !g.seeksAgent(call) {
 		return
 	}
 	call.clicked, call.direction, call.Called = true, fsmpb.Course_OUTBOUND, ""
-	if call.Find((*Channel).WasDialled) != nil && !isForeign(c.Queue) {
-		call.Called = c.Queue // the dialplan has answered first, so the customer is the caller, as with a dialler
+	if call.Find((*Channel).WasDialled) != nil {
+		call.callCustomerFirst()
 	}
 }
 
-// dialForCallBack precedes any dial. A phone that a call back rings alerts as for a customer, and its
-// number is not the called one.
-func (g *Graph) dialForCallBack(from, to *Channel, exten string) {
-	call := from.Call
-	if g.seeksAgent(call) && to.Call != call {
-		to.Call.Called = ""
-		for _, x := range to.Call.Channels { // a local channel's own dial can come first
-			if !x.IsWire() {
-				x.MarkAlerted()
-			}
+// callCustomerFirst handles a dialplan that answers before its queue. The customer is then dialled at once,
+// and calls the queue as a dialler's does.
+func (c *Call) callCustomerFirst() {
+	for _, x := range c.Channels {
+		if x.isQueued() && !isForeign(x.Queue) {
+			c.Called = cmp.Or(c.Called, x.Queue)
 		}
 	}
-	dialsCustomer := call.Called == "" && call.direction == fsmpb.Course_OUTBOUND && from.isOriginatedWire()
-	if !dialsCustomer || to.isAway() || !g.at(levelCallBacks) {
-		return
-	}
-	switch agent := call.Caller(); {
+}
+
+// awaitsCustomer reports whether an agent has answered such a call, and the customer has not.
+func (g *Graph) awaitsCustomer(c *Call) bool {
+	customer := c.Find(func(x *Channel) bool { return !x.Talks() && x.Dialler.isOriginatedWire() && x.Dialler.Queue == "" })
+	return customer != nil && c.direction == fsmpb.Course_OUTBOUND && len(c.Talking("")) < 2 && g.at(levelCallBacks)
+}
+
+// dialForCallBack precedes any dial.
+func (g *Graph) dialForCallBack(from, to *Channel, exten string) {
+	switch call := from.Call; {
+	case to.Call == call, !g.at(levelCallBacks):
+	case g.seeksAgent(call) && from.isOriginatedWire():
+		call.callCustomerFirst()
 	case g.seeksAgent(call):
-		call.Called = to.Device
-	case agent != nil && agent.IsPhone() && (to.IsPhone() || g.DN(exten) != ""):
-		call.direction = fsmpb.Course_INTERNAL
+		to.Call.offerToAgent()
+	case call.lacksCustomer() && g.DN(exten) != "":
+		call.direction = fsmpb.Course_INTERNAL // a colleague is called back
+	}
+}
+
+// lacksCustomer reports whether an agent has answered a call back that has dialled no number yet.
+func (c *Call) lacksCustomer() bool {
+	agent := c.Caller()
+	return c.direction == fsmpb.Course_OUTBOUND && c.Called == "" && agent != nil && agent.IsPhone()
+}
+
+// offerToAgent prepares the channels that a call back's queue has dialled. The phone alerts as for a
+// customer, and its number is not the called one.
+func (c *Call) offerToAgent() {
+	c.Called = ""
+	for _, x := range c.Channels {
+		if !x.IsWire() {
+			x.MarkAlerted()
+		}
 	}
 }

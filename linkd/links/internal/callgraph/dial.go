@@ -251,7 +251,7 @@ func (g *Graph) answers(c *Channel) {
 		c.becomeCaller() // its call goes out from here
 		c.Call.Calling = c.Device
 	}
-	if c.offer == noOpenOffer && !c.Talks() && g.answersForQueue(c) {
+	if c.offer == noOpenOffer && (!c.Talks() || g.awaitsCustomer(c.Call)) && g.answersForQueue(c) {
 		c.offer = announcing
 	}
 	c.answer()

@@ -151,9 +151,6 @@ func (g *Graph) presumeSuccession(transferee *Channel, ran func(line *Channel) b
 		lines := g.ChannelsOf(one.Endpoint)
 		if i := slices.IndexFunc(lines, ran); i >= 0 {
 			g.AttendedTransfer(one, lines[i], transferee)
-			if slices.ContainsFunc(transferee.Call.Members(), func(x *Channel) bool { return x.Dialler == transferee && x.HasAnswered() }) {
-				transferee.markTaken()
-			}
 			return
 		}
 	}

@@ -30,12 +30,24 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 	g.leaveRoutePoint(c, party(device))
 	g.leaveDialplan(c, party(queue))
 	g.setQueue(c, device)
-	g.beginCallBack(c)
+	g.beginCallBack(c.Call)
 	c.wait, c.addressee = waiting, ""
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(c.Queue)})
 	g.update(c.Call, c.Queue, detail{more: func(e *fsmpb.CallEvent) {
 		e.NumberQueued, e.CallsInFront = new(count), new(position-1)
 	}})
+}
+
+// PresumeQueueDial precedes a dial by a channel whose call began with caller. Either may be nil. A member's
+// local channel runs on a thread of its own, so its phone can ring and decline before the queue reports its dial.
+func (g *Graph) PresumeQueueDial(caller, local *Channel) {
+	if !caller.InCall() || !local.InCall() || !g.at(levelDecidingEvents) {
+		return
+	}
+	if caller.isQueued() && local.IsSecondHalf() && !local.Pair.WasDialled() && len(local.Call.Parts) == 0 {
+		g.changed.channel(caller)
+		g.BeginDial(caller, local.Pair, "")
+	}
 }
 
 // GiveUpQueue takes a queue's report that a caller leaves without an answer, and not by a key.
@@ -111,7 +123,7 @@ func (g *Graph) connectAnnounced(c *Call) {
 		return
 	}
 	for _, x := range c.Channels {
-		if x.offer == announcing {
+		if x.offer == announcing && !g.awaitsCustomer(c) {
 			x.offer = noOpenOffer
 			g.supplement(c, fsmpb.EventType_ESTABLISHED, x.Device, detail{})
 		}

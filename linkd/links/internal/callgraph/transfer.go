@@ -113,6 +113,10 @@ func (g *Graph) succeed(transferee, c *Channel) {
 	g.setQueue(transferee, c.Queue)
 	transferee.App, transferee.Visit, transferee.queueStep = c.App, c.Visit, ""
 	transferee.forgetTaken()
+	hasJustAnswered := func(x *Channel) bool { return x.Dialler == transferee && x.HasAnswered() && x.Bridge == "" }
+	if g.at(levelDecidingEvents) && slices.ContainsFunc(transferee.Call.Members(), hasJustAnswered) {
+		transferee.markTaken() // the answer has overtaken the transfer's event
+	}
 	transferee.dialplan = c.dialplan
 	g.setQueue(c, "")
 	c.App, c.Visit, c.successor = "", nil, transferee
