@@ -145,10 +145,14 @@ func (c *cmd) asteriskDevices(ctx context.Context, password string) ([]inventory
 	if err != nil {
 		return nil, fmt.Errorf("list the phones and queues of Asterisk at %s: %w", c.String("ami"), err)
 	}
-	if rows, err = rows.OfTenant(c.StringSlice("context")); err != nil {
+	tenant, err := rows.OfTenant(c.StringSlice("context"))
+	if err != nil {
 		return nil, usagef("%v", err)
 	}
-	return rows.Devices(), nil
+	if queues := rows.UnassignedQueues(c.StringSlice("context")); len(queues) > 0 {
+		c.warn([]string{fmt.Sprintf("linkctl: warning: no member shows the tenant of the queues %q: remove those of other tenants before the import", queues)})
+	}
+	return tenant.Devices(), nil
 }
 
 func (c *cmd) freeswitchDevices(ctx context.Context, password string) (devices []inventory.Device, err error) {

@@ -106,7 +106,17 @@ func (d *draft) selectTenant(lists inventory.Lists, contexts string) (inventory.
 		return nil, inputError(err.Error())
 	}
 	d.Context = contexts
-	return tenant, nil
+	return d.skipQueues(tenant, lists.UnassignedQueues(list(contexts))), nil
+}
+
+// skipQueues removes queues of an unknown tenant, because their DNs would show this tenant's clients
+// another's callers.
+func (d *draft) skipQueues(tenant inventory.Lists, queues []string) inventory.Lists {
+	if d.DNs+d.Queues == "" && len(queues) > 0 {
+		d.printf("Skipped the queues %s, because no member shows their tenant.\n", quoteAll(queues))
+		d.printf("Add this tenant's with linkctl dn add QUEUE kind=acd.\n")
+	}
+	return slices.DeleteFunc(tenant, func(m *ami.Message) bool { return slices.Contains(queues, m.Get("Queue")) })
 }
 
 // adopt takes the devices that a configuration file can name, and their context if they share one.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -37,8 +38,18 @@ func discover(ctx context.Context, l *driver.Link, contexts []string) (none driv
 	if err != nil {
 		return none, err
 	}
-	rows, err = tenantRows(rows, contexts, own.Context)
-	return driver.Inventory{Devices: rows.Devices()}, err
+	tenant, err := tenantRows(rows, contexts, own.Context)
+	if err != nil {
+		return none, err
+	}
+	found := driver.Inventory{Devices: tenant.Devices()}
+	if len(contexts) == 0 {
+		contexts = []string{own.Context}
+	}
+	if queues := rows.UnassignedQueues(contexts); len(queues) > 0 {
+		found.Warnings = append(found.Warnings, fmt.Sprintf("no member shows the tenant of the queues %q: remove those of other tenants before the import", queues))
+	}
+	return found, nil
 }
 
 // tenantRows selects the requested contexts, or else the switch's own. That one may have no hints, as

@@ -22,6 +22,11 @@ func TestDiscoverKeepsTenantsApart(t *testing.T) {
 		add("QueueParams", "Queue", queue)
 		add("QueueMember", "Queue", queue, "Location", member)
 	}
+	for contexts, want := range map[string]string{"acme": "[empty]", "": "[]", "acne": "[]", "acme-lamps beta": "[]"} {
+		if got := fmt.Sprint(rows.UnassignedQueues(strings.Fields(contexts))); got != want {
+			t.Errorf("contexts %q: the unassigned queues are %s, want %s", contexts, got, want)
+		}
+	}
 	for contexts, want := range map[string]string{
 		"":                "extension 100 is acme-100 in context acme and beta-100 in context beta",
 		"acme beta":       "select one tenant with --context",
