@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"slices"
@@ -27,17 +28,19 @@ const file = `switch "pbx" {
 
 func TestReport(t *testing.T) {
 	for name, test := range map[string]struct {
-		pbx  cstaface.Options
-		deny switchsim.Fault
-		more string // settings of the switch
-		want []string
-		held [2]int // associations that were held together, and monitors in all; 0: any
+		pbx   cstaface.Options
+		deny  switchsim.Fault
+		more  string // settings of the switch
+		nodes int    // 0: three
+		want  []string
+		held  [2]int // associations that were held together, and monitors in all; 0: any
 	}{
 		"generous":        {want: []string{"10 of 10 monitors", "SnapshotDevice yes", "SnapshotCall yes", "linkage IDs yes", "hot standby yes: 3", "relay = true", "edition = 6", `standby = "hot"`}},
 		"BER":             {pbx: berSwitch("", false, ""), want: []string{"10 of 10 monitors", "SnapshotCall yes", "ACSE association", `encoding = "ber"`, `framing = "length"`}},
 		"HiPath framing":  {pbx: berSwitch("hipath", false, ""), want: []string{"10 of 10 monitors", `framing = "hipath"`, `profile = "hipath-3000"`}},
 		"wrong profile":   {pbx: berSwitch("hipath", false, ""), more: `profile = "panasonic-kx"`, want: []string{`profile = "hipath-3000"`}},
 		"cold standby":    {more: "standby = \"cold\"\nlink \"b\" { address = \"192.0.2.2:1040\" }", held: [2]int{1, 10}, want: []string{"link b 192.0.2.2:1040: status normal", `standby = "cold"`}},
+		"one node":        {nodes: 1, want: []string{"hot standby not tried, because a single node", `standby = "hot"`}},
 		"warm standby":    {more: `standby = "warm"`, held: [2]int{3, 10}, want: []string{"hot standby not tried", `standby = "warm"`}},
 		"spare":           {more: `link "b" { address = "192.0.2.2:1040" }`, held: [2]int{4, 40}, want: []string{"spares = 1"}},
 		"no framing":      {pbx: berSwitch("none", true, ""), want: []string{"10 of 10 monitors", `framing = "none"`}},
@@ -70,7 +73,7 @@ func TestReport(t *testing.T) {
 				}
 				time.Sleep(time.Minute)
 				report := Run(t.Context(), Options{
-					Switch: &shared.Switches[0], Nodes: 3, Listen: 10 * time.Second,
+					Switch: &shared.Switches[0], Nodes: cmp.Or(test.nodes, 3), Listen: 10 * time.Second,
 					Dial: func(context.Context, string) (net.Conn, error) { return port.Dial("192.0.2.9"), nil },
 				}).String()
 				for _, want := range test.want {

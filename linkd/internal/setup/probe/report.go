@@ -154,6 +154,8 @@ func (r *Report) standby() (value, why string) {
 		return string(r.o.Switch.Standby), fmt.Sprintf("not tried, because standby is %q", r.o.Switch.Standby)
 	case slices.ContainsFunc(all, func(a *association) bool { return !r.complete(a) }):
 		return "warm", fmt.Sprintf("no: the switch does not permit %d monitors per DN", r.o.Nodes)
+	case r.o.Nodes < 2:
+		return "hot", "not tried, because a single node has no standby"
 	case len(r.devices) == 0:
 		return "hot", fmt.Sprintf("%d associations at once; monitors not tested, because the file has no DNs", len(all))
 	}
