@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -91,9 +92,11 @@ func (d *Demo) introduce(page net.Addr) {
 		sockets = append(sockets, n.Socket)
 	}
 	_, port, _ := net.SplitHostPort(page.String())
+	self, _ := os.Executable() // without it, linkctl is sought in the working directory
+	linkctl := linkctlCommand(self)
 	sites := ""
 	if last := d.scene.Cluster.Nodes[2]; last.Cut != "" {
-		sites = fmt.Sprintf("  go run ./cmd/linkctl sites\n  touch %s    # partitions %s; rm heals the partition\n\n", last.Cut, last.Site)
+		sites = fmt.Sprintf("  %s sites\n  touch %s    # partitions %s; rm heals the partition\n\n", linkctl, last.Cut, last.Site)
 	}
 	fmt.Fprintf(d.out, `
   http://localhost:%s
@@ -104,13 +107,13 @@ ports %s, with one CSTA link per node. A Cisco CTI Server client
 uses two of the ports %s as sides A and B. In another terminal:
 
   export LINKCTL_ENDPOINTS=%s
-  go run ./cmd/linkctl status
-  curl http://%s/active                 # load balancer health check: docs/guides/ivr.md
+  %[9]s status
+  curl http://%[5]s/active                 # load balancer health check: docs/guides/ivr.md
   curl -N -d ready http://%[5]s/agent/%s # an agent signs on to a DN
   curl -N http://%[8]s/v1/events        # call events as JSON: docs/guides/applications.md
 
 %[7]sCtrl-C stops everything.
-`, port, strings.Join(ports, ", "), strings.Join(cisco, ", "), strings.Join(sockets, ","), d.scene.Cluster.Nodes[0].IVR, drill.AgentsDN, sites, d.scene.Cluster.Nodes[0].App)
+`, port, strings.Join(ports, ", "), strings.Join(cisco, ", "), strings.Join(sockets, ","), d.scene.Cluster.Nodes[0].IVR, drill.AgentsDN, sites, d.scene.Cluster.Nodes[0].App, linkctl)
 }
 
 // downtime is how long a node stays down that somebody killed.
