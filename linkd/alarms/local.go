@@ -2,6 +2,7 @@ package alarms
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -34,8 +35,15 @@ func (a *Alarms) NoLeader() *apipb.AlarmInfo { return a.noLeader.last.Load() }
 
 // RunNoLeader raises, clears and sends this node's no_leader alarm, until ctx ends.
 func (a *Alarms) RunNoLeader(ctx context.Context) {
-	f := operator.NoLeader.Finding(operator.Unhealthy, a.o.Node, "linkctl status shows which nodes cannot reach each other", "%s has no contact with a leader and serves no clients", a.o.Node)
-	a.runLocal(ctx, &a.noLeader, f, a.o.Isolated, a.o.Changed)
+	a.runLocal(ctx, &a.noLeader, a.noLeaderFinding, a.o.Isolated, a.o.Changed)
+}
+
+func (a *Alarms) noLeaderFinding() *apipb.Finding {
+	served := "no clients"
+	if own := slices.Collect(a.o.Replica.View().AloneOn(a.o.Node)); len(own) > 0 {
+		served = "only the switches of its island"
+	}
+	return operator.NoLeader.Finding(operator.Unhealthy, a.o.Node, "linkctl status shows which nodes cannot reach each other", "%s has no contact with a leader and serves %s", a.o.Node, served)
 }
 
 // DiskStalled returns this node's present or last disk_stalled alarm, or nil if it has had none.
@@ -45,16 +53,16 @@ func (a *Alarms) DiskStalled() *apipb.AlarmInfo { return a.diskStalled.last.Load
 // returns a channel that is closed when the result of stalled may have changed.
 func (a *Alarms) RunDiskStalled(ctx context.Context, stalled func() bool, changes func() <-chan struct{}) {
 	f := operator.DiskStalled.Finding(operator.Unhealthy, a.o.Node, "restore the storage; a restart of linkd would discard buffered events", "%s has a stalled data disk and delivers no events", a.o.Node)
-	a.runLocal(ctx, &a.diskStalled, f, stalled, changes)
+	a.runLocal(ctx, &a.diskStalled, func() *apipb.Finding { return f }, stalled, changes)
 }
 
 // runLocal keeps an alarm and the syslog server in step with a condition.
-func (a *Alarms) runLocal(ctx context.Context, alarm *localAlarm, f *apipb.Finding, condition func() bool, changes func() <-chan struct{}) {
+func (a *Alarms) runLocal(ctx context.Context, alarm *localAlarm, finding func() *apipb.Finding, condition func() bool, changes func() <-chan struct{}) {
 	sent := false // the condition as the syslog server knows it
 	for pause := retryFirst; ctx.Err() == nil; {
 		changed := changes()
 		raised := condition()
-		alarm.set(raised, f)
+		alarm.set(raised, finding())
 		if raised == sent {
 			pause = retryFirst
 			select {

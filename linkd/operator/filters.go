@@ -36,9 +36,9 @@ func (s *Service) devicesIn(v *fsm.State, state string) (func(*fsm.Device) bool,
 		case "":
 			return true
 		case "in_service":
-			return !partitioned && d.Service == fsmpb.ServiceState_IN_SERVICE
+			return !partitioned && serviceOf(v, d) == fsmpb.ServiceState_IN_SERVICE
 		case "out_of_service":
-			return partitioned || d.Service == fsmpb.ServiceState_SERVICE_OUT
+			return partitioned || serviceOf(v, d) == fsmpb.ServiceState_SERVICE_OUT
 		case "in_call", "idle":
 			return len(d.Calls) > 0 == (state == "in_call")
 		case "monitored", "unmonitored":

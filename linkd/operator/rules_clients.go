@@ -53,7 +53,7 @@ func unprotectedClients(s *snapshot) findings {
 	var names []string
 	for _, c := range s.clients {
 		direct := c.Listener != "" && !c.Proxied // an older release reports neither
-		if direct && isServedSession(c) && s.member(c.Node) != nil {
+		if direct && isServedSession(c) && s.canFailOver(c) {
 			names = append(names, c.Name)
 		}
 	}
@@ -64,6 +64,20 @@ func unprotectedClients(s *snapshot) findings {
 		"if their node's host dies, these clients receive nothing until their own keepalive expires: %s", enumerateFew(slices.Compact(names)))
 	f.Client = true
 	return findings{f}
+}
+
+// canFailOver reports whether a client is on a voter, and another node could serve its switch after that
+// voter's loss. None can if that voter is the switch's island.
+func (s *snapshot) canFailOver(c *apipb.ClientStatus) bool {
+	m := s.member(c.Node)
+	for sw := range s.state.AloneOn(c.Node) {
+		for _, l := range m.GetListeners() {
+			if l.Name == c.Listener && slices.Contains(l.Switches, sw.Name) {
+				return false
+			}
+		}
+	}
+	return m != nil
 }
 
 func sessionLimit(s *snapshot) findings {

@@ -24,6 +24,7 @@ func threeSiteMachine(t *testing.T) (*fsm.Machine, func(*fsmpb.Command)) {
 
 // clientCommands change the state of client ts.
 var clientCommands = map[string]*fsmpb.Command{
+	"island":   {Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx", Protocol: "csta", Island: "n2"}}}},
 	"add":      {Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: &fsm.Client{Name: "ts", Addresses: []string{"192.0.2.1"}}}}},
 	"optional": {Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: &fsm.Client{Name: "ts", Addresses: []string{"192.0.2.1"}, Optional: true}}}},
 	"remove":   {Kind: &fsmpb.Command_DeleteClient{DeleteClient: &fsmpb.DeleteClient{Name: "ts"}}},
@@ -54,6 +55,7 @@ func TestClientFindingsLeaveTheHealthAlone(t *testing.T) {
 		"back through a proxy":   {"add open alarm", seen("n2", "connected", true), ""},
 		"on an edge":             {"add", seen("e1", "connected", false), ""},
 		"on an older release":    {"add open attach", nil, ""},
+		"on its switch's island": {"add island", seen("n2", "connected", false), ""},
 		"directly on a voter":    {"add", seen("n2", "connected", false), "if their node's host dies, these clients receive nothing until their own keepalive expires: ts"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -63,6 +65,7 @@ func TestClientFindingsLeaveTheHealthAlone(t *testing.T) {
 			}
 			r := well()
 			r.Members[2].State, r.Clients = "follower", test.observed
+			r.Members[1].Listeners = []*apipb.ListenerInfo{{Name: "csta", Switches: []string{"pbx"}}}
 			r.Clients = clientsOf(m.View(), r)
 			New(Options{Replica: fixed{m}}).judge(r)
 			got := ""

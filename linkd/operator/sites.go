@@ -87,7 +87,7 @@ func sitesOf(v *fsm.State, calls bool) (list []*apipb.SiteInfo) {
 		}
 		if site := v.SiteOf(d); site != "" {
 			i := at(site)
-			if i.Dns++; d.Service == fsmpb.ServiceState_SERVICE_OUT {
+			if i.Dns++; serviceOf(v, d) == fsmpb.ServiceState_SERVICE_OUT {
 				i.OutOfService++
 			}
 		}

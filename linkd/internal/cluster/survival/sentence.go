@@ -188,7 +188,7 @@ func (l *Layout) gapRemedy(sw *Switch, loss Loss) string {
 	case sw.losesAllServers(loss):
 		return "bring back server " + list(links, "or")
 	case slices.Contains(loss.Nodes, sw.Island):
-		return "remove the setting island, if other nodes can reach the switch"
+		return "remove the setting island, unless its site must keep working in a partition"
 	case sw.Recovery == NoRecovery:
 		return `set standby = "hot", if the switch allows it`
 	case len(followers) == 0 && slices.Contains(loss.Nodes, l.Leader):
