@@ -68,6 +68,7 @@ func (a *Alarms) Lead(ctx context.Context, term uint64) error {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	tasks.Go(func() { a.tell(ctx, term, changed) })
+	tasks.Go(func() { a.reportShortOutages(ctx, term, changed) })
 	if a.o.Failovers != nil {
 		tasks.Go(func() { a.recordFailovers(ctx, term) })
 	}
@@ -83,22 +84,26 @@ func (a *Alarms) Lead(ctx context.Context, term uint64) error {
 		if err != nil || ctx.Err() != nil {
 			continue // what is found while ctx ends says nothing
 		}
-		c := w.look(status, a.o.Replica.View())
-		if len(c.Raise)+len(c.Clear) == 0 || !a.change(ctx, term, c) {
-			continue
+		a.publish(ctx, term, w.look(status, a.o.Replica.View()), changed)
+	}
+}
+
+// publish commits and logs raised and cleared alarms, and wakes the syslog sender through changed.
+func (a *Alarms) publish(ctx context.Context, term uint64, c *fsmpb.ChangeAlarms, changed chan<- struct{}) {
+	if len(c.Raise)+len(c.Clear) == 0 || !a.change(ctx, term, c) {
+		return
+	}
+	for _, r := range c.Raise {
+		a.o.Logger.Warn("alarm raised", "name", r.Name, "object", r.Object, "health", r.Health, "text", r.Text, "todo", r.Todo)
+	}
+	for x := range a.o.Replica.View().Alarms() {
+		if slices.Contains(c.Clear, x.Id) {
+			a.o.Logger.Info("alarm cleared", "name", x.Name, "object", x.Object, "text", x.Text)
 		}
-		for _, r := range c.Raise {
-			a.o.Logger.Warn("alarm raised", "name", r.Name, "object", r.Object, "health", r.Health, "text", r.Text, "todo", r.Todo)
-		}
-		for x := range a.o.Replica.View().Alarms() {
-			if slices.Contains(c.Clear, x.Id) {
-				a.o.Logger.Info("alarm cleared", "name", x.Name, "object", x.Object, "text", x.Text)
-			}
-		}
-		select {
-		case changed <- struct{}{}:
-		default:
-		}
+	}
+	select {
+	case changed <- struct{}{}:
+	default:
 	}
 }
 

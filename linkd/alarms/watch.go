@@ -72,11 +72,15 @@ func (w *watch) look(s *apipb.StatusResponse, v *fsm.State) *fsmpb.ChangeAlarms 
 		}
 		found[about] = w.found[about] + 1
 		if found[about] >= looksUntilAlarm(f) {
-			c.Raise = append(c.Raise, &fsm.Alarm{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo, Node: f.Node})
+			c.Raise = append(c.Raise, alarmOf(f))
 		}
 	}
 	w.found, w.rests = found, rests
 	return c
+}
+
+func alarmOf(f *apipb.Finding) *fsm.Alarm {
+	return &fsm.Alarm{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo, Node: f.Node}
 }
 
 func looksUntilAlarm(f *apipb.Finding) int {

@@ -1,0 +1,45 @@
+package alarms
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/operator"
+)
+
+func TestEachOutageRaisesOneAlarm(t *testing.T) {
+	for name, c := range map[string]struct {
+		lasts time.Duration
+		want  []string
+	}{
+		"change of link": {1500 * time.Millisecond, nil},
+		"short":          {6 * time.Second, []string{"switch_impaired pbx minor", "switch_impaired pbx cleared"}},
+		"long":           {time.Minute, []string{"switch_out_of_service pbx critical", "switch_out_of_service pbx cleared"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t)
+			defer r.stopAll()
+			r.lead()
+			r.put(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx", Protocol: "csta"}}}},
+				&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{Name: "a", Switch: "pbx", Address: "192.0.2.1:1040"}}}})
+			time.Sleep(11 * time.Second) // a new switch has no outage
+			claim := &fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "pbx", Link: "a", Node: "n1", Term: 1}}}
+			epoch := r.log.Put(claim)[0].ID
+			time.Sleep(10 * time.Second)
+
+			r.put(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: "a", Epoch: epoch}}})
+			r.found(operator.SwitchOutOfService.Finding(operator.Unhealthy, "pbx", "", "is out of service"))
+			time.Sleep(c.lasts)
+			r.put(claim)
+			r.found()
+			time.Sleep(time.Minute)
+			r.want(name, c.want...)
+			if text := r.message(0).Text; name == "short" && !strings.Contains(text, "no active link for 6s") {
+				t.Errorf("the alarm lacks the outage's length: %q", text)
+			}
+		})
+	}
+}
