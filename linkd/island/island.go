@@ -14,6 +14,7 @@ import (
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/store"
+	"golang.org/x/sync/errgroup"
 )
 
 // Options of an island. All must be set.
@@ -134,6 +135,9 @@ func (i *Island) Return(ctx context.Context, log Log, cluster Replica) error {
 }
 
 func (i *Island) handOver(ctx context.Context, log Log, cluster Replica) error {
+	if err := i.detachFormerClients(ctx, log, cluster.View()); err != nil {
+		return fmt.Errorf("detach the sessions from before the partition: %w", err)
+	}
 	last := i.Replica().View()
 	for _, c := range last.Homeward(cluster.View()) {
 		if _, err := log.Propose(ctx, c); err != nil {
@@ -142,4 +146,27 @@ func (i *Island) handOver(ctx context.Context, log Log, cluster Replica) error {
 	}
 	_, err := cluster.WaitFor(ctx, func(v *fsm.State) bool { return v.Home(i.self.Id, last.Index()) })
 	return err
+}
+
+// detachBatch bounds the detachments that are proposed at once.
+const detachBatch = 256
+
+// detachFormerClients frees the cluster's sessions of other switches on this node. Their connections were
+// closed when the island formed, which could not be committed. A returning client would otherwise wait for
+// its former connection to respond to a challenge. The merge ends the sessions of the island's own switches.
+func (i *Island) detachFormerClients(ctx context.Context, log Log, cluster *fsm.State) error {
+	var proposals errgroup.Group
+	proposals.SetLimit(detachBatch)
+	for s := range cluster.Sessions() {
+		sw, _ := cluster.Switch(s.Switch)
+		if s.Node != i.self.Id || s.Attachment == 0 || sw.GetIsland() == i.self.Id {
+			continue
+		}
+		detach := &fsmpb.DetachSession{Session: s.Id, Attachment: s.Attachment, Reason: "its node became an island"}
+		proposals.Go(func() error {
+			_, err := log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_DetachSession{DetachSession: detach}})
+			return err
+		})
+	}
+	return proposals.Wait()
 }

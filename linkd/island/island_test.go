@@ -2,6 +2,8 @@ package island
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -100,5 +102,36 @@ func TestAnIslandComesAndGoes(t *testing.T) {
 	options.Self = &fsmpb.Node{Id: "n2"}
 	if _, err := New(options); err == nil {
 		t.Error("a node that no switch names has an island")
+	}
+}
+
+func TestReturnDetachesOnlyThisNodesSessions(t *testing.T) {
+	self := &fsmpb.Node{Id: "n1", BootId: "b", Level: fsm.MaxLevel}
+	cluster := clusterOf(t, self)
+	commands := []*fsmpb.Command{{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "far", Protocol: "csta"}}}}}
+	for _, node := range []string{"n1", "n2"} {
+		open := &fsmpb.OpenSession{Switch: "far", Identity: "client:at-" + node, Attach: &fsmpb.AttachSession{Node: node, Nonce: node}}
+		commands = append(commands, &fsmpb.Command{Kind: &fsmpb.Command_OpenSession{OpenSession: open}})
+	}
+	for _, c := range commands {
+		if _, err := cluster.Log().Propose(t.Context(), c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	i, err := New(Options{Self: self, State: cluster.Replica().View(), NowMS: cluster.Replica().NowMS(), Logger: hclog.NewNullLogger(), Fatal: func(err error) { t.Error(err) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(i.Begin(t.Context()), i.Return(t.Context(), cluster.Log(), cluster.Replica()), i.End()); err != nil {
+		t.Fatal(err)
+	}
+	var attachedAt []string
+	for s := range cluster.Replica().View().Sessions() {
+		if s.Attachment != 0 {
+			attachedAt = append(attachedAt, s.Node)
+		}
+	}
+	if !slices.Equal(attachedAt, []string{"n2"}) {
+		t.Errorf("sessions are attached at %q, want only n2", attachedAt)
 	}
 }
