@@ -15,6 +15,7 @@ func editCommand() *cli.Command {
 			"Run it on each node's host. It keeps the file's comments, and saves the previous text as FILE.old.\n\nExamples:\n" +
 			"  linkd edit --add-listener app\n" +
 			"  linkd edit --add-switch branch --asterisk 10.2.0.6 --password-file ami.secret --probe --add-listener app --port 8490\n" +
+			"  linkd edit --add-switch west --asterisk west=10.2.0.5 --island --password-file ami.secret --probe\n" +
 			"  linkd edit --set-password pbx\n  linkd edit --move-peer n2=10.0.0.9",
 		Flags: append([]cli.Flag{
 			serviceConfigFlag(&o.File),

@@ -22,6 +22,7 @@ func initCommand() *cli.Command {
 			"  linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040 --clients 10.0.1.11 --haproxy 10.0.1.9\n" +
 			"  linkd init --hosts east=10.1.0.1,west=10.2.0.1,north=10.3.0.1 --csta east=10.1.0.5:1040,west=10.2.0.5:1040\n" +
 			"  linkd init --hosts east=10.1.0.1,west=10.2.0.1 --witness north=10.3.0.1 --asterisk 10.1.0.5\n" +
+			"  linkd init --hosts east=10.1.0.1,west=10.2.0.1 --witness north=10.3.0.1 --asterisk east=10.1.0.5,west=10.2.0.5 --island\n" +
 			"  linkd init --from /etc/holdline/linkd.hcl --edges 10.0.1.12 --listeners csta,app\n" +
 			"  linkd init --from /etc/holdline/linkd.hcl --replace n2=10.0.0.9",
 		Flags: slices.Concat([]cli.Flag{
@@ -54,6 +55,7 @@ func switchFlags(o *linkd.InitOptions) []cli.Flag {
 		listFlag(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface, on each server of the PBX"),
 		listFlag(&o.FreeSWITCH, "freeswitch", "`HOST[:PORT]` of FreeSWITCH's event socket, on each server of the PBX"),
 		&cli.BoolFlag{Name: "same-server", Usage: "all addresses of --asterisk or --freeswitch lead to one server", DisableDefaultText: true, Destination: &o.SameServer},
+		&cli.BoolFlag{Name: "island", Usage: "each site of the addresses has its own switch, which its node keeps serving in a partition; that node's crash interrupts the switch", DisableDefaultText: true, Destination: &o.Island},
 		listFlag(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, in order of priority"),
 		listFlag(&o.BroadWorks, "broadworks", "`HOST[:PORT]` of each XSP; port 443 implies --tls"),
 		textFlag(&o.User, "user", "login `NAME` at the switch (default for Asterisk: holdline)"),
@@ -66,8 +68,8 @@ func switchFlags(o *linkd.InitOptions) []cli.Flag {
 		textFlag(&o.Standby, "standby", "`MODE` of the standby links: hot, warm or cold"),
 		listFlag(&o.Context, "context", "dialplan `CONTEXT` for phones; on Asterisk it selects a tenant"),
 		textFlag(&o.Domain, "domain", "SIP `DOMAIN` of a FreeSWITCH tenant, or that of BroadWorks user IDs (default: that of --user)"),
-		listFlag(&o.DNs, "dns", "directory `NUMBERS` of phones, such as 1000-1099,2000"),
-		listFlag(&o.Queues, "queues", "`NUMBERS` of ACD queues"),
+		listFlag(&o.DNs, "dns", "directory `NUMBERS` of phones, such as 1000-1099,2000; with --island, east=1000-1099 is for one site"),
+		listFlag(&o.Queues, "queues", "`NUMBERS` of ACD queues, written as for --dns"),
 	}
 }
 

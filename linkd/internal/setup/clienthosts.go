@@ -40,7 +40,7 @@ func (d *draft) localNode(ctx context.Context, h clientHost) *node {
 // voter's host, although the cluster survives it.
 func (d *draft) exposedHosts(ctx context.Context) []clientHost {
 	l := d.layout
-	canFailOver := !l.inPlace && len(l.voters()) > 1
+	canFailOver := !l.inPlace && len(l.voters()) > 1 && !d.Island
 	if !canFailOver || !d.hasListener(csta) || len(l.proxies) > 0 {
 		return nil
 	}
@@ -133,6 +133,10 @@ func (d *draft) replan(o Options) error {
 
 // printConnections prints the addresses to which the clients connect.
 func (d *draft) printConnections(ctx context.Context) {
+	if d.Island {
+		d.printSiteConnections(ctx)
+		return
+	}
 	for _, kind := range d.listeners {
 		if kind.hasSessions() && d.printOwnAddresses(ctx, kind) {
 			continue

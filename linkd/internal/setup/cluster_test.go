@@ -2,6 +2,7 @@ package setup_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net"
 	"path/filepath"
@@ -150,6 +151,47 @@ func TestGrownClusterHasItsSitesAndADrainedWitness(t *testing.T) {
 			if !regexp.MustCompile(want).MatchString(out.String()) {
 				t.Errorf("the members do not match %s:\n%s", want, &out)
 			}
+		}
+	})
+}
+
+func TestAddedSwitchIsLostWithItsSitesNode(t *testing.T) {
+	testbed.Run(t, func(t *testing.T, b *testbed.Bed) {
+		c := newCluster(t, b)
+		c.init(".", setup.Options{Hosts: "east=127.0.0.1,west=127.0.0.1", Witness: "north=127.0.0.1", Seed: c.seed})
+		c.start("n1")
+		stopWest := c.start("n2")
+		c.start("n3")
+		c.await("n1", 3, 3, true)
+		for _, step := range []struct{ node, name, links, want string }{
+			{"n1", "branch", "north=127.0.0.1:2999", "only a witness"},
+			{"n1", "branch", "east=127.0.0.1:2998,west=127.0.0.1:2999", "add one switch for each"},
+			{"n1", "pbx", "west=127.0.0.1:2999", "without an island at site west"},
+			{"n1", "branch", "west=127.0.0.1:2999", "n2 keeps serving switch branch"},
+			{"n2", "branch", "west=127.0.0.1:2999", "keeps its settings"},
+		} {
+			var out strings.Builder
+			sys := setup.NewSystem(nil, &out)
+			sys.Sockets = b.Dialer("")
+			seed := setup.Seed{CSTA: step.links, DNs: "1000", Island: true}
+			err := setup.Edit(t.Context(), setup.Changes{File: c.path(step.node + "/linkd.hcl"), AddSwitch: step.name, Seed: seed}, sys)
+			if got := fmt.Sprint(&out, err); !strings.Contains(got, step.want) {
+				t.Fatalf("%+v: got %s", step, got)
+			}
+		}
+		outOfService := func() string {
+			time.Sleep(20 * time.Second)
+			var out strings.Builder
+			ctl.RunOn(c.Context(), b.Dialer(""), ctl.Std{In: strings.NewReader(""), Out: &out, Err: &out},
+				[]string{"linkctl", "--endpoints", c.path("n1/data/linkd.sock"), "dn", "list", "--state", "out_of_service"})
+			return out.String()
+		}
+		if got := outOfService(); strings.Contains(got, "branch") {
+			t.Errorf("out of service while n2 runs:\n%s", got)
+		}
+		stopWest(syscall.SIGKILL)
+		if got := outOfService(); !strings.Contains(got, "branch") || strings.Contains(got, "pbx") {
+			t.Errorf("want only the DN of branch out of service:\n%s", got)
 		}
 	})
 }

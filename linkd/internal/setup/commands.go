@@ -30,6 +30,29 @@ func (r *run) sudo(needsRoot bool) string {
 
 // printNext prints the remaining steps for a new cluster.
 func (d *draft) printNext(ctx context.Context) {
+	d.switches()[0].printSwitchSettings(ctx)
+	if len(d.switches()) > 1 && d.listsDNs() {
+		d.printf("Each site's %s needs the same settings.\n\n", products[d.protocol].name)
+	}
+	l := d.layout
+	first := l.nodes[0]
+	d.printStart(l)
+	linkctl := d.linkctl(first.socket())
+	for _, sw := range d.switches() {
+		sw.printMissingDNs(linkctl)
+	}
+	d.printf("\nSee the cluster and its calls%s:\n  %s status\n  %s calls\n", l.where(), linkctl, linkctl)
+	if len(d.listeners) > 0 {
+		d.printf("\n")
+	}
+	d.printConnections(ctx)
+	if d.hasAppClient() {
+		d.printf("Create the applications' token%s:\n  %s token create --role application %s\n", l.where(), linkctl, appClient)
+	}
+}
+
+// printSwitchSettings prints the steps that remain at the switch itself.
+func (d *draft) printSwitchSettings(ctx context.Context) {
 	switch {
 	case d.protocol == asterisk && !(d.generated && d.loggedIn):
 		d.printManagerSection(ctx)
@@ -41,25 +64,22 @@ func (d *draft) printNext(ctx context.Context) {
 	if d.protocol == csta && d.settings == nil {
 		d.printf("The switch was not probed. linkd probe tests it and recommends settings.\n\n")
 	}
-	l := d.layout
-	first := l.nodes[0]
-	d.printStart(l)
-	linkctl := d.linkctl(first.socket())
-	if len(d.dns)+len(d.ranges) == 0 {
-		d.printf("\nThere are no DNs yet, so no calls are reported. Add them%s:\n", l.where())
-		if d.listsDNs() {
-			d.printf("  %s dn discover dns.csv\n", linkctl)
-		}
-		d.printf("  %s dn import dns.csv\n", linkctl)
+}
+
+// printMissingDNs prints the commands that add DNs, if the switch has none.
+func (d *draft) printMissingDNs(linkctl string) {
+	if len(d.dns)+len(d.ranges) > 0 {
+		return
 	}
-	d.printf("\nSee the cluster and its calls%s:\n  %s status\n  %s calls\n", l.where(), linkctl, linkctl)
-	if len(d.listeners) > 0 {
-		d.printf("\n")
+	subject, arguments := "There are", "dns.csv"
+	if d.Island {
+		subject, arguments = "Switch "+d.name+" has", shell("--switch", d.name, d.name+".csv")
 	}
-	d.printConnections(ctx)
-	if d.hasAppClient() {
-		d.printf("Create the applications' token%s:\n  %s token create --role application %s\n", l.where(), linkctl, appClient)
+	d.printf("\n%s no DNs yet, so no calls are reported. Add them%s:\n", subject, d.layout.where())
+	if d.listsDNs() {
+		d.printf("  %s dn discover %s\n", linkctl, arguments)
 	}
+	d.printf("  %s dn import %s\n", linkctl, arguments)
 }
 
 // printStart prints the commands that start the new nodes.

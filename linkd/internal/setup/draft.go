@@ -55,6 +55,11 @@ type draft struct {
 	settings  []probe.Setting // that the probe recommends
 	dialplan  probe.Dialplan  // of an Asterisk
 
+	// With --island, siteSwitches take the place of this draft's own switch. Each has a site, and
+	// the ID of its island node unless that site keeps the quorum.
+	siteSwitches []*draft
+	site, island string
+
 	// needsPassword: none may be generated, because each host would get another.
 	needsPassword bool
 
@@ -68,6 +73,14 @@ type draft struct {
 	dns       []config.DN
 	clients   []clients.Known
 	listeners []listener
+}
+
+// switches returns the drafts of the switches that the files get.
+func (d *draft) switches() []*draft {
+	if len(d.siteSwitches) > 0 {
+		return d.siteSwitches
+	}
+	return []*draft{d}
 }
 
 func (d *draft) askSwitch(ctx context.Context) error {
@@ -87,7 +100,7 @@ func (d *draft) askSwitch(ctx context.Context) error {
 	}}); err != nil {
 		return err
 	}
-	if err := d.checkFlagsApply(); err != nil {
+	if err := cmp.Or(d.checkFlagsApply(), d.checkIslandFlags()); err != nil {
 		return err
 	}
 	q := question{flag: d.protocol, given: given, prompt: "Switch address, or several in order of priority", accept: d.setLinks}
@@ -171,7 +184,7 @@ func (d *draft) setLinks(text string) error {
 	if len(d.links) == 0 {
 		return invalid("the switch needs an address")
 	}
-	return nil
+	return d.checkIslandLinks()
 }
 
 func (d *draft) askTLS(ctx context.Context) (err error) {
@@ -285,6 +298,22 @@ func (d *draft) hasListener(kind string) bool {
 // hasAppClient reports whether the files get a client for applications, which need a token to control calls.
 func (d *draft) hasAppClient() bool {
 	return d.hasListener(app) && !slices.ContainsFunc(d.clients, func(k clients.Known) bool { return k.Name == appClient })
+}
+
+// examineSwitches completes each switch of a new cluster.
+func (d *draft) examineSwitches(ctx context.Context) error {
+	for _, sw := range d.switches() {
+		if d.Island {
+			d.printf("Site %s has switch %s at %s.\n", sw.site, sw.name, strings.Join(sw.links, ", "))
+		}
+		if err := sw.examine(ctx); err != nil {
+			return err
+		}
+		if err := sw.askDomain(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // examine obtains the DNs and the switch's settings, from the switch if the user permits it.

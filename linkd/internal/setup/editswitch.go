@@ -81,6 +81,13 @@ func (e *editor) draftSwitch(ctx context.Context, name string, existing *config.
 	if err := d.askSwitch(ctx); err != nil {
 		return nil, err
 	}
+	if e.Island {
+		narrowed, err := e.withIsland(ctx, d, existing)
+		if err != nil {
+			return nil, err
+		}
+		d = narrowed
+	}
 	steps := []func(context.Context) error{d.askLogin, d.examine, d.askDomain}
 	if existing != nil {
 		if !d.describes(existing) {
@@ -96,7 +103,7 @@ func (e *editor) draftSwitch(ctx context.Context, name string, existing *config.
 		}
 	}
 	if existing == nil {
-		d.printServers()
+		d.printTopology()
 	}
 	_, c, err := d.check()
 	return c, err

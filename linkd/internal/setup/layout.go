@@ -91,7 +91,7 @@ func (r *run) askLayout(ctx context.Context) (l *layout, err error) {
 		}}); err != nil {
 			return nil, err
 		}
-		if o.Edges == "" && !l.inPlace {
+		if o.Edges == "" && !l.inPlace && !o.Island {
 			err = r.ask(ctx, question{prompt: "Edges: addresses of client hosts that run a non-voting node, if any", accept: func(answer string) (err error) {
 				o.Edges = answer
 				l, err = newLayout(o, r.sys, nil)

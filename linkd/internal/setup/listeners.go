@@ -70,6 +70,28 @@ func (l listener) Block(name, sw string) string {
 	return fmt.Sprintf("# %s connect here.\n%s_listener %s {\n  address = \":%d\"\n  switch = %s\n%s}\n", l.Purpose, l.Kind, config.Quote(name), l.Port, config.Quote(sw), l.settings)
 }
 
+// switchListener is a new cluster's listener for one switch.
+type switchListener struct {
+	listener
+	name string
+	sw   *draft
+}
+
+// switchListeners returns a listener of each requested kind for each switch.
+func (d *draft) switchListeners() (all []switchListener) {
+	for _, kind := range d.listeners {
+		for i, sw := range d.switches() {
+			l := switchListener{kind, kind.Kind, sw}
+			l.Port += i * sitePortStep
+			if d.Island {
+				l.name += "-" + sw.name
+			}
+			all = append(all, l)
+		}
+	}
+	return all
+}
+
 // placed is a listener that a file has.
 type placed struct {
 	kind string

@@ -26,14 +26,43 @@ var settingComments = map[string]string{
 	"standby":          "only hot standby fails over without a gap (docs/reference/links.md)",
 }
 
-// render returns the base configuration, and writes the secret and the credential that it names.
+// render returns the base configuration, and writes the secret and the credentials that it names.
 func (d *draft) render() ([]byte, error) {
-	secretFile, credentialFile := filepath.Join(d.scratch, secretName), d.LoginFile
+	secretFile := filepath.Join(d.scratch, secretName)
 	if err := os.WriteFile(secretFile, []byte(secret.New()+"\n"), 0o600); err != nil {
 		return nil, err
 	}
+	var switches []map[string]any
+	for _, sw := range d.switches() {
+		values, err := sw.switchValues()
+		if err != nil {
+			return nil, err
+		}
+		switches = append(switches, values)
+	}
+	var listeners []string
+	for _, l := range d.switchListeners() {
+		listeners = append(listeners, l.Block(l.name, l.sw.name))
+	}
+	t, err := template.New(fileName).Option("missingkey=error").Funcs(template.FuncMap{
+		"quote": config.Quote, "quoteAll": quoteAll, "comment": func(name string) string { return settingComments[name] },
+	}).Parse(baseTemplate)
+	if err != nil {
+		return nil, err
+	}
+	var text bytes.Buffer
+	err = t.Execute(&text, map[string]any{
+		"DataDir": serviceData, "SecretFile": secretFile, "Listeners": listeners, "Clients": d.clients,
+		"AppClient": appClient, "HasAppClient": d.hasAppClient(), "Switches": switches,
+	})
+	return text.Bytes(), err
+}
+
+// switchValues returns the values of the template's switch block, and writes its credential.
+func (d *draft) switchValues() (map[string]any, error) {
+	credentialFile := d.LoginFile
 	if d.password != "" {
-		credentialFile = filepath.Join(d.scratch, "credential")
+		credentialFile = filepath.Join(d.scratch, d.name+".credential")
 		if err := os.WriteFile(credentialFile, []byte(d.credential()+"\n"), 0o600); err != nil {
 			return nil, err
 		}
@@ -49,21 +78,12 @@ func (d *draft) render() ([]byte, error) {
 	case freeswitch:
 		domain = cmp.Or(domain, undecidedDomain)
 	}
-	t, err := template.New(fileName).Option("missingkey=error").Funcs(template.FuncMap{
-		"quote": config.Quote, "quoteAll": quoteAll, "comment": func(name string) string { return settingComments[name] },
-	}).Parse(baseTemplate)
-	if err != nil {
-		return nil, err
-	}
-	var text bytes.Buffer
-	err = t.Execute(&text, map[string]any{
-		"SeparateServers": d.hasSeparateServers(), "DataDir": serviceData, "SecretFile": secretFile, "Listeners": d.listeners, "Clients": d.clients,
-		"AppClient": appClient, "HasAppClient": d.hasAppClient(),
+	return map[string]any{
 		"Name": d.name, "Protocol": d.protocol, "Settings": d.switchSettings(), "TLS": d.TLS, "CAFile": d.CAFile,
 		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": domain,
 		"Links": links, "Ranges": d.ranges, "DNs": d.dns, "Dialplan": d.dialplan,
-	})
-	return text.Bytes(), err
+		"SeparateServers": d.hasSeparateServers(), "Site": d.site, "Island": d.island,
+	}, nil
 }
 
 func quoteAll(texts []string) string {

@@ -39,9 +39,11 @@ func (d *draft) servers() []string {
 	return d.links[:1]
 }
 
-// printServers states how several addresses were understood.
-func (d *draft) printServers() {
+// printTopology states how the switch's addresses were understood.
+func (d *draft) printTopology() {
 	switch {
+	case d.Island:
+		d.printIsland()
 	case !d.needsTopology():
 	case d.topology == oneServer:
 		d.printf("The %d addresses lead to one server, so they are redundant links to it.\n", len(d.links))

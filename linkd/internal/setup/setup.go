@@ -44,6 +44,8 @@ type Seed struct {
 
 	// SameServer is true if all addresses of an Asterisk or FreeSWITCH lead to one server.
 	SameServer bool
+	// Island requests one switch for each site, which that site's node keeps serving in a partition.
+	Island bool
 	// Probe grants or denies permission to connect to the switch; nil: ask at a terminal.
 	Probe *bool
 }
@@ -97,12 +99,14 @@ func (r *run) create(ctx context.Context) error {
 		return err
 	}
 	d := &draft{run: r, layout: l, name: switchName}
-	for _, step := range []func(context.Context) error{d.askSwitch, d.askLogin, d.askClients, d.examine, d.askDomain, d.askProtection} {
+	for _, step := range []func(context.Context) error{d.askSwitch, d.askLogin, d.askClients, d.splitBySite, d.examineSwitches, d.askProtection} {
 		if err := step(ctx); err != nil {
 			return err
 		}
 	}
-	d.printServers()
+	for _, sw := range d.switches() {
+		sw.printTopology()
+	}
 	path, c, err := d.check()
 	if err != nil {
 		return err
