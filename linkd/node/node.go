@@ -204,6 +204,7 @@ func (n *Node) Start(ctx context.Context) error {
 		return errors.Join(err, n.transport.Close())
 	}
 	ctx, n.ended = context.WithCancel(context.WithoutCancel(ctx))
+	n.Consensus().EstimateRoundTrips(n.port.RoundTrip)
 	n.exchangeSlowVotes()
 	n.plug()
 	watch := crash.New(crash.Options{

@@ -11,6 +11,7 @@
 //   - membership.go: the latest configuration is known with its index.
 //   - followers.go: replication to a returning follower resumes without back-off, in bounded appends.
 //   - pipeline.go: distant followers get a pipeline that cannot block, and commit notices.
+//   - newterm.go: a new leader's first commits take one round trip each.
 //   - pace.go, refill.go: a follower with a slow disk gets fewer and larger appends.
 //   - lag.go: the leader knows how long each follower takes to store its log.
 //   - elections.go: an election waits for a vote that is being written to a slow disk.

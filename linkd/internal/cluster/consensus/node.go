@@ -24,8 +24,9 @@ type Node struct {
 	heard     atomic.Pointer[time.Time]
 	followers followers
 	paces     paces
-	pipelines sync.Map                                 // *pipeline keys
-	notified  atomic.Pointer[func(raft.ServerID) bool] // see NotifyOfCommits
+	pipelines sync.Map                                   // *pipeline keys
+	notified  atomic.Pointer[func(raft.ServerID) bool]   // see NotifyOfCommits
+	estimate  atomic.Pointer[func(string) time.Duration] // see EstimateRoundTrips
 	elections elections
 	gate      gate
 	confirmed confirmations

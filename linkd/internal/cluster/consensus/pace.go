@@ -69,7 +69,20 @@ func (p *paces) heartbeat(id raft.ServerID, took time.Duration) {
 	s := p.all[id]
 	s.roundTrips = appendRecent(s.roundTrips, took, maxRoundTrips)
 	s.roundTrip = slices.Min(s.roundTrips)
-	s.distant = len(s.roundTrips) >= minRoundTrips && s.roundTrip >= distant
+	s.distant = (s.distant || len(s.roundTrips) >= minRoundTrips) && s.roundTrip >= distant
+	p.all[id] = s
+}
+
+// presume counts a follower as distant by an estimate of its round trip, until a heartbeat is faster.
+func (p *paces) presume(id raft.ServerID, estimate time.Duration) {
+	if estimate < distant {
+		return
+	}
+	p.heartbeat(id, estimate)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.all[id]
+	s.distant = s.roundTrip >= distant
 	p.all[id] = s
 }
 

@@ -91,6 +91,14 @@ func (p *farPipe) AppendEntries(q *raft.AppendEntriesRequest, a *raft.AppendEntr
 
 // withDistantFollower runs a leader and one voter, which is needed for every commit.
 func withDistantFollower(t *testing.T, spoil func() (reject, lose bool), test func(t *testing.T, leader *Node, applied func() []string)) {
+	beforeElection(t, spoil, func(t *testing.T, leader *Node, applied func() []string) {
+		time.Sleep(10 * time.Second)
+		test(t, leader, applied)
+	})
+}
+
+// beforeElection is withDistantFollower from the start of the two nodes.
+func beforeElection(t *testing.T, spoil func() (reject, lose bool), test func(t *testing.T, leader *Node, applied func() []string)) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute)
 		_, lw := raft.NewInmemTransport("l")
@@ -113,7 +121,6 @@ func withDistantFollower(t *testing.T, spoil func() (reject, lose bool), test fu
 		follower, leader := start("f", state, fw, time.Hour), start("l", new(journal), farWire{lw, spoil}, time.Second)
 		defer follower.Shutdown()
 		defer leader.Shutdown()
-		time.Sleep(10 * time.Second)
 		test(t, leader, func() []string {
 			synctest.Wait()
 			state.mu.Lock()
