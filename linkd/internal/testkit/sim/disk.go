@@ -41,6 +41,8 @@ type disk struct {
 	full  atomic.Int32
 	// stalls counts the faults that hold every write until they end.
 	stalls atomic.Int32
+	// delayed counts the slow writes in progress, which can outlast their fault.
+	delayed atomic.Int32
 
 	mu      sync.Mutex
 	written map[uint64]entry // the last content stored at each index
@@ -100,6 +102,9 @@ func (d *disk) slowDown(ctx context.Context, by time.Duration) {
 	<-ctx.Done()
 }
 
+// finishesSlowWrite reports whether a fault that has ended still delays a write.
+func (d *disk) finishesSlowWrite() bool { return d.delay.Load() == 0 && d.delayed.Load() > 0 }
+
 // tearNext has the next write end half done, after powerOff is called. Nil cancels that.
 func (d *disk) tearNext(powerOff func()) {
 	d.mu.Lock()
@@ -119,7 +124,12 @@ var errPowerOff = errors.New("the power is off")
 
 // await takes the time of one synced write.
 func (m *mounted) await() {
-	time.Sleep(200*time.Microsecond + time.Duration(m.delay.Load()))
+	delay := time.Duration(m.delay.Load())
+	if delay > 0 {
+		m.delayed.Add(1)
+		defer m.delayed.Add(-1)
+	}
+	time.Sleep(200*time.Microsecond + delay)
 	for m.stalls.Load() > 0 {
 		time.Sleep(step / 2)
 	}

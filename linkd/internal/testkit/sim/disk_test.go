@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -71,4 +72,22 @@ func TestRequestsAndRoutesOutlastAStall(t *testing.T) {
 	if r.Routed == 0 {
 		t.Error("no caller was routed")
 	}
+}
+
+// The node may exit for that write, which the next episode would not expect.
+func TestEpisodeLastsUntilItsSlowWritesEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := new(disk)
+		w := &world{machines: []*machine{{id: "n1", disk: d}}}
+		d.delay.Store(int64(4 * time.Second))
+		go (&mounted{disk: d}).await()
+		time.Sleep(time.Second)
+		d.delay.Store(0)
+		for _, want := range []string{"n1 has a slow write in progress", "there is no leader"} {
+			if got := w.incomplete(); got != want {
+				t.Errorf("the cluster is incomplete because %q, want %q", got, want)
+			}
+			time.Sleep(4 * time.Second)
+		}
+	})
 }

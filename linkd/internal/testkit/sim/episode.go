@@ -185,6 +185,11 @@ func (w *world) settle(want *expectation) {
 
 // incomplete says what the cluster still lacks; empty: nothing.
 func (w *world) incomplete() string {
+	for _, m := range w.machines {
+		if m.disk.finishesSlowWrite() {
+			return m.id + " has a slow write in progress"
+		}
+	}
 	leader := w.leader()
 	if leader == nil {
 		return "there is no leader"
