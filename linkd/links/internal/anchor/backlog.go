@@ -62,6 +62,8 @@ func (b *Buffer) uncommittedSince(s *stream) time.Time {
 	next := 0
 	switch q := s.search; {
 	case q == nil:
+	case q.bounds.found:
+		_, next = s.overlap(q.bounds.offset)
 	case q.found:
 		_, next = s.overlap(q.offset)
 	case b.size <= maxGuessed:

@@ -194,8 +194,11 @@ func (b *Buffer) advance(device string, s *stream, f *fsmpb.Fact) {
 		b.settle(device, s, logged-own)
 		return
 	}
-	if from, to := s.overlap(q.offset); q.found && from < to && !ids.copies(s.logged[to-1+q.offset], s.own[to-1].fact) {
+	if q.found && s.lastPairDiffers(q.offset, ids) {
 		q.refute()
+	}
+	if q.bounds.found && s.lastPairDiffers(q.bounds.offset, ids) {
+		q.bounds.found = false
 	}
 }
 

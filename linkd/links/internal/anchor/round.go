@@ -68,14 +68,19 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 		return
 	}
 	b.round = nil
-	if sw, _ := v.Switch(b.sw); sw.GetEpoch() == b.stamps.epoch {
+	sw, _ := v.Switch(b.sw)
+	if sw.GetEpoch() == b.stamps.epoch {
 		b.follow(sw) // the buffer may have missed the epoch's inheritance
 	}
 	now := time.Now()
+	active := v.MonitorsIn(b.sw, fsm.MonitorEpoch(sw))
 	for device, s := range b.searching {
 		// Probe L proves nothing about a device that the active link does not monitor.
-		if d, _ := v.Device(b.sw, device); s.search.current == nil || !v.Reported(d) {
+		if s.search.current == nil || !b.isReported(v, active, device, s.search) {
 			continue
+		}
+		if b.lag > MinAgreement {
+			s.search.bounds.narrow(s, b.callIDs(), pastRound{*s.search.current, now}, r.began.Add(-b.lag))
 		}
 		s.finishRound(b.callIDs(), r.began, now)
 		// Only one of two offsets can be right, and a device that lags often may never get a final one.
@@ -84,9 +89,25 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 		case q.agreed < MaxLag:
 		case q.found:
 			b.settle(device, s, q.offset)
+		case q.bounds.found: // a copy was on its way in every round
+			b.settle(device, s, q.bounds.offset)
 		default: // the sequences differ somewhere, which refutes every offset
 			b.noteReordered(device)
 			b.restart(device)
 		}
 	}
+}
+
+// isReported reports whether a device is among the active link's monitors. Apply waits for a round's
+// evaluation, so the device is looked up again only if those monitors have changed.
+func (b *Buffer) isReported(v *fsm.State, active fsm.Tally, device string, q *search) bool {
+	if active.Count > 0 && q.reportedAmong == active {
+		return true
+	}
+	d, _ := v.Device(b.sw, device)
+	if !v.Reported(d) {
+		return false
+	}
+	q.reportedAmong = active
+	return true
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
@@ -52,6 +53,11 @@ type search struct {
 	longest       time.Duration // the longest agreement on any offset
 	longestOffset int
 	rival         time.Duration // the longest agreement on any other offset
+
+	// bounds is further evidence, which exists only if the switch's monitors have a known lag.
+	bounds lagBounds
+	// reportedAmong is the active link's set of monitors when that was last found to have the device.
+	reportedAmong fsm.Tally
 }
 
 // lengths are the number of own events at probe A and of logged events at probe L.
@@ -60,7 +66,7 @@ type lengths struct{ own, logged int }
 // covered reports whether the stream's remainder can be trusted, if monitors lag by less than lag.
 func (s *stream) covered(lag time.Duration) bool {
 	q := s.search
-	return q == nil || q.found && !q.disputed && q.agreed >= lag
+	return q == nil || q.bounds.found || q.found && !q.disputed && q.agreed >= lag
 }
 
 // overlap returns the range of own events that have a logged counterpart at an offset.
@@ -73,6 +79,12 @@ func (s *stream) overlap(offset int) (from, to int) {
 func (s *stream) consistent(offset int, ids *callIDs) bool {
 	from, to := s.overlap(offset)
 	return s.lastCopies(offset, ids) == to-from
+}
+
+// lastPairDiffers reports whether the newest pair at an offset refutes it.
+func (s *stream) lastPairDiffers(offset int, ids *callIDs) bool {
+	from, to := s.overlap(offset)
+	return from < to && !ids.copies(s.logged[to-1+offset], s.own[to-1].fact)
 }
 
 // refute drops the provisional offset.
@@ -156,11 +168,14 @@ func onlyIndex[T any](list []T, match func(T) bool) int {
 	return i
 }
 
-// guess returns the most likely offset of a stream that is not covered: the one at which most of the
-// latest events are copies, or else the one by which no own event has been committed.
+// guess returns the most likely offset of a stream without a final anchor: that of its rounds, the one at
+// which most of the latest events are copies, or else the one by which no own event has been committed.
 func (s *stream) guess(ids *callIDs) int {
 	best, longest := len(s.logged), 0
-	if q := s.search; q.found && !q.disputed {
+	switch q := s.search; {
+	case q.bounds.found:
+		return q.bounds.offset
+	case q.found && !q.disputed:
 		return q.offset
 	}
 	for offset := len(s.logged) - 1; offset > -len(s.own); offset-- {
