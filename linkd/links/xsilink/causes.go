@@ -99,13 +99,29 @@ func (vs *views) missingCauseOfArrival(tracking, caller string, stay ...string) 
 	if vs.userHasYetToJoin(caller, tracking) {
 		return caller
 	}
-	withCaller := func(h *half) bool { return h.far == caller }
 	for _, p := range vs.o.liveCall(tracking).Parties {
-		if !slices.Contains(stay, p.Device) && vs.hasHalf(p.Device, tracking, withCaller) {
+		if !slices.Contains(stay, p.Device) && vs.hasYetToLeave(p.Device, tracking, caller) {
 			return p.Device
 		}
 	}
+	for _, device := range vs.parties.of(tracking) {
+		if slices.Contains(stay, device) {
+			continue
+		}
+		// A user who was transferred into the call has another tracking ID until its own event.
+		if vs.hasYetToLeave(device, tracking, caller) || vs.userHasYetToJoin(device, tracking) {
+			return device
+		}
+	}
 	return ""
+}
+
+// hasYetToLeave reports whether a device is still connected with a caller who has moved on, or is still
+// in the consultation whose transfer brings that caller.
+func (vs *views) hasYetToLeave(device, tracking, caller string) bool {
+	withCaller := func(h *half) bool { return h.far == caller }
+	withUser := func(h *half) bool { return vs.subs.tells(h.far) && vs.o.kind(h.far) == person }
+	return vs.hasHalf(device, tracking, withCaller) || device != caller && vs.stillHas(device, tracking, withUser)
 }
 
 // hasYetToJoin reports whether it is known that no event has shown a device in a call.

@@ -48,7 +48,7 @@ func (i *inbox) unblock() {
 		switch {
 		case !ok || i.orders[b.order.key] != b.order:
 			i.blocked = slices.Delete(i.blocked, n, n+1)
-		case i.waitsForCause(b, a):
+		case i.visits.delay(b.device, a.event), i.waitsForCause(b, a):
 			n++
 		default:
 			i.mapNext(b.device, b.order)
@@ -76,13 +76,17 @@ func (i *inbox) waitsForCause(b blocked, a arrival) bool {
 	if now := time.Now(); !a.recheckAt.After(now) {
 		a.recheckAt = now.Add(left)
 		b.order.waiting[b.order.next()] = a
-		i.Go(func() {
-			if i.Pause(left) {
-				i.InTurn(i.unblock)
-			}
-		})
+		i.unblockAfter(left)
 	}
 	return true
+}
+
+func (i *inbox) unblockAfter(wait time.Duration) {
+	i.Go(func() {
+		if i.Pause(wait) {
+			i.InTurn(i.unblock)
+		}
+	})
 }
 
 // freeToSendFor returns how long no commit has delayed a device's next event, up to causeLimit.

@@ -104,6 +104,9 @@ func (c *Conn) Lead(sink driver.Sink) {
 			c.inbox.ledAt = time.Now()
 			c.inheritGuests()
 			c.inbox.restoreNotes()
+			if len(c.views.byDevice) > 0 { // an earlier leader has had subscriptions
+				c.inbox.expectBacklog()
+			}
 		}
 		c.inbox.releaseHeld()
 	})

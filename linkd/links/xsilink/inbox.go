@@ -54,6 +54,7 @@ type inbox struct {
 	strayed chan struct{} // has one slot, which an event fills while this node doesn't lead
 
 	blocked []blocked // see causewait.go
+	visits  visits
 
 	written map[string]*deviceNotes // by device
 }

@@ -140,9 +140,11 @@ func (i *inbox) enter(a arrival) {
 		i.closeGaps(device, o, n, a)
 	case ahead == 1:
 		o.waiting[n] = a
+		i.noteVisit(device, o, n)
 		i.advance(device, o)
 	case ahead > 1 && len(o.waiting) < maxWaiting:
 		o.waiting[n] = a
+		i.noteVisit(device, o, n)
 		i.awaitGap(device, o)
 	case ahead > 1:
 		i.answer(a, xsi.StatusTryNext)
@@ -482,6 +484,7 @@ func (i *inbox) commit(device string, a arrival, facts []*fsmpb.Fact, restarted 
 	subscription := strings.Clone(a.event.SubscriptionID)
 	for n, f := range facts {
 		f.Event, f.Part, f.Last, f.Target, f.Restarted = id, uint32(n+1), n == len(facts)-1, device, restarted || a.afterGap
+		i.views.parties.note(f.GetCall())
 		if !a.extra {
 			f.Subscription, f.Sequence = subscription, uint32(max(a.event.SequenceNumber, 0))
 		}

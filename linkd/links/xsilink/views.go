@@ -19,6 +19,7 @@ type views struct {
 	services map[serviceOf]bool // an event or a query has reported it since the last gap
 	looking  map[serviceOf]bool // a query is queued, for a gap
 	moves    moves
+	parties  newParties
 	merging  map[string]bool  // devices to check after a transfer: true once they differed
 	barged   map[string]barge // by the new tracking ID, until the supervisor's own event arrives
 
@@ -27,6 +28,7 @@ type views struct {
 
 func newViews(l *link, s *subscriptions) *views {
 	vs := &views{link: l, subs: s, byDevice: make(map[string]*view), changed: make(map[string]bool), services: make(map[serviceOf]bool), looking: make(map[serviceOf]bool), merging: make(map[string]bool), barged: make(map[string]barge)}
+	vs.parties = makeNewParties()
 	s.extraReplaced = vs.missed
 	return vs
 }
