@@ -135,6 +135,7 @@ type Manager struct {
 	metrics  *metrics
 	relays   relays
 	released released
+	quiet    quietParties
 	policy   placement.Policy       // the placer's
 	placer   atomic.Pointer[placer] // nil: this node does not lead
 	draining atomic.Int32           // connections that are read on after leadership was lost

@@ -11,12 +11,8 @@ import (
 
 // How the calls are looked through.
 const (
-	// A pass visits every device. The pause after it grows with their number, so that its share of the CPU time does not.
-	stuckCallsGap     = 10 * time.Second
-	stuckCallsGapEach = 10 * time.Millisecond
-	stuckCallsGapMost = time.Minute
-
-	stuckCallsMost = 64 // devices asked about in one pass
+	stuckCallsGap  = 10 * time.Second // between two passes
+	stuckCallsMost = 64               // devices asked about in one pass
 )
 
 // stuckCalls finds calls whose end was lost. A switch says nothing more of a call whose
@@ -55,48 +51,39 @@ func (s *stuckCalls) step(ctx context.Context, v *fsm.State) {
 	logTime := max(v.TimeMS(), a.m.o.Clock.Boottime().Milliseconds()+a.offset)
 	asked := 0
 	still := make(map[quietParty]time.Time)
-	for d := range v.Devices(a.sw) { // they list the calls of this switch alone
-		if d.VerifiedEpoch != a.epoch {
-			continue // nobody watches it, or it is being asked about
+	for _, p := range a.m.quiet.of(v, a.sw, logTime) {
+		d, _ := v.Device(a.sw, p.device)
+		if d.GetVerifiedEpoch() != a.epoch {
+			continue // it is not monitored, or its snapshot is pending
 		}
-		for _, id := range d.Calls {
-			c, _ := v.Call(id)
-			i := slices.IndexFunc(c.GetConnections(), func(x *fsm.Connection) bool { return x.Device == d.Id })
-			if i < 0 {
-				continue
-			}
-			x := c.Connections[i]
-			quiet := time.Duration(logTime-max(c.ChangedMs, x.SinceMs)) * time.Millisecond
-			limit := time.Duration(fsm.StuckAfter(v, d, x.State)) * time.Millisecond
-			if limit == 0 || quiet < limit {
-				continue
-			}
-			p := quietParty{c.Id, x.Device}
-			if last, ok := s.asked[p]; ok && now.Sub(last) < limit {
-				still[p] = last
-				continue
-			}
-			if asked == stuckCallsMost {
-				continue
-			}
-			asked++
-			still[p] = now
-			a.log.Info("call idle for a long time: requesting a device snapshot", "call", p.call, "device", p.device, "state", x.State.String(),
-				"quiet", quiet.Round(time.Second), "limit", limit.Round(time.Second))
-			a.m.metrics.audits.WithLabelValues(a.link.name).Inc()
-			a.leader.wg.Go(func() {
-				_, _ = a.m.propose(ctx, "resync", &fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{
-					Switch: a.sw, Device: p.device, By: "stuck-call watch", Audit: true,
-				}}})
-			})
+		c, _ := v.Call(p.call)
+		i := slices.IndexFunc(c.GetConnections(), func(x *fsm.Connection) bool { return x.Device == p.device })
+		if i < 0 {
+			continue
 		}
+		x := c.Connections[i]
+		quiet := quietFor(c, x, logTime)
+		limit := time.Duration(fsm.StuckAfter(v, d, x.State)) * time.Millisecond
+		if limit == 0 || quiet < limit {
+			continue
+		}
+		if last, ok := s.asked[p]; ok && now.Sub(last) < limit {
+			still[p] = last
+			continue
+		}
+		if asked == stuckCallsMost {
+			continue
+		}
+		asked++
+		still[p] = now
+		a.log.Info("call idle for a long time: requesting a device snapshot", "call", p.call, "device", p.device, "state", x.State.String(),
+			"quiet", quiet.Round(time.Second), "limit", limit.Round(time.Second))
+		a.m.metrics.audits.WithLabelValues(a.link.name).Inc()
+		a.leader.wg.Go(func() {
+			_, _ = a.m.propose(ctx, "resync", &fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{
+				Switch: a.sw, Device: p.device, By: "stuck-call watch", Audit: true,
+			}}})
+		})
 	}
 	s.asked = still
-	if asked < stuckCallsMost { // no call is waiting for its turn
-		s.due = now.Add(stuckCallsPause(v.Census(a.sw).Monitored))
-	}
-}
-
-func stuckCallsPause(devices int) time.Duration {
-	return min(max(stuckCallsGap, time.Duration(devices)*stuckCallsGapEach), stuckCallsGapMost)
 }
