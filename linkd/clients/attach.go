@@ -100,17 +100,27 @@ func (s *Session) awaitAttachment(ctx context.Context, id uint64, at fsm.Positio
 		if now.GetNonce() == s.nonce && now.Attachment != 0 {
 			number = now.Attachment
 		} else if !ok || at.Before(fsm.PositionOf(now.AttachedAt)) {
-			err = v.Feed().After(at, func(r *fsm.Record) bool {
-				at = fsm.PositionOf(r.Position)
-				if k := r.GetSession(); k.GetKind() == fsmpb.SessionChange_ATTACHED && k.GetNonce() == s.nonce {
-					number = k.Attachment
-				}
-				return number == 0
-			})
+			number, err = s.findAttachment(v.Feed(), at)
+			at = v.Feed().Last()
 		}
 		return number != 0 || err != nil
 	})
 	return number, cmp.Or(err, late)
+}
+
+// findAttachment returns the number of this connection's attachment after a feed position, or 0.
+func (s *Session) findAttachment(feed *fsm.Feed, after fsm.Position) (number uint64, err error) {
+	own := []fsm.Subject{fsm.ConnectionSubject(s.nonce)}
+	err = feed.Scan(after, func(i fsm.FeedItem) bool {
+		if !i.Of(s.c.l.place.Switch) || !i.MayConcern(own) {
+			return true
+		}
+		if k := i.Record().GetSession(); k.GetKind() == fsmpb.SessionChange_ATTACHED && k.GetNonce() == s.nonce {
+			number = k.Attachment
+		}
+		return number == 0
+	})
+	return number, err
 }
 
 // abandon detaches a session that this connection will not use, so that the next one need not wait for it.

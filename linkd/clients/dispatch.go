@@ -123,12 +123,15 @@ func (c *Conn) awaitFeed(changed <-chan struct{}, seen terms) <-chan struct{} {
 	return p.woken
 }
 
-// mayPark reports whether the connection waits for nothing but its own next record.
+// mayPark reports whether the connection waits for nothing but its own next record. That includes the
+// reply to a MonitorStart, which all returning desktops await for as long as their node lags.
 func (c *Conn) mayPark() bool {
 	switch s := &c.Session; {
 	case !s.Attached(), c.liveness.Challenged(): // its session is not settled
 		return false
-	case s.queued(), len(s.requests.pending)+len(c.feed.atEnd)+len(c.held) > 0: // it owes a response
+	case s.queued(), s.applicant.demand > ownWindow: // its admission depends on every entry
+		return false
+	case s.requests.work+len(c.feed.atEnd)+len(c.held) > 0: // it owes an urgent response
 		return false
 	case c.replay != nil, c.feed.secret.waiting, c.paused(): // it has unread records
 		return false

@@ -70,6 +70,9 @@ func TestDispatcherWakesOnlyTheConcerned(t *testing.T) {
 			c := &Conn{l: l, out: new(outbox)}
 			c.Session.attachment.Phase, c.Session.ID, c.Session.monitors = attachment.Active, uint64(i+1), newMonitors()
 			c.Session.monitors.put(&Monitor{Xref: 1, Device: fmt.Sprint(i)})
+			if i%2 == 1 {
+				c.Session.requests.await(1, Request{Name: "MonitorStart"})
+			}
 			conns = append(conns, c)
 		}
 		parkAll()

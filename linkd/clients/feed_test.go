@@ -77,6 +77,7 @@ func TestEventsOfOtherDevicesAreNotDecoded(t *testing.T) {
 	f := newFeatures(t, 0)
 	from := f.feed().Last()
 	f.happen(events / 2)
+	f.reply(0)
 	feed := f.feed()
 	l := &Listener{place: Place{Switch: "pbx"}, d: Deps{Replica: stillReplica{m: f.machine}}, dispatcher: newDispatcher()}
 	catchUp := func(c *Conn) {
@@ -87,6 +88,12 @@ func TestEventsOfOtherDevicesAreNotDecoded(t *testing.T) {
 	}
 	for name, read := range map[string]func(){
 		"a connection that is attaching": func() { catchUp(new(Conn)) },
+		"the wait for an attachment": func() {
+			s := &Session{c: &Conn{l: l}, nonce: "x"}
+			if number, err := s.findAttachment(feed, from); number == 0 || err != nil {
+				t.Errorf("the attachment was not found: %v", err)
+			}
+		},
 		"a desktop": func() {
 			c := &Conn{Session: Session{attachment: attachment.State{Phase: attachment.Active}, ID: 1, monitors: newMonitors()}}
 			c.Session.monitors.put(&Monitor{Xref: 1, Device: "1002"})

@@ -56,7 +56,7 @@ func (l *link) startHotStandby(ctx context.Context) {
 		return
 	}
 	h := &hotStandby{mailbox: newMailbox(), l: l, conn: l.conn, sink: newFactSink(l.m, l.name, proof, s)}
-	h.monitors = standbyMonitors{results: h.mailbox, conn: l.conn, released: &l.m.released, jobs: make(jobs)}
+	h.monitors = standbyMonitors{results: h.mailbox, conn: l.conn, released: &l.m.released, jobs: make(jobs), lagging: l.m.catchingUp}
 	h.sink.exam = l.exam
 	proof.Start(h.sink.ctx, true)
 	l.conn.Lead(h.sink)

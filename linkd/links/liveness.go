@@ -112,6 +112,7 @@ func (l *link) probe() {
 // compare takes one survey's evidence of what other links have received.
 func (l *link) compare(others placement.Activity) {
 	now := time.Now()
+	limit := surveysToCloseStandby * l.m.patience()
 	l.mu.Lock()
 	conn, v := l.conn, l.vitals
 	if conn == nil || now.Sub(v.checked) < surveyEvery*3/4 {
@@ -124,7 +125,6 @@ func (l *link) compare(others placement.Activity) {
 	read := v.sink == nil || !v.sink.backlog()
 	v.behind = streak(v.behind, read && v.sink != nil && now.Add(-others.Event).Sub(heard) > lag)
 	v.muted = streak(v.muted, read && !v.asked.IsZero() && now.Add(-others.Heard).After(v.asked))
-	limit := surveysToCloseStandby
 	if l.selected() || l.m.leads() {
 		limit = surveysToClose
 	}

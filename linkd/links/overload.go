@@ -12,7 +12,19 @@ const overloadedShare = 10
 
 func (m *Manager) busy() bool { return m.o.Busy != nil && m.o.Busy() }
 
-// farBehind is the lag from which a restarted node starts no hot standbys yet.
+// busyPatience multiplies a standby's time limits on a busy node, which reads responses late. A standby
+// that gives up repeats its work, and so adds to the load.
+const busyPatience = 4
+
+// patience returns the present factor of those limits.
+func (m *Manager) patience() int {
+	if m.busy() {
+		return busyPatience
+	}
+	return 1
+}
+
+// farBehind is the lag from which a new hot standby starts no further monitors.
 const farBehind = 2 * time.Second
 
 // catchingUp reports whether this node needs its CPU time for a backlog of the Raft log. If the leader

@@ -1,6 +1,7 @@
 package links
 
 import (
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -133,4 +135,105 @@ func TestRestartedNodeStandsByOnceItHasCaughtUp(t *testing.T) {
 			t.Errorf("with a small lag the node has %d of %d monitors", monitors("b"), monitors("c"))
 		}
 	})
+}
+
+func TestNewStandbyPausesItsMonitorsWhileItsNodeLags(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, func(o *switchsim.Options) { o.Agents = leastPortion + 50 }, "a", "b")
+		defer r.close()
+		r.nodes["a"].start()
+		r.begin("a")
+		r.configure("requests_per_second", "100")
+		var lags atomic.Bool
+		b := r.nodes["b"]
+		b.adjust = func(o *Options) { o.Busy, o.Late = lags.Load, func() time.Duration { return farBehind } }
+		b.start()
+		r.await(5*time.Second, "the first monitor", func(*fsm.State) bool { return b.link("l1").Monitors > 0 })
+		lags.Store(true)
+		time.Sleep(10 * time.Second)
+		if n := b.link("l1").Monitors; n != leastPortion || b.links.AllHot() {
+			t.Errorf("the lagging node has %d monitors, want an incomplete standby with %d", n, leastPortion)
+		}
+		lags.Store(false)
+		r.await(10*time.Second, "all monitors", func(v *fsm.State) bool { return b.link("l1").Monitors == v.Census("sw").Monitored })
+	})
+}
+
+func TestStandbyAnchorsAlthoughProbesAreAppliedLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, nil, "a", "b")
+		defer r.close()
+		r.nodes["a"].start()
+		r.begin("a")
+		b := r.nodes["b"]
+		const lag = 8 * time.Second // longer than request_timeout
+		late := r.delayFacts(b, lag)
+		b.adjust = func(o *Options) { o.Applied = late }
+		call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+		r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
+		b.start()
+		for range 5 * lag / time.Second {
+			r.do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
+			r.do(switchsim.Move{Action: "retrieve", Device: "1900", Call: call})
+			time.Sleep(time.Second)
+		}
+		if got, silent := b.link("l1").Covered, r.state().Census("sw").Monitored-2; got < silent {
+			t.Errorf("the standby covers %d devices, want at least the %d silent ones", got, silent)
+		}
+	})
+}
+
+// delayFacts returns an Options.Applied that reports a node's facts late.
+func (r *rig) delayFacts(n *rigNode, lag time.Duration) func(func(*fsmpb.Fact)) func() {
+	type delayed struct {
+		fact *fsmpb.Fact
+		due  time.Time
+	}
+	var watchers sync.Map
+	queue := make(chan delayed, 10_000)
+	n.WatchFacts(func(f *fsmpb.Fact) { queue <- delayed{f, time.Now().Add(lag)} })
+	r.work.Go(func() {
+		for {
+			select {
+			case d := <-queue:
+				time.Sleep(time.Until(d.due))
+				for watcher := range watchers.Range {
+					(*watcher.(*func(*fsmpb.Fact)))(d.fact)
+				}
+			case <-r.ctx.Done():
+				return
+			}
+		}
+	})
+	return func(watcher func(*fsmpb.Fact)) func() {
+		watchers.Store(&watcher, nil)
+		return func() { watchers.Delete(&watcher) }
+	}
+}
+
+func TestBusyNodeKeepsASilentStandbyForMoreSurveys(t *testing.T) {
+	for busy, want := range map[bool]int{false: surveysToCloseStandby, true: busyPatience * surveysToCloseStandby} {
+		synctest.Test(t, func(t *testing.T) {
+			r := stillRig(t, nil, "b")
+			defer r.close()
+			b := r.nodes["b"]
+			b.adjust = func(o *Options) { o.Busy = func() bool { return busy } }
+			b.start()
+			time.Sleep(time.Second)
+			l := b.links.link("l1")
+			l.mu.Lock()
+			conn := l.conn
+			l.vitals.asked, l.vitals.probing = time.Now(), true // a probe whose response is never read
+			l.mu.Unlock()
+			surveys := 0
+			for ; conn.Err() == nil && surveys < 100; surveys++ {
+				time.Sleep(surveyEvery)
+				l.compare(placement.Activity{})
+				synctest.Wait()
+			}
+			if surveys != want {
+				t.Errorf("busy = %t: the standby was closed after %d surveys, want %d", busy, surveys, want)
+			}
+		})
+	}
 }

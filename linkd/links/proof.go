@@ -67,8 +67,10 @@ func (n proofNode) ActiveProber() func(context.Context, *anchor.Round) bool {
 		return nil
 	}
 	return func(ctx context.Context, r *anchor.Round) bool {
-		ctx, cancel := context.WithTimeout(ctx, c.settings.RequestTimeout)
+		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
+		stop := n.afterProbeTimeout(c.settings.RequestTimeout, cancel)
+		defer stop()
 		// A new epoch will not log this round's probe.
 		m.wg.Go(func() {
 			_, _ = m.o.Replica.WaitFor(ctx, func(v *fsm.State) bool {
@@ -89,6 +91,27 @@ func (n proofNode) ActiveProber() func(context.Context, *anchor.Round) bool {
 	}
 }
 
+// afterProbeTimeout calls expire once a probe that is requested now must count as lost. The probe is
+// applied after all earlier facts, so the timeout counts from the last of those. A node that lags would
+// otherwise finish no round, and parsing and keeping the events of unanchored devices adds to its lag.
+func (n proofNode) afterProbeTimeout(timeout time.Duration, expire func()) (stop func()) {
+	var requestedMS int64
+	if steadyMS := n.l.m.o.SteadyMS; steadyMS != nil {
+		requestedMS, _ = steadyMS()
+		requestedMS += n.Late().Milliseconds() // a lagging node's clock follows the entries that it applies
+	}
+	timer := time.AfterFunc(timeout, expire)
+	unwatch := n.Watch(func(f *fsmpb.Fact) {
+		if ms := f.GetReceivedMs(); ms != 0 && ms < requestedMS {
+			timer.Reset(timeout)
+		}
+	})
+	return func() {
+		unwatch()
+		timer.Stop()
+	}
+}
+
 // askStatus calls f in the place of the switch's response, or when none can be expected any more.
 func (l *link) askStatus(conn driver.Conn, f func(responded bool)) {
 	timeout, sent := l.config.Load().settings.RequestTimeout, time.Now()
@@ -101,7 +124,7 @@ func (m *Manager) requestProbe(ctx context.Context, node string, r *placement.Ro
 		m.logProbe(r)
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, surveyLimit)
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(m.patience())*surveyLimit)
 	defer cancel()
 	_, err := m.survey(ctx, node, placement.Survey{Round: r})
 	return err == nil

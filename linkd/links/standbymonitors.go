@@ -2,6 +2,7 @@ package links
 
 import (
 	"bytes"
+	"math"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -13,6 +14,9 @@ const (
 	standbyRetry = 10 * time.Second
 	// passPauseEach, times the number of monitors, is the least time between two passes over them.
 	passPauseEach = 20 * time.Microsecond
+	// A new standby starts its monitors in portions, and pauses while its node lags: every event of a new
+	// monitor is parsed and kept until Apply has brought the probes that anchor it.
+	portions, leastPortion = 8, 512
 )
 
 // standbyMonitors keeps a hot standby's monitors equal to those that clients want. A pass compares all
@@ -21,6 +25,8 @@ type standbyMonitors struct {
 	conn     driver.Conn
 	results  *mailbox // of the switch's responses
 	released *released
+	// lagging reports whether the next portion must wait. It is nil once the last one has been started.
+	lagging func() bool
 
 	jobs jobs
 	// up counts the jobs whose monitor runs, and starting those that await their first response.
@@ -38,6 +44,8 @@ type standbyMonitors struct {
 	nextRelease <-chan struct{}
 	// queued counts the monitors that wait for the active link to get its own.
 	queued int
+	// deferred counts those that wait for a later portion.
+	deferred int
 	// limited is true if a monitor was refused or released.
 	limited bool
 }
@@ -46,8 +54,10 @@ type standbyMonitors struct {
 func (m *standbyMonitors) step(v *fsm.State, name string) (postponed bool) {
 	sw, _ := v.Switch(name)
 	demand, active := v.Demand(name), v.MonitorsIn(name, fsm.MonitorEpoch(sw))
+	limit := m.startLimit(demand)
 	switch {
 	case demand != m.demand:
+	case m.deferred > 0 && m.starting < limit/2:
 	case isClosed(m.nextRelease):
 	case !m.dueAt.IsZero() && !time.Now().Before(m.dueAt):
 	case m.conn.Info().Monitors < m.up: // the switch has ended one
@@ -62,22 +72,36 @@ func (m *standbyMonitors) step(v *fsm.State, name string) (postponed bool) {
 	m.passAt, m.dueAt = time.Now(), time.Time{}
 	m.demand, m.active = demand, active
 	m.nextRelease = m.released.change()
-	m.queued, m.limited = 0, false
+	m.queued, m.deferred, m.limited = 0, 0, false
 	for d := range v.Devices(name) {
-		m.keepIfWanted(v, sw, d)
+		m.keepIfWanted(v, sw, d, limit)
 	}
 	m.stopUnwanted()
+	if m.deferred == 0 {
+		m.lagging = nil
+	}
 	return false
+}
+
+// startLimit returns how many monitors may await their first response.
+func (m *standbyMonitors) startLimit(demand fsm.Tally) int {
+	switch {
+	case m.lagging == nil:
+		return math.MaxInt
+	case m.lagging():
+		return 0
+	}
+	return max(leastPortion, int(demand.Count)/portions)
 }
 
 // complete reports whether the switch has responded for every monitor that can be started.
 func (m *standbyMonitors) complete(v *fsm.State, name string) bool {
 	sw, _ := v.Switch(name)
-	return m.starting == 0 && v.Demand(name) == m.demand && (m.queued == 0 || sw.GetReady())
+	return m.starting+m.deferred == 0 && v.Demand(name) == m.demand && (m.queued == 0 || sw.GetReady())
 }
 
 // keepIfWanted marks a device's monitor as wanted in this pass, and starts it if necessary.
-func (m *standbyMonitors) keepIfWanted(v *fsm.State, sw *fsm.Switch, d *fsm.Device) {
+func (m *standbyMonitors) keepIfWanted(v *fsm.State, sw *fsm.Switch, d *fsm.Device, startLimit int) {
 	j := m.jobs[d.Id]
 	if !v.Wanted(d) && (d.ReleaseMs == 0 || j == nil) {
 		return
@@ -89,6 +113,10 @@ func (m *standbyMonitors) keepIfWanted(v *fsm.State, sw *fsm.Switch, d *fsm.Devi
 	}
 	if sw.GetLinkUp() && !v.Reported(d) && !m.started(d.Id) {
 		m.queued++
+		return
+	}
+	if j == nil && m.starting >= startLimit {
+		m.deferred++
 		return
 	}
 	j = m.jobs.of(d.Id)
