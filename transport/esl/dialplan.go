@@ -10,13 +10,14 @@ import (
 // A transfer to a number without a route succeeds, and the server then hangs up on the caller. No command
 // tests a number, so the only check is to read the context.
 
-// LocateContext returns the command whose response Unroutable takes.
+// LocateContext returns the command whose response Unroutable and RouteOf take.
 func LocateContext(context string) Command {
 	return API("xml_locate dialplan context name %s", Name(context))
 }
 
 type action struct {
 	Application string `xml:"application,attr"`
+	Data        string `xml:"data,attr"`
 }
 
 type condition struct {
@@ -26,6 +27,24 @@ type condition struct {
 	Actions     []action    `xml:"action"`
 	AntiActions []action    `xml:"anti-action"`
 	Nested      []condition `xml:"condition"`
+	Others      []xml.Attr  `xml:",any,attr"` // such as times of day
+}
+
+type dialplanContext struct {
+	XMLName    xml.Name `xml:"context"`
+	Name       string   `xml:"name,attr"`
+	Extensions []struct {
+		Continue   string      `xml:"continue,attr"`
+		Conditions []condition `xml:"condition"`
+	} `xml:"extension"`
+}
+
+// parseContext returns a context without extensions for a text that is none.
+func parseContext(text string) (c dialplanContext) {
+	if xml.Unmarshal([]byte(text), &c) != nil {
+		return dialplanContext{}
+	}
+	return c
 }
 
 // passive are the applications that connect a caller to nothing.
@@ -35,14 +54,22 @@ func connects(actions []action) bool {
 	return slices.ContainsFunc(actions, func(a action) bool { return !slices.Contains(passive, a.Application) })
 }
 
+// numberPattern returns the expression of a condition that tests only the dialled number, or nil.
+func (c condition) numberPattern() *regexp.Regexp {
+	if c.Field != "destination_number" && c.Field != "${destination_number}" || strings.Contains(c.Expression, "${") || strings.HasPrefix(c.Expression, "/") {
+		return nil
+	}
+	pattern, _ := regexp.Compile(c.Expression) // nil for syntax that only PCRE has
+	return pattern
+}
+
 // excludes reports whether a condition is certain to fail for a number.
 func (c condition) excludes(number string) bool {
-	if c.Field != "destination_number" && c.Field != "${destination_number}" || strings.Contains(c.Expression, "${") || strings.HasPrefix(c.Expression, "/") {
-		return false
-	}
-	pattern, err := regexp.Compile(c.Expression)
-	return err == nil && !pattern.MatchString(number)
+	pattern := c.numberPattern()
+	return pattern != nil && !pattern.MatchString(number)
 }
+
+func (c condition) breaksOnFalse() bool { return c.Break == "" || c.Break == "on-false" }
 
 // mayConnect reports whether an extension's conditions may lead a number to an application that connects it.
 func mayConnect(conditions []condition, number string) bool {
@@ -51,7 +78,7 @@ func mayConnect(conditions []condition, number string) bool {
 		if connects(c.AntiActions) || !excluded && (connects(c.Actions) || mayConnect(c.Nested, number)) {
 			return true
 		}
-		if excluded && (c.Break == "" || c.Break == "on-false") {
+		if excluded && c.breaksOnFalse() {
 			break
 		}
 	}
@@ -61,13 +88,8 @@ func mayConnect(conditions []condition, number string) bool {
 // Unroutable reports whether a context of the XML dialplan is certain to have no route for a number. It
 // is false if the context cannot be read, or if a route depends on anything but the number.
 func Unroutable(context, number string) bool {
-	var parsed struct {
-		XMLName    xml.Name `xml:"context"`
-		Extensions []struct {
-			Conditions []condition `xml:"condition"`
-		} `xml:"extension"`
-	}
-	if xml.Unmarshal([]byte(context), &parsed) != nil || len(parsed.Extensions) == 0 {
+	parsed := parseContext(context)
+	if len(parsed.Extensions) == 0 {
 		return false
 	}
 	for _, x := range parsed.Extensions {

@@ -1,0 +1,196 @@
+package esl
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// RouteEnd is where the dialplan leaves a caller if no phone answers.
+type RouteEnd int
+
+// The ends of a route.
+const (
+	// RouteUnknown means that the context cannot be read, or that variables select the extension.
+	RouteUnknown RouteEnd = iota
+	// RouteOpen ends after its last dial, without a hang-up.
+	RouteOpen
+	// RouteService ends in a queue or a mailbox.
+	RouteService
+	// RouteAnswered answers the caller for anything else, such as a menu.
+	RouteAnswered
+	// RouteUnsafe may hang up or call an external number before it answers.
+	RouteUnsafe
+)
+
+// Route is the course of a call to a number in the XML dialplan.
+type Route struct {
+	Rings bool // it dials phones before its end
+	End   RouteEnd
+}
+
+// maxTransfers bounds the transfers that RouteOf follows.
+const maxTransfers = 8
+
+// RouteOf reads a number's route from the response to [LocateContext]. It ignores the rules that depend only
+// on variables, because every real dialplan has some.
+func RouteOf(context, number string) Route {
+	w := routeWalk{context: parseContext(context)}
+	end := w.follow(number)
+	if w.answered && end != RouteService {
+		end = RouteAnswered
+	}
+	return Route{Rings: w.rings, End: end}
+}
+
+// routeWalk is the state of a channel whose dials all fail.
+type routeWalk struct {
+	context   dialplanContext
+	transfers int
+	rings     bool // it has dialled phones
+	answered  bool // the dialplan has answered it
+	continues bool // it has continue_on_fail=true
+}
+
+func (w *routeWalk) follow(number string) RouteEnd {
+	for _, x := range w.context.Extensions {
+		s := selectActions(x.Conditions, number)
+		if s.conditional {
+			if s.namesNumber && slices.ContainsFunc(s.actions, action.routes) {
+				return RouteUnsafe
+			}
+			continue
+		}
+		for _, a := range s.actions {
+			if end := w.run(a); end != RouteOpen {
+				return end
+			}
+		}
+		if s.matches && x.Continue != "true" {
+			break
+		}
+	}
+	if w.rings {
+		return RouteOpen
+	}
+	return RouteUnknown
+}
+
+// run returns RouteOpen if the channel continues after an action.
+func (w *routeWalk) run(a action) RouteEnd {
+	value, setsContinue := strings.CutPrefix(a.Data, "continue_on_fail=")
+	switch {
+	case setsContinue && value == "true":
+		w.continues = true
+	case setsContinue:
+		return RouteUnsafe
+	case !a.routes():
+	case w.rings && !w.continues: // a busy phone has ended the call
+		return RouteUnsafe
+	case a.isService():
+		return RouteService
+	case a.Application == "answer":
+		w.answered = true
+	case a.Application == "bridge" && dialsUser(a.Data) && !dialsElsewhere(a.Data):
+		w.rings = true
+	case a.Application == "transfer":
+		return w.transfer(a.Data)
+	default:
+		return RouteUnsafe
+	}
+	return RouteOpen
+}
+
+// transfer follows that application. The channel hangs up at the end of its new extension.
+func (w *routeWalk) transfer(data string) RouteEnd {
+	number, place, _ := strings.Cut(data, " ")
+	staysInContext := slices.Contains([]string{"", "XML", "XML ${context}", "XML " + w.context.Name}, place)
+	w.transfers++
+	if !staysInContext || !isNumber(number) || w.transfers > maxTransfers {
+		return RouteUnsafe
+	}
+	if w.follow(number) != RouteService {
+		return RouteUnsafe
+	}
+	return RouteService
+}
+
+var (
+	dialsUser      = regexp.MustCompile(`\b(user/|group/|error/|sofia_contact|group_call)`).MatchString
+	dialsElsewhere = regexp.MustCompile(`\b(sofia|loopback|lcr|freetdm)/`).MatchString
+	looksUpNumber  = regexp.MustCompile(`\(.*destination_number`).MatchString
+	captureNumber  = regexp.MustCompile(`\$\d+`)
+)
+
+// preparations are the applications that neither connect a call nor end it.
+var preparations = strings.Fields(`set unset multiset multiunset export bridge_export set_profile_var hash db log info event sleep
+	ring_ready pre_answer playback record_session bind_meta_app bind_digit_action digit_action_set_realm`)
+
+// routes reports whether an action may connect a call or end it.
+func (a action) routes() bool { return !slices.Contains(preparations, a.Application) }
+
+func (a action) isService() bool {
+	switch a.Application {
+	case "callcenter":
+		return true
+	case "voicemail":
+		return !strings.HasPrefix(a.Data, "check")
+	case "lua":
+		return a.Data == "app.lua voicemail"
+	}
+	return a.Application == "bridge" && strings.HasPrefix(a.Data, "loopback/app=voicemail:")
+}
+
+// selection is the result of an extension's conditions for a number.
+type selection struct {
+	actions     []action // all that may run
+	matches     bool     // the last condition that was tested holds
+	conditional bool     // a condition depends on more than the number
+	namesNumber bool     // a condition matches the number, or looks it up
+}
+
+func selectActions(conditions []condition, number string) (s selection) {
+	for _, c := range conditions {
+		s.matches = !c.excludes(number)
+		switch pattern := c.numberPattern(); {
+		case !s.matches:
+			s.actions = append(s.actions, c.AntiActions...)
+			if c.breaksOnFalse() {
+				return s
+			}
+			continue
+		case pattern != nil:
+			s.namesNumber = true
+			s.conditional = s.conditional || len(c.Others) > 0
+			s.actions = append(s.actions, withCaptures(c.Actions, pattern, number)...)
+		case c.Field == "" && len(c.Others) == 0:
+			s.actions = append(s.actions, c.Actions...)
+		default:
+			s.conditional = true
+			s.namesNumber = s.namesNumber || looksUpNumber(c.Field)
+			s.actions = slices.Concat(s.actions, c.Actions, c.AntiActions)
+		}
+		if len(c.Nested) > 0 {
+			nested := selectActions(c.Nested, number)
+			s.conditional = true
+			s.namesNumber = s.namesNumber || nested.namesNumber
+			s.actions = append(s.actions, nested.actions...)
+		}
+		if c.Break == "on-true" && !s.conditional {
+			return s
+		}
+	}
+	return s
+}
+
+// withCaptures replaces $1 and the like in the data of some actions.
+func withCaptures(actions []action, pattern *regexp.Regexp, number string) []action {
+	match := pattern.FindStringSubmatchIndex(number)
+	actions = slices.Clone(actions)
+	for i, a := range actions {
+		actions[i].Data = captureNumber.ReplaceAllStringFunc(a.Data, func(capture string) string {
+			return string(pattern.ExpandString(nil, capture, number, match))
+		})
+	}
+	return actions
+}
