@@ -102,7 +102,11 @@ func (g *Graph) comeBack(c *Channel, first *Call) {
 	} else {
 		c.reconnect()
 	}
+	second := c.Call
 	g.take(c, first, "")
+	if g.at(levelCancelledConsultations) {
+		g.continuesIn(second, nil)
+	}
 	g.update(first, c.Device, detail{})
 }
 
