@@ -49,7 +49,11 @@ func (t *tenant) expand(arguments string) error {
 			return errFailed
 		}
 	}
-	for _, command := range expansions(decoded(decoded(batch))) {
+	return t.runBatch(decoded(decoded(batch)))
+}
+
+func (t *tenant) runBatch(text string) error {
+	for _, command := range expansions(text) {
 		id, rest, _ := strings.Cut(command[1], " ")
 		if id == "off" {
 			id, rest = rest, id
@@ -77,6 +81,9 @@ func (t *tenant) batched(c *call, x *channel, command, arguments string) error {
 	case "uuid_hold":
 		return channelCommands[command](t, c, x, []string{arguments})
 	case "uuid_transfer":
+		if strings.HasPrefix(arguments, "-bleg ") && x.peer != nil {
+			x = x.peer
+		}
 		return t.runInline(c, x, decoded(arguments))
 	}
 	return nil
@@ -86,10 +93,16 @@ var entersRoom = regexp.MustCompile(`\|conference:holdline-([^+]+)`)
 
 var dialsLoopback = regexp.MustCompile(`\|bridge:(\{.*?\}loopback/([^/]+)/[^|]*)`)
 
+// runsExtension matches first at a direct transfer's target, and only later at its recall.
+var runsExtension = regexp.MustCompile(`\|multiunset:group_confirm_key.*?\|(?:execute_extension|transfer):(\S+) XML `)
+
 // runInline takes a channel's transfer to an inline dialplan.
 func (t *tenant) runInline(c *call, x *channel, script string) error {
 	if dial := dialsLoopback.FindStringSubmatch(script); dial != nil {
 		return t.redirect(c, x, dial[2])
+	}
+	if extension := runsExtension.FindStringSubmatch(script); extension != nil {
+		return t.redirect(c, x, extension[1])
 	}
 	if room := entersRoom.FindStringSubmatch(script); room != nil {
 		members := strings.Split(room[1], "%2C")
@@ -142,6 +155,9 @@ func (t *tenant) hearSteered(c *call, x *channel, ev *model.Event) bool {
 		t.execute(x, "bridge", k.data)
 		k.second, k.wire = c, t.loopback(x, ev.Called)
 		c.channels = []*channel{k.wire, x}
+		if strings.Contains(x.afterBridge, bowOutHook) {
+			k.wire.setOnBoth(bowOutHook, "eval")
+		}
 		x.set("variable_bridge_uuid", k.wire.loop.id) // with early media
 	case model.EvRetrieved:
 		if peer := x.peer; ev.Cause == "alternate" && peer != nil {

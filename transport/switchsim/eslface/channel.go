@@ -257,8 +257,10 @@ func (t *tenant) bridge(a, b *channel) {
 	a.set("Other-Type", "originatee", "Other-Leg-Unique-ID", b.id, "variable_signal_bond", b.id)
 	b.set("Other-Type", "originator", "Other-Leg-Unique-ID", a.id, "variable_signal_bond", a.id, "Channel-Call-UUID", a.id)
 	t.f.fire("CHANNEL_BRIDGE", a, "Bridge-A-Unique-ID", a.id, "Bridge-B-Unique-ID", b.id)
-	a.set("variable_bridge_uuid", b.id)
-	b.set("variable_bridge_uuid", a.id)
+	for _, x := range []*channel{a, b} {
+		x.set("variable_bridge_uuid", x.peer.id, "variable_bridge_channel", x.peer.headers["Channel-Name"])
+		t.planBowOut(x)
+	}
 }
 
 // detach takes a channel out of its bridge or room. If a transfer moves the bridge's first channel, the

@@ -124,6 +124,8 @@ func (s *session) api(line, job string) string {
 		})
 	case name == "callcenter_config":
 		err = s.record(name, words[3:5], func() error { return t.setAgent(words) })
+	case name == "eval":
+		err = s.record(name, words[:1], func() error { return t.runBatch(arguments) })
 	case name == "originate":
 		if err = s.record(name, words[:2], func() error { return t.originate(words[0], words[1], job) }); err == nil && job != "" {
 			return ""
@@ -287,11 +289,11 @@ func (t *tenant) kill(c *call, x *channel, _ []string) error {
 
 // transfer sends a channel, or with -bleg its peer, to a number. Whoever it called or talked to leaves the call.
 func (t *tenant) transfer(c *call, x *channel, arguments []string) error {
-	if arguments[1] == "inline" {
-		return t.runInline(c, x, arguments[0])
-	}
 	if arguments[0] == "-bleg" && x.peer != nil {
 		x, arguments = x.peer, arguments[1:]
+	}
+	if arguments[1] == "inline" {
+		return t.runInline(c, x, arguments[0])
 	}
 	if t.redirect(c, x, arguments[0]) != nil {
 		t.m.Calls.ClearAll(t.m.Calls.Live(c.id), "", "destNotObtainable")

@@ -200,14 +200,3 @@ func (t *tenant) afterHangUp(c *call, near *channel) {
 		t.bridge(b.loop, near)
 	}
 }
-
-// bowOut replaces a call's loopback channel by a direct bridge.
-func (t *tenant) bowOut(c *call) {
-	if b := c.at(""); b != nil && b.peer != nil && b.loop.peer != nil {
-		one, two := b.loop.peer, b.peer
-		t.detach(b)
-		t.detach(b.loop)
-		t.cutWire(c)
-		t.bridge(one, two)
-	}
-}

@@ -11,6 +11,7 @@
 //   - A transfer to an unknown number succeeds, and ends the call.
 //
 // A conference is a room, a route point is dialplan, and an agent has one status for all queues and no
-// wrap-up time. Holdline's single-step transfer has no loopback here, and never returns. The package never
-// freezes one connection for another, and shares no code with the codec under test.
+// wrap-up time. Holdline's single-step transfer has no loopback here, and never returns. A consultation's
+// loopback leaves 2 s after a transfer to a phone. The package never freezes one connection for another,
+// and shares no code with the codec under test.
 package eslface

@@ -269,6 +269,22 @@ func TestTransferToAnUnknownNumberLosesTheCall(t *testing.T) {
 	})
 }
 
+func TestDirectTransferRingsItsTarget(t *testing.T) {
+	for _, steps := range []string{"transfer:1901 XML pbx.example", "execute_extension:1901 XML pbx.example|transfer:1900 XML pbx.example"} {
+		synctest.Test(t, func(t *testing.T) {
+			p := start(t, switchsim.Options{})
+			c := p.connect("auth secret", subscription)
+			p.do("inbound +19005550100 1900", "answer 1900")
+			phone := created(c.all())[1]
+			c.ask("api eval ${uuid_transfer(" + phone + " -bleg ${url_decode('m:|:unbind_meta_app|multiunset:group_confirm_key|" + steps + "')} inline)}")
+			p.do("answer 1901")
+			if ids := created(c.all()); len(ids) != 3 || !strings.HasPrefix(c.ask("api uuid_dump "+phone), "-ERR") {
+				t.Errorf("%s: channels %v, calls %v", steps, ids, p.ESL().Calls)
+			}
+		})
+	}
+}
+
 func TestRestartRecoversOnlyBridgedCalls(t *testing.T) {
 	for fault, want := range map[*switchsim.Fault]int{{Kind: "crash", Restart: true}: 0, {Kind: "recover"}: 2} {
 		synctest.Test(t, func(t *testing.T) {
