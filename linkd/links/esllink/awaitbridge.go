@@ -1,6 +1,7 @@
 package esllink
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -9,8 +10,9 @@ import (
 	"github.com/holdline/holdline/transport/esl"
 )
 
-var dumpHeaders = esl.NewHeaders(append(variables(rights...), variable+"bridge_uuid", variable+"signal_bridge_to",
-	variable+"cc_agent", variable+"cc_agent_type", variable+"cc_queue", variable+"soft_holding_uuid", channelID, "Call-Direction", bridgedAt)...)
+var dumpHeaders = esl.NewHeaders(slices.Concat([]string{channelID, "Call-Direction", bridgedAt}, variables(rights...),
+	variables(bowsOut, bowOutHook, heldHangup, followsTransfer, dialplanHangupHook,
+		"bridge_uuid bridge_to bridge_channel signal_bridge_to cc_agent cc_agent_type cc_queue soft_holding_uuid"))...)
 
 // dump returns the headers of a channel that requests need; none if it has ended.
 func (r *request) dump(id string) (esl.Event, error) {
@@ -58,6 +60,19 @@ func (r *request) awaitBridge() (dump esl.Event, err error) {
 	return dump, nil
 }
 
+// awaitPeer is awaitBridge for a request whose commands name the phone's peer.
+func (r *request) awaitPeer() (esl.Event, error) {
+	dump, err := r.awaitBridge()
+	if err != nil {
+		return nil, err
+	}
+	mayHaveLeft, err := r.keepLoopback(dump)
+	if err != nil || !mayHaveLeft {
+		return dump, err
+	}
+	return r.awaitBridge()
+}
+
 // mayBeBridged reports whether a channel has a bridge or may get one, as the last two in a conference do.
 func mayBeBridged(c *callgraph.Channel) bool {
 	return c.App == "" && (!c.InRoom() || len(c.Call.Talking(c.Device)) == 1)
@@ -79,9 +94,9 @@ func (p *picture) nextTo(c *callgraph.Channel) *callgraph.Channel {
 // bypassPeer returns the channel with which a dump's exchanges media directly; empty if there is none.
 func bypassPeer(dump esl.Event) string { return dump[variable+"signal_bridge_to"] }
 
-// awaitMedia is awaitBridge, and ends bypass_media. With that, a channel's transfer would hang up its peer.
+// awaitMedia is awaitPeer, and ends bypass_media. With that, a channel's transfer would hang up its peer.
 func (r *request) awaitMedia() (esl.Event, error) {
-	dump, err := r.awaitBridge()
+	dump, err := r.awaitPeer()
 	if err != nil || bypassPeer(dump) == "" || !r.tenant.names.SteersBridges() {
 		return dump, err
 	}

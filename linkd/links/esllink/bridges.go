@@ -180,6 +180,9 @@ func (p *picture) execute(c *callgraph.Channel, e esl.Event) {
 	case application == "bridge":
 		p.leavePeer(c, bridgeTarget(e))
 	case isMailbox:
+		if p.TransfersDirectly() && p.peer(c) != nil {
+			p.leavePeer(c, callgraph.Address(e[destination]))
+		}
 		p.AddressTo(c, box)
 		p.Voicemail(c)
 	case application == "att_xfer":

@@ -16,6 +16,7 @@ func (r *request) newConsultation(phone, caller *callgraph.Channel, target strin
 	k := consultation{
 		phone: legOf(phone.ID), caller: legOf(caller.ID), target: legOf(target),
 		outbound: caller.WasDialled() && !caller.IsPhone(), callerNumber: esl.Phrase("anonymous"), home: r.extensionOf(phone.Device),
+		domain: esl.Name(r.own.Domain), crosses: caller.Call.Crosses(),
 	}
 	party := caller.Call.Find(func(x *callgraph.Channel) bool { return x.Device != phone.Device && x.Talks() })
 	if party == nil || party.IsWithheld() {
@@ -28,7 +29,7 @@ func (r *request) newConsultation(phone, caller *callgraph.Channel, target strin
 }
 
 func (r *request) consult() error {
-	to, err := r.destination(true)
+	to, err := r.routedDestination()
 	if err != nil {
 		return err
 	}
@@ -53,7 +54,7 @@ func (r *request) consult() error {
 	if err != nil {
 		return err
 	}
-	command, err := r.consultCommand(k, &phone, dump, to)
+	command, err := r.consultCommand(k, &phone, dump, to.word)
 	if err != nil {
 		return err
 	}
@@ -84,6 +85,8 @@ func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump 
 	if !r.tenant.names.SteersBridges() { // nodes of release 0.13 must follow the call
 		return attXferCommand(phone, dial)
 	}
+	r.limitEffects(&dial, dump, k.crosses)
+	k.recorders = recordedBy(dump)
 	reserve, err := r.reserveStandby(dump)
 	if err != nil {
 		return esl.Command{}, err
@@ -103,6 +106,7 @@ type twoCalls struct {
 	next         *callgraph.Channel // see nextTo
 	waiting      *callgraph.Channel // the held channel
 	dump         esl.Event          // of phone; set by planTwoCalls
+	heldDump     esl.Event          // of heldLine; set by planTwoCalls
 }
 
 func (r *request) twoCalls(p *picture) (twoCalls, error) {
@@ -132,7 +136,11 @@ func (r *request) consultationOf(t twoCalls) consultation {
 	if t.heldLine == nil && t.phone.IsSwapped() {
 		return r.newConsultation(t.phone, t.peer, t.waiting.ID)
 	}
-	return r.newConsultation(t.phone, t.waiting, t.peer.ID)
+	k := r.newConsultation(t.phone, t.waiting, t.peer.ID)
+	if t.heldLine != nil {
+		k.recorders = recordedBy(t.dump, t.heldDump)
+	}
+	return k
 }
 
 // planTwoCalls waits for the active call's bridge, and runs plan in turn. attXfer tells it that the phone's
@@ -146,9 +154,16 @@ func (r *request) planTwoCalls(plan func(t twoCalls, attXfer bool) error) (t two
 	if err != nil {
 		return t, err
 	}
+	var heldDump esl.Event
+	if t.heldLine != nil {
+		heldDump, err = r.dump(t.heldLine.ID)
+		if err != nil {
+			return t, err
+		}
+	}
 	r.InTurn(func() {
 		t, err = r.twoCalls(r.Picture) // a party may have left meanwhile
-		t.dump = dump
+		t.dump, t.heldDump = dump, heldDump
 		if err == nil {
 			err = plan(t, t.heldLine == nil && dump[variable+"soft_holding_uuid"] != "")
 		}
@@ -196,18 +211,18 @@ func (r *request) alternate() error {
 func (r *request) transfer() error {
 	var commands []esl.Command
 	var redial *redirection
-	var to esl.Word
+	var to target
 	t, err := r.planTwoCalls(func(t twoCalls, attXfer bool) error {
 		switch {
 		case t.heldLine != nil && t.peer != nil:
 			k := r.consultationOf(t)
 			commands = append(commands, k.command(k.joinLines(legOf(t.heldLine.ID))))
 		case t.heldLine != nil: // no other channel can take over the phone's dial, queue or menu
-			to = esl.Number(t.active.Called)
-			if !to.Valid() || !t.phone.IsCaller() {
+			to = target{number: t.active.Called, word: esl.Number(t.active.Called)}
+			if !to.word.Valid() || !t.phone.IsCaller() {
 				return graphlink.ErrWrongState
 			}
-			redial = new(r.blindTransfer(t.heldLine, to))
+			redial = new(r.blindTransfer(t.heldLine, to.word))
 			commands = hangUp([]*callgraph.Channel{t.phone}, nil)
 		case attXfer && t.peer == nil, t.phone.IsHeld(): // FreeSWITCH would drop a party
 			return graphlink.ErrWrongState
@@ -225,6 +240,10 @@ func (r *request) transfer() error {
 		return err
 	}
 	if redial != nil {
+		to.dialplan, err = r.query(esl.LocateContext(r.own.Context))
+		if err != nil {
+			return err
+		}
 		more, err := r.redirect(*redial, to)
 		if err != nil {
 			return err

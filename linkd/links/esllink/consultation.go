@@ -18,6 +18,9 @@ type consultation struct {
 	outbound              bool     // the caller is an external party that was dialled
 	callerNumber          esl.Word // as the target may see it
 	home                  extension
+	domain                esl.Word
+	crosses               bool // the first call has a party at another tenant
+	recorders             recorders
 }
 
 // The variables from which every node reads the state of a consultation (steered.go).
@@ -49,7 +52,6 @@ func (k consultation) command(b batch) esl.Command { return b.command(k.phone, k
 
 // begin holds the caller, and has the phone run first and dial the target.
 func (k consultation) begin(first inline, d loopbackDial) batch {
-	d.variables.Set("origination_uuid", k.target.id)
 	// With early media the loopback is bridged at once. Until then, it would end with the phone.
 	d.variables.Set("execute_on_originate_media", esl.Phrase("pre_answer"))
 	d.variables.Set("execute_on_originate_park", esl.Phrase("multiset park_after_bridge=true park_timeout=60"))
@@ -59,7 +61,15 @@ func (k consultation) begin(first inline, d loopbackDial) batch {
 	if k.outbound { // uuid_bridge gives it the phone's caller ID
 		steps = steps.then(k.caller.set(esl.Phrase("effective_caller_id_number=%s;effective_caller_id_name=%s", k.callerNumber, k.callerNumber)))
 	}
-	return steps.then(k.hold(k.caller, dial)...)
+	return steps.then(k.nameTenant()...).then(k.hold(k.caller, dial)...)
+}
+
+// nameTenant gives a dialled party the tenant's domain, which its recall and the phone's recordings need.
+func (k consultation) nameTenant() batch {
+	if !k.outbound || k.crosses {
+		return nil
+	}
+	return batch{k.caller.set(esl.Phrase("domain_name=%s", k.domain))}
 }
 
 // beginFromHold ends the phone's hold, whether a request or its own key has begun it. The NOTIFY is for the
@@ -85,7 +95,7 @@ func (k consultation) hold(peer leg, next inline) batch {
 		k.phone.runAfterBridge(next.then(k.resume(peer)...)),
 		peer.set(esl.Phrase(survivesSetUp + ";" + freshTransfers)),
 		peer.onHangup(afterMoves(k.release().onlyIf(isCurrent))),
-		peer.run(inline{
+		k.recorders.run(peer, inline{
 			batch{peer.hangUpWithout(k.phone)}.application(), // the phone has hung up just before the request
 			esl.Phrase("endless_playback:${hold_music}"),
 			esl.Phrase("endless_playback:silence_stream://-1"),
@@ -161,14 +171,14 @@ func (k consultation) confer(room esl.Word, peer, waiting leg) batch {
 	// If the room fails, the target hangs up, and its hook bridges the others.
 	stay := enter.then(esl.Phrase("sleep:3000"))
 	inlines := map[leg]inline{k.caller: stay, k.target: enter}
-	return steps.then(k.phone.runAfterBridge(stay), waiting.run(inlines[waiting]), peer.run(inlines[peer]))
+	return steps.then(k.phone.runAfterBridge(stay), k.recorders.run(waiting, inlines[waiting]), k.recorders.run(peer, inlines[peer]))
 }
 
 // joinLines bridges the peers of two channels of one phone. The target's channel makes the bridge, after
 // both have unbound their keys. If it has ended, the caller returns.
 func (k consultation) joinLines(heldLine leg) batch {
 	mark := esl.Phrase(joins+"=%s,%s", heldLine.id, k.phone.id)
-	fetch := batch{k.target.run(unbindKeys().then(k.connect(k.caller, k.target).application())), heldLine.hangUp(), k.phone.hangUp()}
+	fetch := batch{k.recorders.run(k.target, unbindKeys().then(k.connect(k.caller, k.target).application())), heldLine.hangUp(), k.phone.hangUp()}
 	wait := k.prepareCaller().then(fetch.application(), esl.Phrase("sleep:3000"))
-	return batch{k.phone.set(mark), heldLine.set(mark), k.caller.run(wait.then(k.home.recall()...))}
+	return k.nameTenant().then(k.phone.set(mark), heldLine.set(mark), k.recorders.run(k.caller, wait.then(k.home.recall()...)))
 }

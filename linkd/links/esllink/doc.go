@@ -11,6 +11,7 @@
 // A request that moves a caller is one command (inline.go), which also tells FreeSWITCH what to do at each
 // later hang-up (consultation.go).
 //
-// Every destination goes through the tenant's dialplan (transfer.go). The driver never sends a dial
+// Every destination goes through the tenant's dialplan (transfer.go), on the caller's channel (direct.go) or on a
+// loopback (loopback.go) that leaves unless it is billed (bowout.go). The driver never sends a dial
 // string of a client's, changes the server's configuration, or repeats a request.
 package esllink

@@ -58,6 +58,8 @@ const (
 	survivesSetUp = "uuid_bridge_continue_on_cancel"
 	// bridgeHook is a command that runs once a bridge carries audio.
 	bridgeHook = "api_before_bridge_holdline"
+	// dialHook is a command that follows the answer, early media or failure of a channel's dial.
+	dialHook = "api_on_post_originate_holdline"
 )
 
 // leg is a channel in a batch. Its methods return commands.
@@ -70,9 +72,36 @@ func (l leg) set(assignments esl.Word) esl.Word {
 	return esl.Phrase("${uuid_setvar_multi(%s %s)}", l.id, assignments)
 }
 
+// self is the channel that expands a batch.
+func self() leg { return leg{esl.Phrase("${uuid}")} }
+
+// selfIf is self if a comparison holds, and otherwise no channel.
+func selfIf(comparison esl.Word) leg {
+	return leg{esl.Phrase("${cond(%s ? ${uuid} : none)}", comparison)}
+}
+
+// get returns a variable's value, or _undef_.
+func (l leg) get(name string) esl.Word {
+	return esl.Phrase("${uuid_getvar(%s %s)}", l.id, esl.Name(name))
+}
+
+// store sets one variable. Its value may have any separator, and may expand to an expression.
+func (l leg) store(name string, value esl.Word) esl.Word {
+	return esl.Phrase("${uuid_setvar(%s %s %s)}", l.id, esl.Name(name), value)
+}
+
+// setHook stores a batch in a variable that FreeSWITCH runs as a command.
+func (l leg) setHook(name string, b batch) esl.Word {
+	return l.store(name, esl.Phrase("eval %s", esl.Literal(b.text())))
+}
+
 // onHangup runs a batch when the channel has hung up.
-func (l leg) onHangup(b batch) esl.Word {
-	return esl.Phrase("${uuid_setvar(%s "+hangupHook+" eval %s)}", l.id, esl.Literal(b.text()))
+func (l leg) onHangup(b batch) esl.Word { return l.setHook(hangupHook, b) }
+
+// afterNextDial is the application by which a channel runs a batch once, at the end of its next dial.
+func afterNextDial(b batch) esl.Word {
+	once := batch{self().set(esl.Phrase(dialHook))}.then(b...)
+	return batch{self().setHook(dialHook, once)}.application()
 }
 
 // runAfterBridge starts an inline when the channel's answered peer has left.
@@ -104,9 +133,10 @@ func (l leg) hangUpWithout(other leg) esl.Word {
 }
 
 // otherHalf returns the channel that runs the dialplan for a loopback.
-func (l leg) otherHalf() leg {
-	return leg{esl.Phrase("${uuid_getvar(%s other_loopback_leg_uuid)}", l.id)}
-}
+func (l leg) otherHalf() leg { return leg{l.get("other_loopback_leg_uuid")} }
+
+// peer returns the other channel of a running bridge.
+func (l leg) peer() leg { return leg{l.get("bridge_to")} }
 
 // unbindKeys precedes a channel's bridge to a new peer. A dialplan binds the called phone's feature keys on
 // the caller's channel, so any later peer could use them.

@@ -13,6 +13,8 @@ const (
 	inbound  = "delivered 1/101, established 1/101, "
 	consults = inbound + "held 1/101, originated 2/101, delivered 2/102, "
 	queued   = "queued 1/600, delivered 1/101, "
+
+	targetEnds = "cleared 1/102, cleared 1/5559001"
 )
 
 // flows has the events of each recording.
@@ -50,6 +52,28 @@ var flows = map[string]string{
 	"transfer-attended":  consults + "established 2/102, held 2/101, transferred 1/101, cleared 1/5559001, cleared 1/102",
 	"transfer-blind":     inbound + "held 1/101, transferred 1/101, delivered 1/102, established 1/102, cleared 1/5559001, cleared 1/102",
 	"two-tenants":        "",
+
+	"direct/attended-billed": inbound + "held 1/101, originated 2/101, delivered 2/5559002, established 2/5559002, transferred 1/101, " +
+		"cleared 1/5559002, cleared 1/5559001",
+	"direct/attended-leaves":  consults + "established 2/102, transferred 1/101, " + targetEnds,
+	"direct/attended-ringing": consults + "transferred 1/101, established 1/102, " + targetEnds,
+	"direct/attended-to-queue": inbound + "held 1/101, originated 2/101, queued 2/600, delivered 2/102, established 2/102, agent_busy 102, " +
+		"diverted 2/600, transferred 1/101, " + targetEnds + ", agent_ready 102",
+	"direct/cancelled-consultation": consults + "established 2/102, cleared 2/102, cleared 2/101, retrieved 1/101, cleared 1/5559001, cleared 1/101",
+	"direct/conference-ends":        consults + "established 2/102, conferenced 1/101, cleared 1/101, " + targetEnds,
+	"direct/deflect":                "delivered 1/101, diverted 1/101, delivered 1/103, established 1/103, cleared 1/103, cleared 1/5559001",
+	"direct/outbound-is-transferred": "originated 1/101, delivered 1/5559002, established 1/5559002, transferred 1/101, " +
+		"delivered 1/103, established 1/103, cleared 1/103, cleared 1/5559002",
+	"direct/phone-forwards": inbound + "transferred 1/101, delivered 1/102, diverted 1/102, delivered 1/102, diverted 1/102, " +
+		"delivered 1/5559002, established 1/5559002, cleared 1/5559002, cleared 1/5559001",
+	"direct/rejected": inbound + "transferred 1/101, delivered 1/103, failed 1/103, diverted 1/103, " + inbound + "cleared 1/101, cleared 1/5559001",
+	"direct/standby-to-mailbox": "originated 1/101, established 1/699, queued 2/600, cleared 1/101, cleared 1/699, delivered 2/101, agent_busy 101, " +
+		"established 2/101, diverted 2/600, transferred 2/101, call_information 2/5559001, agent_ready 101, cleared 2/5559001",
+	"direct/to-group":   inbound + "transferred 1/101, delivered 1/102, established 1/102, " + targetEnds,
+	"direct/to-mailbox": inbound + "transferred 1/101, call_information 1/5559001, cleared 1/5559001",
+	"direct/to-phone":   inbound + "transferred 1/101, delivered 1/102, established 1/102, " + targetEnds,
+	"direct/to-queue": inbound + "transferred 1/101, queued 1/600, delivered 1/102, established 1/102, agent_busy 102, diverted 1/600, " +
+		"cleared 1/102, agent_ready 102, cleared 1/5559001",
 
 	"steered/alternate":        consults + "established 2/102, held 2/101, retrieved 1/101, transferred 1/101, cleared 1/102, cleared 1/5559001",
 	"steered/blind-wrong":      inbound + "transferred 1/101, delivered 1/101, established 1/101, cleared 1/101, cleared 1/5559001",

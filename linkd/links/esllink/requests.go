@@ -119,7 +119,7 @@ func (r *request) until(shows func(p *picture) bool, commands ...esl.Command) er
 	return r.Until(func() error { return r.write(false, commands...) }, func() bool { return shows(r.Picture) })
 }
 
-// query returns the output of a command that changes nothing; empty if FreeSWITCH refuses it.
+// query returns the output of a command that changes no call; empty if FreeSWITCH refuses it.
 func (r *request) query(command esl.Command) (output string, err error) {
 	r.Count()
 	texts, result := make(chan string, 1), make(chan error, 1)
@@ -137,9 +137,15 @@ func (r *request) query(command esl.Command) (output string, err error) {
 	return "", err
 }
 
-// destination returns the number or DN that a request dials. With routed, it also refuses a number that the
-// dialplan is certain to lack, because FreeSWITCH would accept it and hang up on the caller.
-func (r *request) destination(routed bool) (esl.Word, error) {
+// target is a number or DN that a request dials.
+type target struct {
+	number   string
+	word     esl.Word // the number, checked
+	dialplan string   // the XML of the tenant's context, if it was read
+}
+
+// destination returns the request's target.
+func (r *request) destination() (target, error) {
 	number := r.tenant.names.DN(r.Request.Destination)
 	to := esl.Name(number)
 	if !to.Valid() {
@@ -147,13 +153,20 @@ func (r *request) destination(routed bool) (esl.Word, error) {
 		to = esl.Number(number)
 	}
 	if !to.Valid() {
-		return to, graphlink.ErrDestination
+		return target{}, graphlink.ErrDestination
 	}
-	if !routed {
-		return to, nil
+	return target{number: number, word: to}, nil
+}
+
+// routedDestination also refuses a number that the dialplan is certain to lack, because FreeSWITCH would
+// accept it and hang up on the caller.
+func (r *request) routedDestination() (target, error) {
+	to, err := r.destination()
+	if err != nil {
+		return to, err
 	}
-	context, err := r.query(esl.LocateContext(r.own.Context))
-	if err == nil && esl.Unroutable(context, number) {
+	to.dialplan, err = r.query(esl.LocateContext(r.own.Context))
+	if err == nil && esl.Unroutable(to.dialplan, to.number) {
 		err = graphlink.ErrDestination
 	}
 	return to, err
@@ -214,7 +227,7 @@ func (r *request) jobID() string {
 
 // makeCall rings the caller's phone, and sends it into the dialplan when it answers.
 func (r *request) makeCall() error {
-	to, err := r.destination(false)
+	to, err := r.destination()
 	if err != nil {
 		return err
 	}
@@ -226,7 +239,7 @@ func (r *request) makeCall() error {
 	id, v := r.jobID(), r.dialVariables()
 	v.Set(requestedBy, esl.ID(id))
 	for _, name := range []string{requestedTo, "origination_caller_id_number", "origination_caller_id_name"} {
-		v.Set(name, to)
+		v.Set(name, to.word)
 	}
 	if r.Request.Option == "doNotPrompt" {
 		v.Set("sip_auto_answer", esl.Phrase("true"))
@@ -244,7 +257,7 @@ func (r *request) makeCall() error {
 			return false
 		}
 		return true
-	}, esl.Background(esl.ID(id), "originate %suser/%s@%s %s XML %s", v.Word(), user, esl.Name(r.own.Domain), to, esl.Name(r.own.Context)))
+	}, esl.Background(esl.ID(id), "originate %suser/%s@%s %s XML %s", v.Word(), user, esl.Name(r.own.Domain), to.word, esl.Name(r.own.Context)))
 }
 
 // answer sends a NOTIFY, which not every phone obeys. uuid_answer does nothing to a ringing phone.

@@ -31,7 +31,21 @@ func (r *request) reserveStandby(dump esl.Event) (batch, error) {
 		// The channel runs this directly after the batch, while it is still in its bridge.
 		esl.Phrase("${uuid_broadcast(%s %s aleg)}", phone.id, esl.Literal(esl.Phrase("callcenter_track::${cc_agent}"))),
 	}
+	if dump[variable+dialplanHangupHook] == "" {
+		track = track.then(phone.setHook(dialplanHangupHook, logOut(phone)))
+	}
 	return track.onlyIf(esl.Phrase("${uuid_getvar(%s "+tracked+")} == _undef_", phone.id)), nil
+}
+
+// dialplanHangupHook is the command that follows a channel's hang-up. A dialplan's own is never replaced.
+const dialplanHangupHook = "api_hangup_hook"
+
+// logOut logs out the agent of a channel that has ended, unless it has dialled in again. A queue would do that
+// only when it has the next caller.
+func logOut(phone leg) batch {
+	isCurrent := esl.Phrase("${regex(${callcenter_config(agent get uuid ${cc_agent})}|^%s)} == true", phone.id)
+	status := esl.Literal(esl.Phrase("'" + loggedOut + "'"))
+	return batch{esl.Phrase("${callcenter_config(agent ${cond(%s ? set : none)} status ${cc_agent} %s)}", isCurrent, status)}
 }
 
 // checkQueuesSkip refuses the request if one of an agent's queues ignores callcenter_track.

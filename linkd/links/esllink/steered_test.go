@@ -46,6 +46,7 @@ func TestSteeredRequestsSendTheirBatchesAndSettle(t *testing.T) {
 		{"lines-conference", "consulting", "conference", fsmpb.Service_CONFERENCE_CALL},
 		{"blind-wrong", "talking", "done", fsmpb.Service_SINGLE_STEP_TRANSFER},
 		{"deflect", "ringing", "done", fsmpb.Service_DEFLECT_CALL},
+		{"../direct/to-phone", "talking", "done", fsmpb.Service_SINGLE_STEP_TRANSFER},
 	} {
 		atMark(t, "steered/"+x.recording, x.from, func(d *desk) {
 			sent := d.start(d.order("101", &fsmpb.Request{Service: x.service, Destination: "102"}))
@@ -115,7 +116,7 @@ func TestRequestIsRefusedIfARightCannotBeCopied(t *testing.T) {
 func TestCallerReturnsToTheQueueThatDeflectsIt(t *testing.T) {
 	atMark(t, "queue-answer", "waiting", func(d *desk) {
 		sent := d.start(d.order("600", &fsmpb.Request{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}))
-		for _, want := range []string{"uuid_transfer <5559001> ", "loopback/102/acme.test/XML", "transfer:600 XML acme.test"} {
+		for _, want := range []string{"uuid_transfer(<5559001>", "loopback/102/acme.test/XML", "transfer:600 XML acme.test"} {
 			if !strings.Contains(sent, want) {
 				t.Errorf("no %q in %s", want, sent)
 			}

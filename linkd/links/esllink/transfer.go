@@ -3,15 +3,15 @@ package esllink
 import (
 	"cmp"
 	"maps"
-	"strings"
+	"slices"
 
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/esl"
 )
 
-// A dialplan hangs up on a channel that reaches no party. So a loopback runs it in the caller's place. The
-// loopback also has the phone's rights, which therefore never get onto the caller's channel.
+// Single-step transfers and deflections. The caller runs the dialplan itself where that is safe (direct.go), and
+// otherwise dials a loopback (loopback.go).
 
 // extension is a number in the tenant's dialplan.
 type extension struct{ number, context esl.Word }
@@ -45,101 +45,27 @@ func returnBy(application esl.Word) inline {
 	}
 }
 
-// outboundNumber is the caller ID that a phone presents to carriers.
-const outboundNumber = "outbound_caller_id_number"
-
-// rights are the variables of a phone by which dialplans restrict and bill its calls.
-var rights = []string{"toll_allow", "accountcode", outboundNumber, "domain_uuid"}
-
-// rightsOf returns a dump's rights by name. A phone that a group has dialled by its contact address has none
-// on its channel, so those of a called phone come from the directory.
-func (r *request) rightsOf(dump esl.Event, user string) (map[string]string, error) {
-	values := make(map[string]string)
-	for _, name := range rights {
-		values[name] = dump[variable+name]
-		if !isOutbound(dump) || user == "" {
-			continue
-		}
-		listed, err := r.query(esl.API("user_data %s@%s var %s", esl.Name(user), esl.Name(r.own.Domain), esl.Name(name)))
-		if err != nil {
-			return nil, err
-		}
-		values[name] = cmp.Or(strings.TrimSpace(listed), values[name])
-	}
-	return values, r.checkRights(values)
-}
-
-// checkRights refuses a call that would be restricted or billed wrongly, because its dial string lacks a value.
-func (r *request) checkRights(values map[string]string) error {
-	if !r.tenant.names.SteersBridges() {
-		return nil
-	}
-	for _, name := range []string{"toll_allow", "accountcode"} {
-		if values[name] != "" && !esl.CanCopy(values[name]) {
-			r.o.Logger.Warn("request refused: a dial string cannot carry the variable; begin it with a letter or digit, and use no punctuation but +._@,:/#*&-",
-				"link", r.o.Name, "intent", r.Intent, "variable", name)
-			return graphlink.ErrNotSupported
-		}
-	}
-	return nil
-}
-
-// loopbackDial is a call into the dialplan. Both halves of the loopback receive its variables.
-type loopbackDial struct {
-	to        extension
-	variables *esl.Variables
-}
-
-// dial prepares a call with some rights. They end with the answer, or a caller could use them in a menu.
-// Only a loopback that has dialled a party keeps the account code, for its CDR.
-func (r *request) dial(to esl.Word, granted map[string]string, v *esl.Variables) loopbackDial {
-	for _, name := range rights {
-		v.Copy(name, granted[name])
-	}
-	v.Set("loopback_bowout", esl.Phrase("false")) // it has the CDR, the recording and the rest of the dialplan
-	d := loopbackDial{extension{to, esl.Name(r.own.Context)}, v}
-	if !r.tenant.names.SteersBridges() {
-		return d
-	}
-	v.Set("ignore_early_media", esl.Phrase("false"))
-	v.Set("execute_on_originate_rights", esl.Phrase("multiunset toll_allow accountcode"))
-	v.Set("execute_on_answer_rights", esl.Phrase("multiunset toll_allow"))
-	v.Set("execute_on_answer_account", esl.Phrase("multiunset accountcode"))
-	v.Set("execute_on_post_originate_account", esl.Phrase("unset execute_on_answer_account"))
-	v.Set("execute_on_pre_bridge_digits", esl.Phrase("clear_digit_action all")) // only the calling side's
-	if r.tenant.names.DN(r.Request.Destination) == "" {                         // a DN keeps its own keys
-		v.Set("execute_on_pre_bridge_peer", esl.Phrase("clear_digit_action all,peer"))
-		v.Set("execute_on_pre_bridge_keys", esl.Phrase("unbind_meta_app"))
-	}
-	return d
-}
-
-// inline dials without the options of the channel's earlier dials, and continues after a failure.
-func (d loopbackDial) inline() inline {
-	return inline{
-		esl.Phrase("multiunset:group_confirm_key group_confirm_file progress_timeout failure_causes bypass_media"),
-		esl.Phrase("set:continue_on_fail=true"),
-		esl.Phrase("bridge:%sloopback/%s/%s/XML", d.variables.Word(), d.to.number, d.to.context),
-	}
-}
-
 // redirects is on the loopback of a redirection, and has the ID of the channel that it calls for.
 const redirects = "holdline_redirects"
 
 // redirection sends a caller from a device to a destination.
 type redirection struct {
-	caller string // the ID of its channel
-	back   inline // returns it to the device
-	phone  string // the ID of the device's channel; empty for a queue
-	user   string // of that channel
-	data   *esl.Variables
+	caller string              // the ID of its channel
+	back   inline              // returns it to the device
+	phone  string              // the ID of the device's channel; empty for a queue
+	user   string              // of that channel
+	data   map[string]esl.Word // the call's attached data that the request does not replace
 	before []esl.Command
+
+	external bool // the caller is no phone of the tenant
+	crosses  bool // the call has a party at another tenant
 }
 
 // newRedirection must be called in turn. from is the device's channel, or the caller's if it has none.
 func (r *request) newRedirection(caller, from *callgraph.Channel) redirection {
 	device := r.Picture.Resolve(r.First.Device)
-	d := redirection{caller: caller.ID, back: r.extensionOf(device).recall(), before: r.setData(caller.Call), data: r.loopbackData(caller.Call)}
+	d := redirection{caller: caller.ID, back: r.extensionOf(device).recall(), before: r.setData(caller.Call), data: r.keptData(caller.Call)}
+	d.external, d.crosses = !caller.IsPhone(), caller.Call.Crosses()
 	if caller.Queue == device && !callgraph.IsNumber(device) { // its name need not be an extension
 		d.back = requeue()
 	}
@@ -149,52 +75,101 @@ func (r *request) newRedirection(caller, from *callgraph.Channel) redirection {
 	return d
 }
 
-// loopbackData returns a call's attached data with the request's, for the dialplan of its destination.
-func (r *request) loopbackData(call *callgraph.Call) *esl.Variables {
-	values := maps.Collect(r.data)
-	v := r.dialVariables()
+// keptData returns a call's attached data that the request does not replace.
+func (r *request) keptData(call *callgraph.Call) map[string]esl.Word {
+	replaced := maps.Collect(r.data)
+	kept := make(map[string]esl.Word)
 	for _, name := range r.own.Variables.Items() {
 		value := esl.Data(call.Variables[name])
-		if _, replaced := values[name]; !replaced && value.Valid() {
-			v.Set(name, value)
+		if !replaced[name].Valid() && call.Variables[name] != "" && value.Valid() {
+			kept[name] = value
 		}
 	}
-	return v
+	return kept
+}
+
+// parties are the dumps of a redirection's channels.
+type parties struct {
+	caller    esl.Event
+	variables []string          // the names of all that the caller has
+	owner     esl.Event         // the phone, or the caller in a queue
+	granted   map[string]string // the owner's rights
+}
+
+func (r *request) partiesOf(d redirection) (parties, error) {
+	text, err := r.query(esl.API("uuid_dump %s", esl.ID(d.caller)))
+	if err != nil {
+		return parties{}, err
+	}
+	if text == "" {
+		return parties{}, graphlink.ErrNoConnection
+	}
+	p := parties{caller: dumpHeaders.Parse([]byte(text)), variables: variableNames(text)}
+	p.owner, err = r.dump(cmp.Or(d.phone, d.caller))
+	if err != nil {
+		return p, err
+	}
+	p.granted, err = r.rightsOf(p.owner, d.user)
+	if err != nil {
+		return p, err
+	}
+	p.granted[outboundNumber] = p.caller[variable+outboundNumber] // the target sees the caller
+	return p, nil
 }
 
 // redirect returns the commands of a redirection. The caller returns to the device if nothing answers.
-func (r *request) redirect(d redirection, to esl.Word) ([]esl.Command, error) {
+func (r *request) redirect(d redirection, to target) ([]esl.Command, error) {
 	if !r.tenant.names.SteersBridges() {
-		return append(d.before, esl.API("uuid_transfer %s %s XML %s", esl.ID(d.caller), to, esl.Name(r.own.Context))), nil
+		return append(d.before, esl.API("uuid_transfer %s %s XML %s", esl.ID(d.caller), to.word, esl.Name(r.own.Context))), nil
 	}
-	caller, err := r.dump(d.caller)
+	p, err := r.partiesOf(d)
 	if err != nil {
 		return nil, err
 	}
-	owner, err := r.dump(cmp.Or(d.phone, d.caller))
-	if err != nil {
-		return nil, err
-	}
-	granted, err := r.rightsOf(owner, d.user)
+	route, err := r.directRoute(d, p, to)
 	if err != nil {
 		return nil, err
 	}
 	steps := unbindKeys()
-	if isStandby(owner) && caller[variable+"cc_queue"] != "" {
+	if isStandby(p.owner) && p.caller[variable+"cc_queue"] != "" {
 		// The agent stays on the line: its phone is busy, and a resync would take the two as still bridged.
 		steps = steps.then(esl.Phrase("unset:bridge_uuid"))
 		d.back = requeue()
 	}
-	granted[outboundNumber] = caller[variable+outboundNumber] // the target sees the caller
-	d.data.Set(redirects, esl.ID(d.caller))
+	var prepare batch
+	if route.End == esl.RouteUnsafe {
+		steps = steps.then(r.byLoopback(d, p, to)...)
+	} else {
+		prepare = r.prepareDirect(d, p, to, route)
+		steps = steps.then(r.direct(d, to, route)...)
+	}
+	caller := legOf(d.caller)
+	move := prepare.then(recordedBy(p.owner).run(caller, steps))
+	if d.phone == "" || bypassPeer(p.owner) != "" { // no channel is certain to run a batch
+		return append(d.before, esl.API("eval %s", move.text())), nil
+	}
+	return append(d.before, move.command(legOf(d.phone), caller, caller)), nil
+}
+
+// byLoopback has the caller dial the target through a loopback.
+func (r *request) byLoopback(d redirection, p parties, to target) inline {
+	v := r.dialVariables()
+	for _, name := range slices.Sorted(maps.Keys(d.data)) {
+		v.Set(name, d.data[name])
+	}
+	v.Set(redirects, esl.ID(d.caller))
+	dial := r.dial(to.word, p.granted, v)
+	r.limitEffects(&dial, p.owner, d.crosses)
+	if !d.crosses { // its variables may be the other tenant's
+		dial.pass(p.variables)
+	}
 	// The destination's own timeout applies.
-	steps = steps.then(esl.Phrase("multiset:hangup_after_bridge=true loopback_no_pre_answer=true call_timeout=3600"))
-	steps = steps.then(r.dial(to, granted, d.data).inline()...).then(d.back...)
-	return append(d.before, esl.API("uuid_transfer %s '%s' inline", esl.ID(d.caller), steps.text())), nil
+	steps := inline{esl.Phrase("multiset:hangup_after_bridge=true loopback_no_pre_answer=true call_timeout=3600")}
+	return steps.then(dial.inline()...).then(d.back...)
 }
 
 func (r *request) deflect() error {
-	to, err := r.destination(true)
+	to, err := r.routedDestination()
 	if err != nil {
 		return err
 	}
@@ -207,13 +182,12 @@ func (r *request) deflect() error {
 	})
 }
 
-// singleStepTransfer names the peer itself: without a bridge, the option -bleg would transfer the phone.
 func (r *request) singleStepTransfer() error {
-	to, err := r.destination(true)
+	to, err := r.routedDestination()
 	if err != nil {
 		return err
 	}
-	if _, err := r.awaitBridge(); err != nil {
+	if _, err := r.awaitPeer(); err != nil {
 		return err
 	}
 	return r.finishRedirection(to, func(p *picture) (redirection, error) {
@@ -224,7 +198,7 @@ func (r *request) singleStepTransfer() error {
 		if p.peer(c) == nil || p.HeldCall(c) != nil {
 			return redirection{}, graphlink.ErrWrongState
 		}
-		return r.blindTransfer(c, to), nil
+		return r.blindTransfer(c, to.word), nil
 	})
 }
 
@@ -236,7 +210,7 @@ func (r *request) blindTransfer(phone *callgraph.Channel, to esl.Word) redirecti
 }
 
 // finishRedirection carries out the redirection that plan makes in turn.
-func (r *request) finishRedirection(to esl.Word, plan func(*picture) (redirection, error)) (err error) {
+func (r *request) finishRedirection(to target, plan func(*picture) (redirection, error)) (err error) {
 	var d redirection
 	r.InTurn(func() { d, err = plan(r.Picture) })
 	if err != nil {

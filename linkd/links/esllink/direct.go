@@ -1,0 +1,132 @@
+package esllink
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/esl"
+)
+
+// In a direct transfer the caller's own channel runs the dialplan, as after a phone's REFER. It has none of the
+// phone's rights, and nothing can save it from a hang-up. So the target's route must need neither.
+
+// forwardings are the variables of a user by which FusionPBX sends its calls elsewhere.
+var forwardings = []string{
+	"forward_all_enabled", "forward_busy_enabled", "forward_no_answer_enabled", "forward_user_not_registered_enabled", "follow_me_enabled",
+}
+
+// mailboxPrefix precedes a user's number in FusionPBX's extension for its mailbox.
+const mailboxPrefix = "*99"
+
+// directRoute returns the target's route. It ends with RouteUnsafe if the redirection needs a loopback.
+func (r *request) directRoute(d redirection, p parties, to target) (esl.Route, error) {
+	loopback := esl.Route{End: esl.RouteUnsafe}
+	names := r.tenant.names
+	if !names.TransfersDirectly() || d.crosses {
+		return loopback, nil
+	}
+	route := esl.RouteOf(to.dialplan, to.number)
+	box, isMailbox := strings.CutPrefix(to.number, mailboxPrefix)
+	switch {
+	case route == esl.Route{End: esl.RouteService}:
+		return route, nil
+	case route.End == esl.RouteUnknown && isMailbox && names.DN(box) != "":
+		return route, nil
+	case route.End == esl.RouteUnsafe, names.DN(to.number) == "":
+		return loopback, nil
+	case route.End == esl.RouteAnswered && isStandby(p.owner): // no event would show the transfer
+		return loopback, nil
+	case names.Kind(to.number) == fsmpb.DeviceKind_ACD:
+		return route, nil
+	}
+	if route.End == esl.RouteUnknown {
+		id, err := r.userData(to.word, "attr", "id")
+		if err != nil || id == "" { // it may be a group with external members
+			return loopback, err
+		}
+		route.Rings = true
+	}
+	for _, name := range forwardings {
+		value, err := r.userData(to.word, "var", name)
+		if err != nil || value == "true" {
+			return loopback, err
+		}
+	}
+	return route, nil
+}
+
+// userData returns a user's attribute or variable in the directory; empty if it has none.
+func (r *request) userData(user esl.Word, kind, name string) (string, error) {
+	value, err := r.query(esl.API("user_data %s@%s %s %s", user, esl.Name(r.own.Domain), esl.Name(kind), esl.Name(name)))
+	return strings.TrimSpace(value), err
+}
+
+// fallback is on the caller's channel until the end of its first dial, and has the inline of byLoopback.
+const fallback = "holdline_fallback"
+
+// prepareDirect returns the commands that give the caller the variables of a direct transfer. The party of an
+// outbound call can lack the tenant's.
+func (r *request) prepareDirect(d redirection, p parties, to target, route esl.Route) (commands batch) {
+	values := maps.Clone(d.data)
+	values["domain_name"] = esl.Name(r.own.Domain)
+	values["domain_uuid"] = esl.Name(p.granted["domain_uuid"])
+	maps.DeleteFunc(values, func(name string, value esl.Word) bool { return !value.Valid() || slices.Contains(p.variables, name) })
+	if route.Rings {
+		values[fallback] = unbindKeys().then(r.byLoopback(d, p, to)...).text()
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		commands = commands.then(legOf(d.caller).store(name, esl.Literal(values[name])))
+	}
+	return commands
+}
+
+// direct has the caller run the target's extension.
+func (r *request) direct(d redirection, to target, route esl.Route) inline {
+	steps := inline{esl.Phrase(forgetDials + " call_timeout bridge_hangup_cause " + redirectedTo + " " + dialHook)}
+	if d.external { // the extension may bind keys for its calling side
+		steps = steps.then(esl.Phrase("set:execute_on_pre_bridge_digits=clear_digit_action all"))
+	}
+	if route.Rings {
+		steps = steps.then(afterNextDial(fallBackIfForwarded()))
+	}
+	place := esl.Phrase("%s XML %s", to.word, esl.Name(r.own.Context))
+	if route.End == esl.RouteService || route.End == esl.RouteAnswered {
+		return steps.then(esl.Phrase("transfer:%s", place))
+	}
+	return steps.then(
+		esl.Phrase("multiset:hangup_after_bridge=true continue_on_fail=true"),
+		esl.Phrase("set_profile_var:rdnis=${destination_number}"),
+		esl.Phrase("set_profile_var:destination_number=%s", to.word), // for the CDR
+		esl.Phrase("execute_extension:%s", place),
+		hangUpIfServed().application(),
+	).then(d.back...)
+}
+
+// redirectedTo is the number to which a dialled phone has forwarded its call itself, with a 302 response.
+const redirectedTo = "sip_redirect_contact_user_0"
+
+// fallBackIfForwarded repeats the transfer through a loopback if FreeSWITCH is sending the caller to that number.
+func fallBackIfForwarded() batch {
+	connected := matches(self().get("originate_disposition"), esl.Phrase("SUCCESS"))
+	isForwarded := esl.Phrase("%s-${url_encode(%s)} == false-${url_encode(%s)}", connected, self().get("destination_number"), self().get(redirectedTo))
+	quote := esl.Literal(esl.Phrase("'"))
+	return batch{
+		esl.Phrase("${uuid_transfer(%s %s%s%s inline)}", selfIf(isForwarded).id, quote, self().get(fallback), quote),
+		self().set(esl.Phrase(fallback)),
+	}
+}
+
+// hangUpIfServed follows an extension. It ends the call if a queue, a mailbox or a party has taken it.
+func hangUpIfServed() (steps batch) {
+	for _, comparison := range []esl.Word{
+		esl.Phrase("${current_application} == callcenter"),
+		esl.Phrase("${current_application} == voicemail"),
+		esl.Phrase("${current_application}-${" + mailboxAction + "} == lua-save"),
+		esl.Phrase("${hangup_after_bridge}-${bridge_hangup_cause} == false-NORMAL_CLEARING"),
+	} {
+		steps = steps.then(selfIf(comparison).hangUp())
+	}
+	return steps
+}

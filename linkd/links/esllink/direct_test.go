@@ -1,0 +1,143 @@
+package esllink
+
+import (
+	"maps"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+const locateContext = "xml_locate dialplan context name acme.test"
+
+// ask starts a request of 101, and returns its commands unfolded.
+func (d *desk) ask(service fsmpb.Service, to string) string {
+	return unfold(d.start(d.order("101", &fsmpb.Request{Service: service, Destination: to})), "")
+}
+
+// addToDump adds lines to the dumps of a device's channels.
+func (d *desk) addToDump(device, lines string) {
+	d.c.InTurn(func() {
+		for id, c := range d.c.Picture.Channels {
+			if c.Device == device {
+				d.answers["uuid_dump "+id] = strings.TrimSpace(d.answers["uuid_dump "+id]) + "\n" + lines + "\n"
+			}
+		}
+	})
+}
+
+func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
+	type answers = map[string]string
+	script := answers{locateContext: "can't find anything", "user_data 102@acme.test attr id": "102"}
+	for name, x := range map[string]struct {
+		level   uint32
+		to      string
+		answers answers
+		want    string // precedes the number
+	}{
+		"phone with a mailbox":    {15, "102", nil, "transfer:"},
+		"phone without one":       {15, "103", nil, "execute_extension:"},
+		"queue":                   {15, "600", nil, "transfer:"},
+		"mailbox":                 {15, "*99102", nil, "transfer:"},
+		"extension that hangs up": {15, "111", nil, "loopback/"},
+		"group":                   {15, "700", nil, "loopback/"},
+		"external number":         {15, "5559002", nil, "loopback/"},
+		"forwarded user":          {15, "102", answers{"user_data 102@acme.test var forward_busy_enabled": "true"}, "loopback/"},
+		"a script's user":         {15, "102", script, "execute_extension:"},
+		"a script's queue":        {15, "600", script, "execute_extension:"},
+		"a script's mailbox":      {15, "*99102", script, "execute_extension:"},
+		"a script's other DN":     {15, "103", script, "loopback/"},
+		"level 14":                {14, "102", nil, "loopback/"},
+	} {
+		atLevelAndMark(t, x.level, "direct/to-phone", "talking", func(d *desk) {
+			d.c.InTurn(func() { maps.Copy(d.answers, x.answers) })
+			_, steps, _ := strings.Cut(d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, x.to), "uuid_transfer(<5559001>")
+			if !strings.Contains(steps, x.want+x.to) {
+				t.Errorf("%s: no %s%s in %s", name, x.want, x.to, steps)
+			}
+			if strings.Contains(steps, bowOutHook) != (x.want == "loopback/" && x.level == 15) {
+				t.Errorf("%s: only a loopback of level 15 may leave: %s", name, steps)
+			}
+		})
+	}
+}
+
+func TestLoopbackReceivesOnlyTheCallsVariables(t *testing.T) {
+	atMark(t, "direct/to-phone", "talking", func(d *desk) {
+		d.addToDump("5559001", "variable_speaks: de\nvariable_toll_allow: all\nvariable_execute_on_answer: x\nvariable_sip_h_X-${a}: b")
+		_, names, _ := strings.Cut(d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, "700"), "set:export_vars=${export_vars},")
+		names, _, _ = strings.Cut(names, "\n")
+		if want := "sip_h_X-Customer,call_direction,speaks"; names != want {
+			t.Errorf("exported %s, want %s", names, want)
+		}
+	})
+}
+
+func TestRecordingsFollowOnlyABridgedPeer(t *testing.T) {
+	for lines, moves := range map[string]bool{"": true, "variable_bridge_to: gone": false} {
+		for _, service := range []fsmpb.Service{fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_CONSULTATION_CALL} {
+			atMark(t, "direct/outbound-is-transferred", "talking", func(d *desk) {
+				d.addToDump("101", lines)
+				if sent := d.ask(service, "103"); strings.Contains(sent, "uuid_transfer(<101> -bleg") != moves {
+					t.Errorf("%s with %q: %s", service, lines, sent)
+				}
+			})
+		}
+	}
+}
+
+func TestRequestFirstStopsALoopbackFromLeaving(t *testing.T) {
+	atMark(t, "direct/attended-leaves", "consulting", func(d *desk) {
+		d.addToDump("", "variable_loopback_bowout: true")
+		sent := d.start(d.order("102", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "103"}))
+		if !strings.HasPrefix(sent, "uuid_setvar <> loopback_bowout false; ") {
+			t.Errorf("sent %s", sent)
+		}
+	})
+}
+
+func TestSitesOwnHooksAreKept(t *testing.T) {
+	for _, name := range []string{heldHangup, dialplanHangupHook} {
+		for lines, sets := range map[string]bool{"": true, variable + name + ": own": false} {
+			atMark(t, "direct/to-phone", "talking", func(d *desk) {
+				d.makeStandby("true")
+				d.addToDump("101", lines)
+				if sent := d.ask(fsmpb.Service_CONSULTATION_CALL, "102"); strings.Contains(sent, name) != sets {
+					t.Errorf("%s with %q: %s", name, lines, sent)
+				}
+			})
+		}
+	}
+}
+
+func TestCancelledConsultationIsMergedOnlyBelowLevel15(t *testing.T) {
+	for level, want := range map[uint32]bool{14: true, 15: false} {
+		atLevelAndMark(t, 14, "direct/cancelled-consultation", "consulting", func(d *desk) {
+			d.c.InTurn(func() { d.k.level = level })
+			d.playUntil(d.rest, "end")
+			synctest.Wait()
+			merged := false
+			for _, f := range locked(d.k, func() []*fsmpb.Fact { return d.k.facts }) {
+				merged = merged || f.GetCall().GetCourse().GetInto() != ""
+			}
+			if merged != want {
+				t.Errorf("level %d: merged is %v", level, merged)
+			}
+		})
+	}
+}
+
+func TestRecordsOfDirectTransfers(t *testing.T) {
+	const transferred = "5559001 answered [101 102] by=101 hangup=102"
+	for name, want := range map[string]string{
+		"to-phone":               transferred,
+		"to-group":               transferred,
+		"attended-leaves":        "101 transferred [101 102] by=102 hangup=; " + transferred,
+		"cancelled-consultation": "101 answered [101 102] by=102 hangup=102; 5559001 answered [101] by=101 hangup=5559001",
+	} {
+		if got := recordsOf(t, parseEvents(load(t, "direct/"+name))); got != want {
+			t.Errorf("%s:\n got %s\nwant %s", name, got, want)
+		}
+	}
+}
