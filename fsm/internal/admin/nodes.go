@@ -113,6 +113,9 @@ func (t *Provisioning) RaiseLevel(c *fsmpb.RaiseLevel) (state.Result, error) {
 	for _, sw := range slices.Collect(t.Switches.Values()) {
 		t.devices.ApplyMonitorAll(nil, sw)
 		t.relay.Configure(t.Switches.At(sw.Name))
+		if t.Level >= state.LevelAgentReach && sw.HasServers {
+			t.devices.CombineAllViews(sw.Name)
+		}
 	}
 	return state.Result{}, nil
 }

@@ -16,7 +16,7 @@ var serviceEvents = map[fsmpb.EventType]fsmpb.ServiceState{
 	fsmpb.EventType_OUT_OF_SERVICE:  fsmpb.ServiceState_SERVICE_OUT,
 }
 
-// agentRanks orders the states. An agent has the highest that any server reports.
+// agentRanks orders the states. An agent has the highest that any deciding view has.
 var agentRanks = map[fsmpb.AgentState]int{
 	fsmpb.AgentState_AGENT_NOT_READY:          1,
 	fsmpb.AgentState_AGENT_READY:              2,
@@ -93,7 +93,7 @@ func (src *Source) editView(d *fsmpb.Device, reconstructed bool, change func(*fs
 	src.calls.notify.Intents.FeaturesReported(d, FeatureReport{Agents: true})
 }
 
-// CombineAllViews follows a change of the reachable servers.
+// CombineAllViews follows a change of the reachable servers or of the feature level.
 func (t *Devices) CombineAllViews(sw string) {
 	for _, d := range slices.Collect(t.DevicesOf(sw)) {
 		t.combineViews(d, true)
@@ -108,13 +108,17 @@ func (t *Devices) combineViews(d *fsmpb.Device, reconstructed bool) *fsmpb.Devic
 	}
 	next := state.CopyDevice(d)
 	next.Service, _ = serviceOf(d, cmp.Or(combinedService(views), d.Service))
-	queues, pausesDiffer := combinedQueues(views)
+	deciding := views
+	if t.Level >= state.LevelAgentReach {
+		deciding = decidingViews(views)
+	}
+	queues, pausesDiffer := combinedQueues(deciding)
 	next.Queues, next.Members, next.PauseDiffersMs = queues, combinedMembers(views), 0
 	if pausesDiffer {
 		next.PauseDiffersMs = cmp.Or(d.PauseDiffersMs, t.TimeMS)
 	}
 	if !SelfReporting(d) {
-		next.Agents = combinedAgents(views)
+		next.Agents = combinedAgents(slices.Concat(deciding, viewsWhere(views, hasBusyAgent))) // a call outlasts a registration
 	}
 	changes := agentSteps(firstAgent(d.Agents), firstAgent(next.Agents))
 	if len(changes) == 0 && d.Service == next.Service && sameQueues(d, next) {

@@ -137,6 +137,9 @@ func (t *Journals) followLevel() {
 			t.publishCorrectedAgents(j.Switch)
 			t.requestQueues(j.Switch)
 		}
+		if t.Level >= state.LevelAgentReach && t.Switches.At(j.Switch).GetHasServers() {
+			t.publishAllAgents(j.Switch) // their queues may have changed
+		}
 		if j.Down || t.owesGap(j.Switch) {
 			t.openOutage(j.Switch)
 		}

@@ -4,27 +4,16 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
 )
 
 // A queue member need not use its DN's phone: it can answer on a mobile or at another desk.
 
-// isUnavailable reports whether no queue can call the agent at a device. Queues in which it is paused
-// count only if it is paused in all.
+// isUnavailable reports whether no queue can call the agent at a device.
 func isUnavailable(d *fsmpb.Device) bool {
-	phoneIsOut := d.Service == fsmpb.ServiceState_SERVICE_OUT || d.WasOut
-	if len(d.Queues) == 0 {
-		return phoneIsOut
-	}
-	pausedInAll := !slices.ContainsFunc(d.Queues, func(m *fsmpb.Membership) bool { return !m.Paused })
-	for _, m := range d.Queues {
-		reaches := m.Reach == fsmpb.Membership_REACHABLE || m.Reach == fsmpb.Membership_BY_PHONE && !phoneIsOut
-		if reaches && (pausedInAll || !m.Paused) {
-			return false
-		}
-	}
-	return true
+	return !callmodel.QueuesCanCall(d.Queues, d.Service == fsmpb.ServiceState_SERVICE_OUT || d.WasOut)
 }
 
 // creditMember names the agent for which a device has answered, before or after the queue connects its

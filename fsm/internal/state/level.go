@@ -340,6 +340,9 @@ const (
 	// LevelDialplanHangUps: a caller who hangs up in the dialplan has abandoned, also after ringing out.
 	LevelDialplanHangUps = 15
 
+	// LevelAgentReach: of a switch's separate servers, those that can call an agent determine its state.
+	LevelAgentReach = 15
+
 	// LevelOptionalClients: a client can be optional.
 	LevelOptionalClients = 15
 

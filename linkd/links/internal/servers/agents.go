@@ -180,6 +180,7 @@ func repetitions(sw *fsm.Switch, d *fsm.Device, link string) (needed []*fsmpb.Re
 			case !shows(view, r, d.AgentRequests[i+1:]):
 			case view.Server == link:
 				own = true
+			case mayLackPause(view, r) && !fsm.ServerNamed(sw, link).GetBehind(): // the pause is later than the request
 			case !s.GetReachable() || !s.Gap: // during its resync, a server's view may be outdated
 				other = true
 			}
@@ -189,6 +190,12 @@ func repetitions(sw *fsm.Switch, d *fsm.Device, link string) (needed []*fsmpb.Re
 		}
 	}
 	return needed
+}
+
+// mayLackPause reports whether a view still shows a request for ready only because the agent's phone is
+// on another server.
+func mayLackPause(view *fsmpb.ServerView, r *fsmpb.Request) bool {
+	return r.Option == "ready" && r.Group == "" && view.Service == fsmpb.ServiceState_SERVICE_OUT
 }
 
 // shows reports whether a view has the effect of a request, in the queues that no later request names.

@@ -41,3 +41,14 @@ func TestRepetitions(t *testing.T) {
 		}
 	}
 }
+
+func TestPauseAtThePhonesServerIsEndedOnlyByAMissedRequest(t *testing.T) {
+	d := &fsm.Device{Views: []*fsmpb.ServerView{viewOf("east", "a-"), viewOf("west", "a")}, AgentRequests: []*fsmpb.Request{{Option: "ready"}}}
+	d.Views[1].Service = fsmpb.ServiceState_SERVICE_OUT
+	for behind, want := range map[bool]int{false: 0, true: 1} {
+		sw := &fsm.Switch{Servers: []*fsmpb.Server{{Link: "east", Gap: true, Behind: behind}, {Link: "west", Reachable: true}}}
+		if got := repetitions(sw, d, "east"); len(got) != want {
+			t.Errorf("behind %t: repeats %v, want %d requests", behind, got, want)
+		}
+	}
+}
