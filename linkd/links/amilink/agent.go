@@ -40,7 +40,10 @@ const (
 )
 
 func (p *picture) availabilityOf(m *ami.Message, stateInterface string) callgraph.Availability {
-	a := callgraph.Availability{LastCall: time.Unix(int64(m.Int("LastCall")), 0)}
+	a := callgraph.Availability{LastCall: time.Unix(int64(m.Int("LastCall")), 0), Release: callgraph.AtClearing}
+	if strings.HasPrefix(stateInterface, "hint:") || interfaceEndpoint(stateInterface) != "" {
+		a.Release = callgraph.AtIdle
+	}
 	switch status := m.Get("Status"); {
 	case status == statusInvalid, status == statusUnavailable:
 		a.Reach = fsmpb.Membership_UNREACHABLE
@@ -61,8 +64,7 @@ func (p *picture) agentComplete(m *ami.Message) {
 	key := keyOf(m)
 	device := p.deviceOf(key)
 	member := p.Agents[device].Member(key)
-	connected := p.Now.Add(-time.Duration(m.Int("TalkTime")) * time.Second)
-	if p.FollowsQueues() && member != nil && member.LastCall.After(connected) {
+	if p.WasReleased(member, time.Duration(m.Int("TalkTime"))*time.Second) {
 		p.ReleaseAgent(device, p.known(m))
 	} else {
 		p.CompleteAgent(device, key, p.known(m))

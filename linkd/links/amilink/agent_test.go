@@ -14,9 +14,13 @@ import (
 )
 
 // agentRecording returns a flow of the queue 7100 on Asterisk 22.10, where the phone 1104 is unregistered.
-func agentRecording(t *testing.T, name string) (events []*ami.Message) {
+func agentRecording(t *testing.T, name string) []*ami.Message {
 	text := fmt.Sprintf(phones, 1104, "UNAVAILABLE") + "\r\n\r\n" + unzip(t, "testdata/agents/"+name+".txt.gz")
-	for block := range strings.SplitSeq(text, "\r\n\r\n") {
+	return parseBlocks(t, strings.Split(text, "\r\n\r\n"))
+}
+
+func parseBlocks(t *testing.T, blocks []string) (events []*ami.Message) {
+	for _, block := range blocks {
 		m, err := ami.Parse(block)
 		if err != nil {
 			t.Fatal(err)
@@ -49,7 +53,11 @@ func TestAgentIsAQueueMember(t *testing.T) {
 		{"at-home", "1104", "READY, BUSY, READY", "95551200"},
 		{"other-desk", "1101", "READY, BUSY, READY", "1102"},
 		{"mobile", "95551200", "95551200 READY, 95551200 BUSY, 95551200 READY", "95551200"},
-		{"transfer", "1101", "READY, BUSY, BUSY invalidObjectState, WORKING_AFTER_CALL invalidObjectState, READY", "1101"},
+		{"transfer", "1101", "READY, BUSY, WORKING_AFTER_CALL invalidObjectState, READY", "1101"},
+		{"transfer-unreported", "1101", "READY, BUSY, READY, WORKING_AFTER_CALL invalidObjectState", "1101"},
+		{"follow-me", "1104", "NOT_READY invalidDeviceState, BUSY invalidDeviceState, NOT_READY invalidDeviceState", "95551200"},
+		{"pickup-direct", "1101", "READY", "1103"},
+		{"pickup-wrap-up", "1101", "READY, WORKING_AFTER_CALL invalidObjectState, READY", "1103"},
 	} {
 		s := followingScene(t, scope{})
 		var states []string

@@ -85,6 +85,7 @@ func (g *Graph) PutMember(device string, m Member) {
 		g.Members[m.MemberKey], g.queues[m.Queue] = device, true
 	}
 	g.membersChanged(device, before)
+	g.releaseToWrapUp(device)
 }
 
 // RemoveMember ends a device's membership in a queue.
@@ -167,6 +168,7 @@ func (g *Graph) membersChanged(device string, before *fsmpb.Memberships) {
 }
 
 // ConnectAgent makes the agent at a device busy with the call for which a queue has dialled a channel.
+// A call that a colleague has picked up is only credited to it.
 func (g *Graph) ConnectAgent(device string, c *Channel) {
 	if !c.InCall() || g.Agents[device] == nil {
 		return
@@ -174,7 +176,9 @@ func (g *Graph) ConnectAgent(device string, c *Channel) {
 	if c.IsWire() { // the PBX may take it out of the call at any moment, and the phone talks on
 		c = cmp.Or(g.answeredFor(c.Call, device), c)
 	}
-	g.serves(c, device)
+	if c.line != pickupLine || c.Device == device {
+		g.serves(c, device)
+	}
 	g.credit(c, device)
 }
 
@@ -210,17 +214,6 @@ func (g *Graph) ReleaseAgent(device string, caller *Channel) {
 	}
 	if g.corrects() {
 		g.agentChanged(device) // it may have left the call long before, by a transfer
-	}
-}
-
-// completeWait is how long completeAgent may take behind the end of a phone that was called through a
-// local channel. It says whether the agent wraps up.
-const completeWait = 250 * time.Millisecond
-
-// agentLeaves frees the agent whose channel leaves a queue's call, unless completeAgent does so first.
-func (g *Graph) agentLeaves(c *Channel) {
-	if c.agent != "" {
-		g.later(completeWait, timer{kind: freeTimer, subject: c.ID, device: c.agent})
 	}
 }
 

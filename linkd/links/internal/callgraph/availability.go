@@ -24,6 +24,7 @@ func (d Directory) FollowsQueues() bool { return d.at(levelQueueMembers) }
 type Availability struct {
 	Reach     fsmpb.Membership_Reach
 	Activity  Activity
+	Release   Release
 	LastCall  time.Time // the end of its last call, from which its wrap-up time runs
 	RestUntil time.Time // the end of the delay after a missed or rejected call
 }
@@ -130,12 +131,18 @@ func (g *Graph) resumeWrapUp(device string, x *Member) {
 	}
 }
 
+// levelLateCallLimit is the feature level from which a call limit also explains a member's earlier event.
+const levelLateCallLimit = 15
+
 // SetCallLimit takes whether an endpoint has as many calls as it accepts. Its members follow in events of
 // their own, so one that still declines after completeWait has do not disturb.
 func (g *Graph) SetCallLimit(endpoint string, reached bool) {
 	switch {
 	case reached:
 		g.fullEndpoints[strings.Clone(endpoint)] = true
+		if g.at(levelLateCallLimit) {
+			g.reviewAgent(strings.Clone(g.Resolve(endpoint)))
+		}
 	case g.fullEndpoints[endpoint]:
 		delete(g.fullEndpoints, endpoint)
 		device := strings.Clone(g.Resolve(endpoint))

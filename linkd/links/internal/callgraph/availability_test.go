@@ -109,3 +109,26 @@ func TestUnreachableMemberCanOnlyEndItsPause(t *testing.T) {
 		}
 	}
 }
+
+func TestCallLimitExplainsAnEarlierMemberEvent(t *testing.T) {
+	for level, want := range map[uint32]string{levelLateCallLimit - 1: doNotDisturbReason, levelLateCallLimit: ""} {
+		g, _ := memberGraph()
+		g.Level = func() uint32 { return level }
+		g.PutMember("101", Member{Availability: Availability{Activity: Declines}})
+		g.SetCallLimit("101", true)
+		if _, reason := g.Agents["101"].State(); reason != want {
+			t.Errorf("level %d: the reason is %q, want %q", level, reason, want)
+		}
+	}
+}
+
+func TestMemberCanBeReleasedInTheSecondOfTheAnswer(t *testing.T) {
+	g, _ := memberGraph()
+	g.Level, g.Now = func() uint32 { return levelReleaseAtAnswer }, time.UnixMilli(130_500)
+	for lastCall, want := range map[int64]bool{99: false, 100: true} {
+		member := &Member{Availability: Availability{LastCall: time.Unix(lastCall, 0)}}
+		if got := g.WasReleased(member, 30*time.Second); got != want {
+			t.Errorf("answered at 100, last call ended at %d: released %t, want %t", lastCall, got, want)
+		}
+	}
+}

@@ -50,12 +50,13 @@ type serving struct {
 	line  lineUse
 }
 
-// lineUse is the lifetime of an agent's channel. Checkpoints contain these values.
+// lineUse is the way in which a channel takes a queue's calls. Checkpoints contain these values.
 type lineUse int32
 
 const (
 	linePerCall  lineUse = iota
 	standingLine         // it stays off hook, and takes one caller after another
+	pickupLine           // it has picked up a call that rang at another phone
 )
 
 type offerState uint8

@@ -111,7 +111,10 @@ func (g *Graph) comeBack(c *Channel, first *Call) {
 }
 
 // PickUp moves a channel into the call that rings at another.
-func (g *Graph) PickUp(c, ringing *Channel) { g.takeOver(c, ringing, "callPickup") }
+func (g *Graph) PickUp(c, ringing *Channel) {
+	g.takeOver(c, ringing, "callPickup")
+	g.notePickup(c)
+}
 
 // Unpark moves a channel into the call of a parked one.
 func (g *Graph) Unpark(c, parked *Channel) { g.takeOver(c, parked, "unpark") }

@@ -27,6 +27,16 @@ func (g *Graph) answeredFor(c *Call, device string) *Channel {
 	return nil
 }
 
+// levelFreeAfterPickup is the feature level from which a member is not busy with a call that was picked up.
+const levelFreeAfterPickup = 15
+
+// notePickup marks a channel, which may be nil, that answers without having rung.
+func (g *Graph) notePickup(c *Channel) {
+	if c.InCall() && c.line == linePerCall && g.at(levelFreeAfterPickup) {
+		c.line = pickupLine
+	}
+}
+
 // credit names the member for which a channel has answered, unless that is the monitored agent at its device.
 func (g *Graph) credit(c *Channel, device string) {
 	if !g.FollowsQueues() || c.IsWire() {
