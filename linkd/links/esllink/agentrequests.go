@@ -26,12 +26,21 @@ func (r *request) setAgentState() error {
 	lock := r.agentLocks.of(r.tenant.names.Resolve(r.Request.Device))
 	lock.Lock()
 	defer lock.Unlock()
-	var commands []esl.Command
-	err := r.inPicture(func(p *picture) error {
+	stuck, err := r.diagnoseAgent()
+	if err != nil {
+		return err
+	}
+	commands := stuck.freeTiers()
+	err = r.inPicture(func(p *picture) error {
 		a, err := r.findAgent(p)
-		if err == nil {
-			commands, err = p.agentCommands(&a, r.Request.Option)
+		if err != nil {
+			return err
 		}
+		if stuck.state != "" {
+			a.state = stateIdle // which also has no call, and lasts until a request ends it
+		}
+		changes, err := p.agentCommands(&a, r.Request.Option)
+		commands = append(commands, changes...)
 		return err
 	})
 	if err != nil {
@@ -76,7 +85,7 @@ func (p *picture) withdraw(a *agent, status esl.Word) []esl.Command {
 
 func (p *picture) readyCommands(a *agent) (commands []esl.Command) {
 	wrapsUp := a.state == stateIdle || a.hasPendingWrapUp() && a.state == stateWaiting
-	if wrapsUp || p.isStuck(a) {
+	if wrapsUp {
 		commands = append(commands, a.setState(esl.Phrase(stateWaiting)))
 	}
 	commands = append(commands, a.makeAvailable()...)
@@ -91,17 +100,12 @@ func (p *picture) mayHavePendingWrapUp(a *agent) bool {
 	return p.FollowsQueues() && (a.hasPendingWrapUp() || a.state == stateInCall)
 }
 
-// isStuck reports whether mod_callcenter has an agent in a call that has no channel.
-func (p *picture) isStuck(a *agent) bool {
-	return a.state == stateInCall && p.FollowsQueues() && !p.Agents[p.Resolve(a.user)].Serves() && len(p.ChannelsOf(a.user)) == 0
-}
-
 func (p *picture) wrapUpCommands(a *agent) ([]esl.Command, error) {
 	switch {
-	case !p.FollowsQueues(), p.isStuck(a):
+	case !p.FollowsQueues():
 	case a.state == stateInCall, p.Agents[p.Resolve(a.user)].Serves():
 		return append(a.makeAvailable(), a.setReadyTime(pendingWrapUp, a.availableStatus())...), nil
-	case a.state == stateReserved, a.state == stateReceiving: // the end of the offer overwrites the state and ready_time
+	case a.isOccupied(): // the end of the offer overwrites the state and ready_time
 		return nil, errRinging
 	}
 	return append([]esl.Command{a.setState(esl.Phrase(stateIdle))}, a.makeAvailable()...), nil

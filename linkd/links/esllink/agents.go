@@ -23,7 +23,6 @@ const (
 const (
 	stateIdle      = "Idle"
 	stateWaiting   = "Waiting"
-	stateReserved  = "Reserved"
 	stateReceiving = "Receiving"
 	stateInCall    = "In a queue call"
 )
@@ -34,9 +33,12 @@ type agent struct {
 	user          string // its phone, or else the number or name by which it is known
 	reach         fsmpb.Membership_Reach
 	status, state string
+	channel       string // the ID of its answered channel or its line, as it was last listed
 	queues        []string
 	delays
 	lastCall, readyAt time.Time // last_bridge_end and ready_time
+	// isObstructed is true if the lists have shown it free, but one of its tiers occupied.
+	isObstructed bool
 
 	statusEvent, stateEvent int64 // the numbers of the last changes
 }
@@ -49,7 +51,11 @@ func (p *picture) drawAgents(l esl.CallCenter) {
 		}
 	}
 	queues := make(map[string][]string)
+	hasOccupiedTier := make(map[string]bool)
 	for _, row := range l.Tiers {
+		if isOccupiedTier(row) {
+			hasOccupiedTier[row["agent"]] = true
+		}
 		if queue, own := p.queue(row["queue"]); own {
 			queues[row["agent"]] = append(queues[row["agent"]], queue)
 		}
@@ -57,6 +63,7 @@ func (p *picture) drawAgents(l esl.CallCenter) {
 	for _, row := range l.Agents {
 		a := agentOf(row)
 		a.queues = queues[a.name]
+		a.isObstructed = hasOccupiedTier[a.name] && !a.isOccupied()
 		p.setContact(a, row["contact"])
 	}
 }

@@ -42,7 +42,7 @@ func agentOf(row esl.Row) *agent {
 	}
 	seconds := func(column string) time.Duration { return time.Duration(number(column)) * time.Second }
 	return &agent{
-		name: row["name"], status: row["status"], state: row["state"],
+		name: row["name"], status: row["status"], state: row["state"], channel: row["uuid"],
 		delays:   delays{seconds("wrap_up_time"), seconds("busy_delay_time"), seconds("reject_delay_time"), seconds("no_answer_delay_time")},
 		lastCall: time.Unix(number("last_bridge_end"), 0), readyAt: time.Unix(number("ready_time"), 0),
 	}
@@ -118,6 +118,9 @@ func (p *picture) stateChanged(a *agent, e esl.Event) {
 		return
 	}
 	a.state = e["CC-Agent-State"]
+	if a.state != stateReceiving {
+		delete(p.offers, a.name)
+	}
 	switch {
 	case a.state == stateReceiving && !a.hasPendingWrapUp(): // another program may have ended its delay
 		a.readyAt = time.Time{}
@@ -129,6 +132,9 @@ func (p *picture) stateChanged(a *agent, e esl.Event) {
 
 // offered takes an offer of one of the tenant's queues. a is nil if the lists lacked the agent.
 func (p *picture) offered(a *agent, queue string) {
+	if a != nil {
+		p.offers[a.name] = p.Now
+	}
 	if a == nil && p.FollowsQueues() || a != nil && !slices.Contains(a.queues, queue) {
 		p.outdated = true
 	}

@@ -45,6 +45,8 @@ type Conn struct {
 	last   esl.Event // the event that is being handled
 
 	agentLocks agentLocks
+	peers      *peers
+	rows       outdatedRows
 
 	noCallCenter atomic.Bool
 	otherServer  atomic.Pointer[string] // the report that another link leads elsewhere
@@ -52,6 +54,7 @@ type Conn struct {
 
 func newConn(l *driver.Link, own *Settings) *Conn {
 	c := &Conn{o: l, own: own, tenant: newTenant(l.State, own), inbox: make(chan func(), maxInbox)}
+	c.peers, c.rows.added = peersOf(l, c.tenant), make(chan struct{}, 1)
 	c.link = graphlink.New(l, socket{c}, newPicture(c.tenant), graphlink.Traits{
 		Contradiction: "FreeSWITCH's channels contradict its events", MembersEvery: membersEvery, RacingLists: true, Recovery: c.recovery,
 	})
@@ -63,6 +66,10 @@ func (c *Conn) start(ctx context.Context) error {
 	c.Go(c.drain)
 	if err := c.Start(ctx); err != nil {
 		return fmt.Errorf("read FreeSWITCH's lists: %w", err)
+	}
+	c.peers.add(c)
+	if c.tenant.servers != nil {
+		c.Go(c.followPeers)
 	}
 	c.Go(func() {
 		for range c.Every(time.Second) {
@@ -128,6 +135,7 @@ func (c *Conn) event(e esl.Event) {
 	c.Handle(e, e.Fences(c.own.Domain))
 	if p.concerned {
 		traceEvent(c.o.Trace, e)
+		c.announceAgentChange(e)
 	}
 	if p.outdated {
 		p.outdated = false

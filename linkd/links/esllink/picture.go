@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/esl"
@@ -13,7 +14,8 @@ import (
 type picture struct {
 	*callgraph.Graph
 	*tenant
-	agents        map[string]*agent // by name
+	agents        map[string]*agent    // by name
+	offers        map[string]time.Time // the start of each agent's open offer, by name; no fact depends on it
 	registrations registrations
 
 	concerned bool // the last event was the tenant's
@@ -21,7 +23,7 @@ type picture struct {
 }
 
 func newPicture(t *tenant) *picture {
-	return &picture{Graph: callgraph.New(t.names), tenant: t, agents: make(map[string]*agent), registrations: make(registrations)}
+	return &picture{Graph: callgraph.New(t.names), tenant: t, agents: make(map[string]*agent), offers: make(map[string]time.Time), registrations: make(registrations)}
 }
 
 // CallGraph implements graphlink.Picture.

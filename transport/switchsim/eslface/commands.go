@@ -72,11 +72,19 @@ func (f *Face) query(name, arguments string) string {
 			return f.number("CHANNEL_DATA") + x.describe() + "\n"
 		}
 		return output(errChannel)
+	case name == "uuid_getvar":
+		id, variable, _ := strings.Cut(arguments, " ")
+		if x := f.channel(id); x != nil {
+			return cmp.Or(x.headers["variable_"+variable], "_undef_")
+		}
+		return output(errChannel)
 	case name != "callcenter_config":
 	case f.opt.NoCallcenter:
 		return "-ERR callcenter_config Command not found!\n"
 	case arguments == "agent list":
-		return f.listAgents()
+		return f.listAgents("")
+	case strings.HasPrefix(arguments, "agent list "):
+		return f.listAgents(strings.TrimPrefix(arguments, "agent list "))
 	case arguments == "tier list":
 		return f.listTiers()
 	case arguments == "queue list":

@@ -116,11 +116,15 @@ func (f *Face) table(heading string, rows func(t *tenant, add func(cells map[str
 	return b.String() + "+OK\n"
 }
 
-func (f *Face) listAgents() string {
+// listAgents lists the agent with a name, or all if it is empty.
+func (f *Face) listAgents(name string) string {
 	const heading = "name|instance_id|uuid|type|contact|status|state|max_no_answer|wrap_up_time|reject_delay_time|busy_delay_time|no_answer_delay_time|" +
 		"last_bridge_start|last_bridge_end|last_offered_call|last_status_change|no_answer_count|calls_answered|talk_time|ready_time|external_calls_count"
 	return f.table(heading, func(t *tenant, add func(map[string]string)) {
 		for _, a := range t.agents {
+			if name != "" && a.name != name {
+				continue
+			}
 			row := map[string]string{"name": a.name, "instance_id": "single_box", "uuid": "", "type": "callback", "status": a.status, "state": a.state,
 				"contact": "{call_timeout=20,domain_name=" + t.domain + "}" + t.dialString(a.device), "ready_time": a.readyTime}
 			for _, x := range f.listed {

@@ -79,8 +79,18 @@ func (c *Conn[E, L, P]) looked(l L, err error) {
 func (c *Conn[E, L, P]) IsDrawn() bool { return c.drawn }
 
 func (c *Conn[E, L, P]) takeQueues(drawn P) {
-	c.listed, c.facts = time.Now(), nil
-	c.Picture.TakeQueues(drawn)
+	c.listed = time.Now()
+	c.ChangeAgents(func() { c.Picture.TakeQueues(drawn) })
+}
+
+// IsReading reports whether lists are being read, which will replace the picture's agents.
+func (c *Conn[E, L, P]) IsReading() bool { return c.reading != nil }
+
+// ChangeAgents runs a change of the picture that no event has reported, and sends its facts.
+func (c *Conn[E, L, P]) ChangeAgents(change func()) {
+	c.facts = nil
+	change()
+	c.wake()
 	for _, f := range c.facts { // a standby drops them: the resync after a failover covers agents
 		c.Tell(f)
 	}
