@@ -37,6 +37,15 @@ func (g *Graph) notePickup(c *Channel) {
 	}
 }
 
+// answerByPickup precedes a caller's exit from its queue. Asterisk may report no end of the queue's own dial
+// if that was picked up.
+func (g *Graph) answerByPickup(caller *Channel) {
+	picker := caller.Call.Find(func(x *Channel) bool { return x.line == pickupLine && x.Dialler == caller && !x.Talks() })
+	if picker != nil && caller.wait == waiting {
+		g.EndDial(caller, g.Touch(picker.ID), DialResult{Answered: true})
+	}
+}
+
 // credit names the member for which a channel has answered, unless that is the monitored agent at its device.
 func (g *Graph) credit(c *Channel, device string) {
 	if !g.FollowsQueues() || c.IsWire() {

@@ -62,6 +62,7 @@ func (g *Graph) LeaveQueue(c *Channel) {
 	if !c.InCall() || c.Queue == "" {
 		return
 	}
+	g.answerByPickup(c)
 	if c.wait == takenTooLate && g.RecordsOnlyShown() {
 		c.forgetTaken()
 	}
