@@ -48,7 +48,7 @@ func BeforeOf(e *fsmpb.JournalEntry) *fsmpb.Before { return journal.BeforeOf(e) 
 
 // CallRecord finds the record of a live or ended call of a switch that has a journal.
 func (s *State) CallRecord(sw string, id uint64) (*fsmpb.CallRecord, bool) {
-	c := dataOf(s).CallRecords.At(id)
+	c := dataOf(s).LiveRecord(id)
 	if c.GetSwitch() != sw {
 		c = journal.Ended(dataOf(s), sw, id)
 	}
@@ -56,7 +56,15 @@ func (s *State) CallRecord(sw string, id uint64) (*fsmpb.CallRecord, bool) {
 }
 
 // CallRecords yields the records of the live calls of all switches that have a journal, by ID.
-func (s *State) CallRecords() iter.Seq[*fsmpb.CallRecord] { return dataOf(s).CallRecords.Values() }
+func (s *State) CallRecords() iter.Seq[*fsmpb.CallRecord] { return dataOf(s).LiveRecords() }
+
+// RecordID returns the ID of a live call's record. It differs from the call's if a trunk between two servers
+// has joined that to another.
+func (s *State) RecordID(call uint64) uint64 { return dataOf(s).RecordID(call) }
+
+// CallsOfRecord lists the monitored live calls that share a record, given the ID of the record or of any of
+// them. The caller's is the first.
+func (s *State) CallsOfRecord(id uint64) []*Call { return dataOf(s).CallsOfRecord(id) }
 
 // EndedCall decodes the n-th call that has ended in a switch's journal, if it is kept.
 func (s *State) EndedCall(sw string, n uint64) (*fsmpb.CallRecord, bool) {

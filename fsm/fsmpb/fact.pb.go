@@ -4398,6 +4398,8 @@ type SipDialog struct {
 	Connected     bool   `protobuf:"varint,6,opt,name=connected,proto3" json:"connected,omitempty"`                        // the channel has called in, or its answer was accepted
 	ConnectedMs   int64  `protobuf:"varint,7,opt,name=connected_ms,json=connectedMs,proto3" json:"connected_ms,omitempty"` // only in a record: the wall time of that
 	NotedMs       int64  `protobuf:"varint,8,opt,name=noted_ms,json=notedMs,proto3" json:"noted_ms,omitempty"`             // only in a record: the log time of its first report
+	Declared      bool   `protobuf:"varint,9,opt,name=declared,proto3" json:"declared,omitempty"`                          // the dialplan states that the other end is on a server of the switch
+	Presumed      bool   `protobuf:"varint,10,opt,name=presumed,proto3" json:"presumed,omitempty"`                         // its number is withheld only because the channel ended before its presentation was read
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4486,6 +4488,20 @@ func (x *SipDialog) GetNotedMs() int64 {
 		return x.NotedMs
 	}
 	return 0
+}
+
+func (x *SipDialog) GetDeclared() bool {
+	if x != nil {
+		return x.Declared
+	}
+	return false
+}
+
+func (x *SipDialog) GetPresumed() bool {
+	if x != nil {
+		return x.Presumed
+	}
+	return false
 }
 
 // HangUps are the last parties of a call that have hung up themselves, oldest first. The switch has
@@ -4907,7 +4923,7 @@ const file_fact_proto_rawDesc = "" +
 	"\rCallRecovered\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x12\x1f\n" +
 	"\vfrom_server\x18\x02 \x01(\tR\n" +
-	"fromServer\"\xd7\x01\n" +
+	"fromServer\"\x8f\x02\n" +
 	"\tSipDialog\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x12\x14\n" +
 	"\x05party\x18\x02 \x01(\tR\x05party\x12\x0e\n" +
@@ -4916,7 +4932,10 @@ const file_fact_proto_rawDesc = "" +
 	"\achannel\x18\x05 \x01(\x06R\achannel\x12\x1c\n" +
 	"\tconnected\x18\x06 \x01(\bR\tconnected\x12!\n" +
 	"\fconnected_ms\x18\a \x01(\x03R\vconnectedMs\x12\x19\n" +
-	"\bnoted_ms\x18\b \x01(\x03R\anotedMs\"#\n" +
+	"\bnoted_ms\x18\b \x01(\x03R\anotedMs\x12\x1a\n" +
+	"\bdeclared\x18\t \x01(\bR\bdeclared\x12\x1a\n" +
+	"\bpresumed\x18\n" +
+	" \x01(\bR\bpresumed\"#\n" +
 	"\aHangUps\x12\x18\n" +
 	"\adevices\x18\x01 \x03(\tR\adevices*\xa3\x05\n" +
 	"\tEventType\x12\x11\n" +

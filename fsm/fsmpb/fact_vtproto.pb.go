@@ -3854,6 +3854,26 @@ func (m *SipDialog) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Presumed {
+		i--
+		if m.Presumed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
+	if m.Declared {
+		i--
+		if m.Declared {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x48
+	}
 	if m.NotedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NotedMs))
 		i--
@@ -5566,6 +5586,12 @@ func (m *SipDialog) SizeVT() (n int) {
 	}
 	if m.NotedMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.NotedMs))
+	}
+	if m.Declared {
+		n += 2
+	}
+	if m.Presumed {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n

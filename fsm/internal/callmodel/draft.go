@@ -47,6 +47,9 @@ func (src *Source) newCall(name string) *draft {
 
 // put stores the call.
 func (d *draft) put() {
+	if called := d.c.Origin.GetCalled(); called != nil {
+		d.c.Called = called
+	}
 	d.calls.Put(d.c)
 	d.calls.IndexConnections(d.c.Switch, d.c.Id, d.stored, d.c.Connections, !d.stuck)
 	d.stored = d.c.Connections

@@ -112,7 +112,7 @@ func (d *draft) hide() {
 	d.c = &fsmpb.Call{
 		Id: was.Id, Switch: was.Switch, Names: was.Names, Linkage: was.Linkage, Joined: was.Joined, Epoch: was.Epoch, Followed: true,
 		Calling: was.Calling, Called: was.Called, Withheld: was.Withheld, WithheldParties: was.WithheldParties, Data: AttachedData(was),
-		BeganMs: was.BeganMs, BeganOffsetMs: was.BeganOffsetMs,
+		BeganMs: was.BeganMs, BeganOffsetMs: was.BeganOffsetMs, Origin: was.Origin,
 	}
 	if d.put(); d.stuck {
 		d.calls.notify.Alarms.StuckCallCleared(was.Switch)

@@ -1,6 +1,7 @@
 package callmodel
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -57,11 +58,11 @@ func CallingOf(c *fsmpb.Call) *fsmpb.Party {
 	if c.GetWithheld() && state.IsDevice(c.Calling) {
 		return &fsmpb.Party{Kind: fsmpb.Party_RESTRICTED}
 	}
-	return c.GetCalling()
+	return cmp.Or(c.GetOrigin().GetCalling(), c.GetCalling())
 }
 
 // withhold removes a withheld number from a record's calling party, and lists the parties that
-// listeners must hide.
+// listeners must hide. A call with an origin presents that.
 func withhold(c *fsmpb.Call, ch *fsmpb.CallChange) {
 	ch.Withheld = c.WithheldParties
 	if ch.Context != nil && c.Withheld {
@@ -70,6 +71,7 @@ func withhold(c *fsmpb.Call, ch *fsmpb.CallChange) {
 	if c.Withheld && state.IsDevice(ch.Calling) && state.IsParty(c.Calling, ch.Calling.Id) {
 		ch.Calling, ch.NetworkCalling = CallingOf(c), nil
 	}
+	presentOrigin(c.Origin, ch)
 }
 
 // IsWithheld reports whether a device is a caller who withholds the number.

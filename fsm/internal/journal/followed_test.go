@@ -14,11 +14,13 @@ import (
 // softswitch is an Asterisk with a journal and the station A, set up through the log alone.
 type softswitch struct{ *fsmtest.Rig }
 
-func newSoftswitch(t *testing.T) softswitch {
+func newSoftswitch(t *testing.T) softswitch { return newSoftswitchAt(t, fsm.MaxLevel) }
+
+func newSoftswitchAt(t *testing.T, level uint32) softswitch {
 	r := softswitch{fsmtest.NewRig(t)}
 	commands := []*fsmpb.Command{
 		{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsm.Node{Id: "n1", Level: fsm.MaxLevel}}}},
-		{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.MaxLevel}}},
+		{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: level}}},
 		{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx", Protocol: "asterisk"}}}},
 		{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "pbx", Devices: []*fsmpb.DeviceSetup{{Id: "A"}}}}},
 		{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: "pbx"}}}}},

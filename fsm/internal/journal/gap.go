@@ -117,8 +117,8 @@ func (t *Journals) keepStateAtGap(r record) {
 		return
 	}
 	r.SeenGap, r.AtGap = gap, nil
-	if stored := t.get(r.Id); stored.GetSequence() > 0 {
+	if stored := t.LiveRecord(r.Id); stored.GetSequence() > 0 {
 		r.AtGap = edit(t.Data, stored, lastChange(stored)).CallRecord
-		r.AtGap.AtGap = nil
+		r.AtGap.AtGap, r.AtGap.Legs = nil, nil
 	}
 }

@@ -15,6 +15,7 @@ type Tables struct {
 	Journals      state.Writer[string, *fsmpb.Journal]
 	Entries       state.Writer[string, *fsmpb.JournalEntry]
 	CallRecords   state.Writer[uint64, *fsmpb.CallRecord]
+	JoinedCalls   state.Writer[uint64, *fsmpb.JoinedCall]
 	EndedCalls    state.Writer[string, *fsmpb.EndedCall]
 	Webhooks      state.Writer[string, *fsmpb.Webhook]
 }
@@ -23,15 +24,17 @@ type Tables struct {
 type Journals struct {
 	*state.Txn
 	tables  Tables
+	calls   *callmodel.Calls
 	devices *callmodel.Devices
 	touched []uint64 // the calls that the present command has changed
 
 	touchedDevices []deviceRef // the same for devices, with duplicates
+	touchedJoined  []uint64    // and for joined calls
 }
 
 // New returns the journal layer.
-func New(txn *state.Txn, w Tables, devices *callmodel.Devices) *Journals {
-	return &Journals{Txn: txn, tables: w, devices: devices}
+func New(txn *state.Txn, w Tables, calls *callmodel.Calls, devices *callmodel.Devices) *Journals {
+	return &Journals{Txn: txn, tables: w, calls: calls, devices: devices}
 }
 
 // Follow applies the feed's records after a position, which are those of one command.
@@ -47,6 +50,7 @@ func (t *Journals) Follow(before state.Position) {
 	})
 	t.linkSuccessors()
 	t.endTouched()
+	t.shareTouched()
 	t.publishTouchedAgents()
 }
 
@@ -203,6 +207,12 @@ func (t *Journals) at(sw, device string) (list []*fsmpb.CallRecord) {
 
 // put stores a record. A call starts once its destination is known, so that dial tone alone starts none.
 func (t *Journals) put(r record) {
+	if !t.putSegment(r, noEvent) {
+		t.store(r)
+	}
+}
+
+func (t *Journals) store(r record) {
 	t.keepStateAtGap(r)
 	if r.Sequence == 0 && r.Called != "" {
 		r = t.emit(r, fsmpb.JournalEvent_STARTED, "")
@@ -211,8 +221,17 @@ func (t *Journals) put(r record) {
 	t.touched = append(t.touched, r.Id)
 }
 
-func (t *Journals) publish(r record, event fsmpb.JournalEvent_Type, device string) {
-	t.put(t.emit(r, event, device))
+func (t *Journals) publish(r record, kind fsmpb.JournalEvent_Type, device string) {
+	if !t.putSegment(r, event{kind, device}) {
+		t.store(t.emit(r, kind, device))
+	}
+}
+
+// start appends the first event of a call, unless it has one.
+func (t *Journals) start(r record) {
+	if r.Sequence == 0 {
+		t.emit(r, fsmpb.JournalEvent_STARTED, "")
+	}
 }
 
 // emit appends an event of a call, after its start.
@@ -223,17 +242,26 @@ func (t *Journals) emit(r record, event fsmpb.JournalEvent_Type, device string) 
 	if r.Sequence++; r.Sequence == 1 {
 		r.FirstEvent = t.Journals.At(r.Switch).Events.Last + 1
 	}
-	if c, ok := t.Calls.Get(r.Id); ok {
-		if data := callmodel.AttachedData(c); (data != nil || r.Data != nil) && !proto.Equal(data, r.Data) {
-			r.Data, r.DataSequence = data, r.Sequence
-		}
+	if !r.isDerived {
+		t.takeData(r)
 	}
 	var before *fsmpb.Before
 	if t.keepStateAtGap(r); r.AtGap != nil {
 		before, r.AtGap = &fsmpb.Before{Kind: &fsmpb.Before_Call{Call: r.AtGap}}, nil
 	}
-	t.append(r.Switch, &fsmpb.JournalEvent{Type: event, Device: device, Call: r.CallRecord, MissedFrom: r.missedFrom}, before)
+	t.append(r.Switch, &fsmpb.JournalEvent{Type: event, Device: device, Call: r.withoutLegs(), MissedFrom: r.missedFrom}, before)
 	return r
+}
+
+// takeData gives a record its call's attached data, and reports whether that has changed.
+func (t *Journals) takeData(r record) bool {
+	c, ok := t.Calls.Get(r.Id)
+	data := callmodel.AttachedData(c)
+	if !ok || data == nil && r.Data == nil || proto.Equal(data, r.Data) {
+		return false
+	}
+	r.Data, r.DataSequence = data, r.Sequence
+	return true
 }
 
 // endTouched ends the records of the calls that the command has ended.
@@ -265,15 +293,22 @@ func (t *Journals) neverReturned(c *fsmpb.CallRecord) bool {
 }
 
 func (t *Journals) end(r record) {
+	if t.endSegment(r) {
+		return
+	}
 	t.keepStateAtGap(r)
 	t.unsuspend(r)
 	t.tables.CallRecords.Delete(r.Id)
 	if len(r.Parties) == 0 {
 		return // a call that only record 37205 has named
 	}
-	if r.Sequence == 0 {
-		r = t.emit(r, fsmpb.JournalEvent_STARTED, "")
-	}
+	r.Into = t.RecordID(r.Into)
+	t.finish(r)
+}
+
+// finish appends the last event of a record that applications see, and keeps the record.
+func (t *Journals) finish(r record) {
+	t.start(r)
 	t.linkAcrossTrunk(r)
 	r.end()
 	t.keep(t.emit(r, fsmpb.JournalEvent_ENDED, "").CallRecord)
@@ -288,6 +323,9 @@ func (t *Journals) skipSequences() {
 		if c.Sequence > 0 {
 			t.tables.CallRecords.Edit(c, func(c *fsmpb.CallRecord) { c.Sequence += recoveryStep })
 		}
+	}
+	for _, j := range slices.Collect(t.JoinedCalls.Values()) {
+		t.tables.JoinedCalls.Edit(j, func(j *fsmpb.JoinedCall) { j.Record.Sequence += recoveryStep })
 	}
 }
 
@@ -339,6 +377,7 @@ func (t *Journals) adoptCalls(sw string) {
 		}
 	}
 	t.touched = t.touched[:0]
+	t.shareTouched()
 }
 
 // adopt takes a call's present state in place of the changes that led to it.

@@ -243,13 +243,19 @@ func (r record) lost() {
 	}
 }
 
-// end completes the record.
-func (r record) end() {
+// release ends a record's visits and connections.
+func (r record) release() {
 	r.Ended = true
 	r.endVisits()
 	for _, p := range r.Parties {
 		r.setParty(p.Device, fsmpb.ConnectionState_NULL)
 	}
+}
+
+// end completes the record.
+func (r record) end() {
+	r.release()
+	r.Legs = nil
 	switch r.Outcome {
 	case fsmpb.CallRecord_BUSY, fsmpb.CallRecord_NO_ANSWER, fsmpb.CallRecord_FAILED:
 		r.HungUpBy = "" // the switch clears the caller, which looks like a hang-up

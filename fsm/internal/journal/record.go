@@ -20,6 +20,7 @@ type record struct {
 	s *state.Data // for the kinds and agents of devices
 
 	missedFrom uint32 // for its next event
+	isDerived  bool   // it is the record of a joined call
 }
 
 // newRecord returns the record of a call whose durations count from now.
@@ -33,7 +34,7 @@ func lastChange(c *fsmpb.CallRecord) state.Instant {
 }
 
 func edit(s *state.Data, c *fsmpb.CallRecord, at state.Instant) record {
-	r := record{&fsmpb.CallRecord{
+	r := record{s: s, CallRecord: &fsmpb.CallRecord{
 		Id: c.Id, Switch: c.Switch, Sequence: c.Sequence, Direction: c.Direction, Calling: c.Calling, Called: c.Called,
 		CallingName: c.CallingName, CallingWithheld: c.CallingWithheld, Withheld: c.Withheld, Parties: c.Parties, Queue: c.Queue,
 		AnsweredBy: c.AnsweredBy, Agent: c.Agent, HungUpBy: c.HungUpBy, Outcome: c.Outcome, Cause: c.Cause, Gap: c.Gap, Into: c.Into,
@@ -42,7 +43,7 @@ func edit(s *state.Data, c *fsmpb.CallRecord, at state.Instant) record {
 		Suspended: c.Suspended, Found: c.Found, SeenGap: c.SeenGap, AtGap: c.AtGap, HangUpUnknown: c.HangUpUnknown,
 		Visits: c.Visits, SwitchCallIds: c.SwitchCallIds, LinkageIds: c.LinkageIds, ConsultedFrom: c.ConsultedFrom, DirectionFinal: c.DirectionFinal,
 		Continues: c.Continues, Dialogs: c.Dialogs, Legs: c.Legs,
-	}, s, 0}
+	}}
 	r.elapse(at)
 	return r
 }
@@ -175,6 +176,7 @@ func (r record) identify(ch *fsmpb.CallChange) {
 	}
 	r.setDirection()
 	r.noteReferences(ch)
+	r.noteLegs(ch.Course.GetLegs()...)
 }
 
 // keepWithheld adds parties that withhold their numbers. The model forgets them when linger clears their
@@ -217,7 +219,7 @@ func (r record) queueOf(ch *fsmpb.CallChange) string {
 		}
 	case fsmpb.EventType_DELIVERED:
 		for _, id := range []string{ch.Device, ch.LastRedirection.GetId()} {
-			if r.kind(id) == fsmpb.DeviceKind_ACD {
+			if r.kind(id) == fsmpb.DeviceKind_ACD && (id == ch.Device || !ch.RedirectedByOrigin) {
 				return id
 			}
 		}

@@ -41,6 +41,7 @@ func (r record) noteReferences(ch *fsmpb.CallChange) {
 		if r.ConsultedFrom = c.GetConsultedFrom(); r.ConsultedFrom == 0 && originates(ch.Type) {
 			r.ConsultedFrom = r.heldBy(ch.Device)
 		}
+		r.ConsultedFrom = r.s.RecordID(r.ConsultedFrom)
 	}
 }
 
@@ -59,15 +60,20 @@ func (r record) heldBy(device string) (call uint64) {
 	return call
 }
 
-// takeReferences adds the IDs of a call that continues as this one.
+// takeReferences adds the IDs and the dialogs of a call that continues as this one.
 func (r record) takeReferences(old *fsmpb.CallRecord) {
+	r.takeIDs(old)
+	r.addDialogs(old.Dialogs...)
+	r.takeLegsOf(old)
+}
+
+func (r record) takeIDs(old *fsmpb.CallRecord) {
 	for _, id := range old.SwitchCallIds {
 		r.SwitchCallIds = withReference(r.SwitchCallIds, id)
 	}
 	for _, id := range old.LinkageIds {
 		r.LinkageIds = withReference(r.LinkageIds, id)
 	}
-	r.addDialogs(old.Dialogs...)
 	if r.ConsultedFrom == old.Id {
 		r.ConsultedFrom = 0
 	}

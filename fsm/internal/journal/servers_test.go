@@ -11,15 +11,21 @@ import (
 // twoServers is a softswitch whose links one and two are separate servers.
 type twoServers struct{ softswitch }
 
-func newTwoServers(t *testing.T) twoServers {
-	r := twoServers{newSoftswitch(t)}
+func newTwoServers(t *testing.T) twoServers { return newTwoServersAt(t, fsm.MaxLevel) }
+
+func newTwoServersAt(t *testing.T, level uint32) twoServers {
+	r := twoServers{newSoftswitchAt(t, level)}
+	r.claimServers()
+	return r
+}
+
+func (r twoServers) claimServers() {
 	claim := &fsmpb.ClaimLink{Switch: "pbx", Link: "one", Node: "n1", Term: 1, Servers: true}
 	r.Epoch, r.Ordinal = r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: claim}})[0].ID, 0
 	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "A", Up: true}}})
 	r.report("one", fsmpb.ServerReport_JOINED)
 	r.report("two", fsmpb.ServerReport_JOINED)
 	r.Snapshot("A", r.Ordinal)
-	return r
 }
 
 func (r twoServers) report(server string, kind fsmpb.ServerReport_Kind) {
@@ -114,10 +120,11 @@ func TestLostServerFreesItsAgentAndEndsItsCallAfterLinger(t *testing.T) {
 	}
 }
 
-func TestCallBetweenServersHasOneRecordWhicheverEndsFirst(t *testing.T) {
+func TestLegacyCallBetweenServersHasOneRecordWhicheverEndsFirst(t *testing.T) {
+	fsmtest.SingleRun(t, "it stays below the level")
 	for _, order := range [][]int{{0, 1}, {1, 0}} {
 		for callID, into := range map[uint64]uint64{7: 1, 8: 0} {
-			r := newTwoServers(t)
+			r := newTwoServersAt(t, fsm.LevelTrunkJoins-1)
 			r.answer("one", "tie", "")
 			r.answer("two", "A", "A: ")
 			r.Fact(&fsmpb.Fact{Server: "one", Body: &fsmpb.Fact_Dialog{Dialog: &fsmpb.SipDialog{Call: "one/x", Party: "tie", Id: 7, Outgoing: true}}})

@@ -206,6 +206,11 @@ func (t *Journals) close(j *fsmpb.Journal) {
 		t.tables.CallRecords.Delete(c.Id)
 		t.ClearDeadline(fsmpb.DeadlineKind_SUSPENDED_RECORD, state.Decimal(c.Id))
 	}
+	for _, call := range slices.Collect(t.JoinedCalls.Values()) {
+		if call.Record.Switch == j.Switch {
+			t.deleteJoined(call.Record.Id)
+		}
+	}
 	t.tables.Journals.Delete(j.Switch)
 	inJournal := func(d *fsmpb.Device) bool { return d.JournalStart != 0 || len(d.JournalAgents) > 0 }
 	t.devices.EditEach(j.Switch, inJournal, func(d *fsmpb.Device) { d.JournalStart, d.JournalAgents = 0, nil })

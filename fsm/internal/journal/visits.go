@@ -200,10 +200,12 @@ func (r record) takeVisits(old record) {
 	}
 	old.editVisits(func(*fsmpb.Visit) bool { return true }, func(v *fsmpb.Visit) { v.Joined = r.Sequence + 1 })
 	all := slices.Concat(old.Visits, r.Visits)
-	slices.SortStableFunc(all, func(a, b *fsmpb.Visit) int { return cmp.Compare(a.EnteredMs, b.EnteredMs) })
+	slices.SortStableFunc(all, byEntry)
 	r.setVisits(all)
 	old.Visits = nil
 }
+
+func byEntry(a, b *fsmpb.Visit) int { return cmp.Compare(a.EnteredMs, b.EnteredMs) }
 
 // continueVisits is takeVisits after an outage, when this record may have found a visit a second time.
 func (r record) continueVisits(old record) {

@@ -71,8 +71,8 @@ func NewLayers(store *state.Store) *Layers {
 		links.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, Intents: t.Intents, Routes: t.Routes, Monitors: t.Monitors})
 	t.Journals = journal.New(txn, journal.Tables{
 		Subscriptions: w.Subscriptions, Journals: w.Journals, Entries: w.JournalEntries,
-		CallRecords: w.CallRecords, EndedCalls: w.EndedCalls, Webhooks: w.Webhooks,
-	}, t.Devices)
+		CallRecords: w.CallRecords, JoinedCalls: w.JoinedCalls, EndedCalls: w.EndedCalls, Webhooks: w.Webhooks,
+	}, t.Calls, t.Devices)
 	t.Sites, t.Islands = sites.New(txn,
 		sites.Tables{
 			Nodes: w.Nodes, IslandParts: w.IslandParts, Switches: w.Switches, Links: w.Links,

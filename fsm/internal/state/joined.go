@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strconv"
@@ -8,13 +9,10 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// JoinedCallOf returns the joined call that has an ID, or a segment with that ID; nil if there is none.
+// JoinedCallOf returns the joined call that has a segment with an ID, or nil. Its record has the ID of a segment.
 func (s *Data) JoinedCallOf(id uint64) *fsmpb.JoinedCall {
 	if s.JoinedCalls.Len() == 0 {
 		return nil
-	}
-	if j := s.JoinedCalls.At(id); j != nil {
-		return j
 	}
 	return s.JoinedCalls.At(s.joinedBySegment.At(id))
 }
@@ -36,6 +34,34 @@ func (s *Data) LiveRecord(id uint64) *fsmpb.CallRecord {
 		return j.Record
 	}
 	return nil
+}
+
+// LiveRecords yields the live records that applications see, by ID.
+func (s *Data) LiveRecords() iter.Seq[*fsmpb.CallRecord] {
+	if s.JoinedCalls.Len() == 0 {
+		return s.CallRecords.Values()
+	}
+	isSegment := func(c *fsmpb.CallRecord) bool { return s.JoinedCallOf(c.Id) != nil }
+	all := slices.DeleteFunc(slices.Collect(s.CallRecords.Values()), isSegment)
+	for j := range s.JoinedCalls.Values() {
+		all = append(all, j.Record)
+	}
+	slices.SortFunc(all, func(a, b *fsmpb.CallRecord) int { return cmp.Compare(a.Id, b.Id) })
+	return slices.Values(all)
+}
+
+// CallsOfRecord lists the monitored live calls of a joined call, or else the one with an ID.
+func (s *Data) CallsOfRecord(id uint64) (calls []*fsmpb.Call) {
+	segments := []*fsmpb.CallRecord{{Id: id}}
+	if j := s.JoinedCallOf(id); j != nil {
+		segments = j.Segments
+	}
+	for _, segment := range segments {
+		if c, ok := s.MonitoredCall(segment.Id); ok {
+			calls = append(calls, c)
+		}
+	}
+	return calls
 }
 
 // CallsWithChannel lists the live records and the ended segments that have a leg with a channel, by ID.

@@ -9,12 +9,14 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
+// Below state.LevelTrunkJoins:
+//
 // A call over a trunk between two servers has a record on each: the origin, which has dialled, and the leg.
 // They share a SIP dialog. When the first of them ends, the origin takes the leg's result, and the leg ends
 // into the origin. An origin can have several legs, as when a queue rings agents on the other server.
 
-// NoteDialog adds a SIP dialog to the record of its call.
-func (t *Journals) NoteDialog(src *callmodel.Source, d *fsmpb.SipDialog) {
+// legacyNoteDialog adds a SIP dialog to the record of its call.
+func (t *Journals) legacyNoteDialog(src *callmodel.Source, d *fsmpb.SipDialog) {
 	c := t.get(t.CallFor(src.Link.Name, d.GetCall()))
 	if c == nil || src.Server == "" || !state.ValidName(d.Party) {
 		return
@@ -62,6 +64,7 @@ func (t *Journals) linkAcrossTrunk(r record) {
 	switch {
 	case len(r.Dialogs) == 0:
 		return
+	case r.Into == 0 && t.Level >= state.LevelTrunkJoins: // its legs have replaced its dialogs
 	case r.Into == 0 && t.Tombstones.At(r.Id).GetLingered(): // its end was not seen, and the other call may go on
 	case r.Into == 0:
 		t.takeLegs(r)
