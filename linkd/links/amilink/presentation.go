@@ -109,8 +109,8 @@ func (c *Conn) presentedEvent(m *ami.Message, p *presentation) {
 		x.SetWithheld(prohibited(p.response.Get("Value")))
 	case p.err == nil:
 		x.SetWithheld(x.IsWithheld() || prohibited(p.response.Get("Value")))
-	case channelGone(p.err) && (p.shown || isNew): // an external caller that has hung up may have withheld it
-		x.SetWithheld(x.IsWithheld() || !x.IsPhone())
+	case channelGone(p.err) && (p.shown || isNew) && !x.IsPhone(): // an external caller that has hung up may have withheld it
+		x.PresumeWithheld()
 	}
 	if !isNew {
 		c.event(m)

@@ -27,6 +27,8 @@ const (
 	dialledPeerVariable, bridgePeerVariable = "DIALEDPEERNAME", "BRIDGEPEER"
 	// clearedVariable marks a channel that a client clears, because the Hangup action has no event.
 	clearedVariable = "HOLDLINE_CLEARED"
+	// callIDVariable has the SIP Call-ID of a channel on the trunk between two servers.
+	callIDVariable = "HOLDLINE_CALL_ID"
 	// to is the destination of a call that Asterisk makes for a client.
 	to = "HOLDLINE_TO"
 )
@@ -74,6 +76,8 @@ func (p *picture) varSet(m *ami.Message) {
 		if s, ok := parseStep(value); ok {
 			p.RouteStep(c, s)
 		}
+	case callIDVariable:
+		p.DeclareTrunk(c, value)
 	case digitsVariable:
 		p.Collect(c, value)
 	case voicemailVariable:

@@ -47,7 +47,7 @@ var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State C
 	CC-Action CC-Queue CC-Agent CC-Agent-Status CC-Agent-State CC-Agent-Contact CC-Agent-Bridged CC-Member-Session-UUID CC-Cause CC-Hangup-Cause CC-Cancel-Reason
 	from-user from-host user host call-id`), variables(requestedTo, requestedBy, transfersTo, clearedByClient, mailboxAction, mailboxID,
 	redirects, holds, consultsBy, confers, joins,
-	`domain_name requested_domain_name user_name sip_authorized
+	`domain_name requested_domain_name user_name sip_authorized sip_call_id
 	dialed_user dialed_domain sip_gateway_name sip_req_user sip_term_status sip_hangup_disposition originator ent_originate_aleg_uuid
 	other_loopback_leg_uuid group_confirm_key endpoint_disposition originate_disposition transfer_destination transfer_disposition transfer_to refer_uuid
 	att_xfer_kill_uuid soft_holding_uuid bridge_uuid last_bridge_hangup_cause current_application current_application_data

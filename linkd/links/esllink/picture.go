@@ -118,6 +118,7 @@ func (p *picture) see(e esl.Event) *callgraph.Channel {
 		c = p.create(e)
 	}
 	p.Recover(c)
+	p.NoteCallID(c, e[variable+"sip_call_id"])
 	p.noteLine(c, e)
 	if c.Pair == nil && c.IsWire() {
 		p.Pair(c, p.Touch(e[variable+"other_loopback_leg_uuid"]))

@@ -288,6 +288,7 @@ func (g *Graph) send(c *Call, e *fsmpb.CallEvent, w detail) {
 	g.changed.call(c)
 	if c.followed {
 		e.Course = c.course(e.Subject.Device)
+		e.Course.Legs = g.legsOf(c)
 	}
 	if w.more != nil {
 		w.more(e)

@@ -51,6 +51,7 @@ type presentation uint8
 const (
 	presentationAllowed presentation = iota
 	presentationWithheld
+	presentationUnread // counts as withheld, also in a checkpoint
 )
 
 // privacy is the request with which a caller has arrived. Checkpoints contain these values.
@@ -83,6 +84,13 @@ func (id *callerID) IsWithheld() bool { return id.presentation != presentationAl
 // SetWithheld takes the presentation that the PBX has for the caller ID.
 func (id *callerID) SetWithheld(withheld bool) {
 	id.presentation = stateIf(withheld || id.privacy == privacySaved, presentationWithheld)
+}
+
+// PresumeWithheld withholds a caller ID whose presentation can no longer be read.
+func (id *callerID) PresumeWithheld() {
+	if !id.IsWithheld() {
+		id.presentation = presentationUnread
+	}
 }
 
 // HasPresetNumber reports whether the channel had a number when it was first seen.

@@ -232,6 +232,7 @@ func (g *Graph) reportEndings() {
 func (g *Graph) listing(c *Call) *fsmpb.Fact {
 	e := g.event(c, fsmpb.EventType_EVENT_UNKNOWN, "", "", detail{})
 	e.Course, e.Calling = c.course(""), partyOr(c.Shown(cmp.Or(c.Calling, c.Parts[0].Device)))
+	e.Course.Legs = g.legsOf(c)
 	return &fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}}
 }
 

@@ -19,6 +19,7 @@ func (g *Graph) Create(c *Channel, context, exten string, first bool) {
 		return
 	}
 	g.learn(c)
+	g.expectLeg(c)
 	c.Context = strings.Clone(context)
 	if !c.IsCaller() {
 		c.exten = Address(exten)
@@ -176,8 +177,10 @@ func (g *Graph) BeginDial(from, to *Channel, exten string) {
 	g.leaveDialplan(from, partyOr(to.Device))
 	g.forgetFailed(from.Call, detail{cause: "callForwardBusy", to: partyOr(to.Device)})
 	to.Dialler, from.Call.ending = from, false
+	g.keepLegsApart(to, from.Call)
 	g.join(from, to)
 	g.refresh(from.Call, from.Call.delivered())
+	g.reportLeg(to)
 }
 
 // DialResult is the end of a dial. The zero value is a cancelled one.

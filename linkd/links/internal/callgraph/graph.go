@@ -13,6 +13,8 @@ type Graph struct {
 	WrapUp time.Duration     // of queue members that have none of their own
 	// TenantSign describes a sign that the PBX has other tenants; it returns "" if there is none. It may be nil.
 	TenantSign func() string
+	// Dialogs is nil unless the PBX is one of a switch's separate servers.
+	Dialogs Dialogs
 
 	Channels      map[string]*Channel // by ID
 	Taps          map[string]*Channel // the channels that overhear another, by ID

@@ -124,6 +124,7 @@ func (g *Graph) takeOver(c, of *Channel, cause string) {
 		return
 	}
 	g.take(c, of.Call, cause)
+	g.keepLegsApart(c, c.Call)
 	c.standing, c.Dialler = unconnected, of.Dialler
 }
 

@@ -76,12 +76,3 @@ func (g *Graph) takeDormant(group []*Channel, known *Graph, server string, wait 
 		}
 	}
 }
-
-// ExternalChannels returns the channels of a call's external parties, once the call has a record.
-func (g *Graph) ExternalChannels(call string) []*Channel {
-	c := g.Calls[call]
-	if c == nil || !c.followed || c.tentative {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(c.Channels), func(x *Channel) bool { return !x.isExternal() || x.IsForeign() || c.Part(x.Device) == nil })
-}

@@ -71,7 +71,7 @@ type Conn[E, L any, P Picture[E, P]] struct {
 	facts      []*fsmpb.Fact // of the present event
 	kept       kept
 	checkpoint checkpoint[E, L]
-	dialogs    map[string]bool // the channels whose Call-IDs were read; nil: the switch has one server
+	dialogs    *dialogs // nil: the switch has one server
 
 	reading, next *reading[E] // the one under way, and the one that waits for it
 	round         round
@@ -88,7 +88,7 @@ func New[E, L any, P Picture[E, P]](l *driver.Link, pbx PBX[E, L, P], empty P, t
 	c.Tasks = Tasks{line: c.Line, timeout: l.RequestTimeout, turns: make(map[string]chan struct{})}
 	c.Notebook, _ = l.State.(driver.Notebook)
 	if _, ok := l.State.(callgraph.Servers); ok {
-		c.dialogs = make(map[string]bool)
+		c.dialogs = &dialogs{server: l.Name, byLeg: make(map[uint64]*dialog), read: c.readDialog, learnt: c.reportDialog}
 	}
 	c.use(empty)
 	c.followsQueues = c.graph().FollowsQueues()
@@ -101,6 +101,9 @@ func (c *Conn[E, L, P]) graph() *callgraph.Graph { return c.Picture.CallGraph() 
 func (c *Conn[E, L, P]) use(p P) {
 	c.Picture = p
 	c.graph().Emit = func(f *fsmpb.Fact) { c.facts = append(c.facts, f) }
+	if c.dialogs != nil {
+		c.graph().Dialogs = c.dialogs
+	}
 }
 
 // maxSetup replaces connect_timeout after the login, because the lists grow with the PBX.
@@ -202,6 +205,7 @@ func (c *Conn[E, L, P]) LeadThen(sink driver.Sink, active func()) {
 			c.TakeCheckpoint()
 			c.graph().Lead(c.o.State.Parts)
 			c.Forward(c.Backlog())
+			c.restartDialogs()
 			c.listFollowedCalls()
 			c.checkpointSoon()
 			active()

@@ -171,8 +171,9 @@ func (c *Conn[E, L, P]) Forward(facts []*fsmpb.Fact) {
 			s.Began = c.Last()
 		}
 		if !outdated[f] {
+			c.completeLegs(f)
 			c.Tell(f)
-			c.readDialogs(f.GetCall().GetSubject().GetCall())
+			c.legacyReportDialogs(f.GetCall().GetSubject().GetCall())
 		}
 	}
 }
