@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -62,8 +63,7 @@ func (s *Server) control(build plan) handler {
 		defer cancel()
 		id := q.callOf(q.PathValue("id"))
 		s.awaitCall(q, id, func() bool {
-			c, _ := q.v.Call(id)
-			return len(c.GetConnections()) > 0
+			return slices.ContainsFunc(q.v.CallsOfRecord(id), func(c *fsm.Call) bool { return len(c.Connections) > 0 })
 		})
 		sum := fingerprint(q, body)
 		// A retry gets the first outcome, whatever has become of the call since.
@@ -213,7 +213,8 @@ func (s *Server) responseTo(o *fsmpb.KeyedOutcome) (any, *problem) {
 	case o == nil:
 		return nil, fail(http.StatusGatewayTimeout, "outcome_pending", "the outcome is not known on this node yet: repeat the request with the same Idempotency-Key, on any node")
 	case o.Result == fsmpb.OutcomeResult_DONE:
-		return done{"done", appevent.CallID(s.d.Replica.View().PublicCallID(o.Call))}, nil
+		v := s.d.Replica.View()
+		return done{"done", appevent.CallID(v.PublicCallID(v.RecordID(o.Call)))}, nil
 	case fsm.Retryable(o):
 		p = unavailable("the request was not executed (%s): repeat it", o.Value)
 	case o.Result == fsmpb.OutcomeResult_NOT_DONE, o.Result == fsmpb.OutcomeResult_REFUSED:

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
 )
@@ -98,22 +99,34 @@ func (q *request) isDN(x *fsmpb.Connection) bool {
 	return ok && d.Kind != fsmpb.DeviceKind_TRUNK
 }
 
-// connections returns those of a live call whose DNs the client may control.
-func (q *request) connections(call string) (id uint64, own []*fsmpb.Connection) {
-	id = q.callOf(call)
-	c, _ := q.v.Call(id)
-	for _, x := range c.GetConnections() {
-		if c.Switch == q.sw && q.isDN(x) && q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Device: x.Device}) == nil {
-			own = append(own, x)
+// ownConnection is a connection whose DN the client may control.
+type ownConnection struct {
+	*fsmpb.Connection
+	call *fsm.Call // on the DN's server
+}
+
+func (x ownConnection) conn() *fsmpb.Conn { return &fsmpb.Conn{Call: x.call.Id, Device: x.Device} }
+
+// connections returns the client's connections in a live call, and whether other DNs are in it.
+func (q *request) connections(call string) (own []ownConnection, hasOthers bool) {
+	for _, c := range q.v.CallsOfRecord(q.callOf(call)) {
+		for _, x := range c.Connections {
+			switch {
+			case c.Switch != q.sw || !q.isDN(x):
+			case q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Device: x.Device}) == nil:
+				own = append(own, ownConnection{x, c})
+			default:
+				hasOthers = true
+			}
 		}
 	}
-	return id, own
+	return own, hasOthers
 }
 
 // connection finds the connection of a call that a request is about: that of dn, or else the only
 // one of the client's that has the first fitting of some states.
 func (q *request) connection(call, dn string, states ...fsmpb.ConnectionState) (*fsmpb.Conn, fsmpb.ConnectionState, *problem) {
-	id, own := q.connections(call)
+	own, _ := q.connections(call)
 	if len(own) == 0 {
 		return nil, 0, q.noControl(call)
 	}
@@ -121,10 +134,10 @@ func (q *request) connection(call, dn string, states ...fsmpb.ConnectionState) (
 		if refusal := q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Device: dn}); refusal != nil {
 			return nil, 0, forbidden("%s", refusal.Text)
 		}
-		own = slices.DeleteFunc(own, func(x *fsmpb.Connection) bool { return x.Device != q.v.DeviceID(q.sw, dn) })
+		own = slices.DeleteFunc(own, func(x ownConnection) bool { return x.Device != q.v.DeviceID(q.sw, dn) })
 	}
 	for _, state := range states {
-		if fit := slices.DeleteFunc(slices.Clone(own), func(x *fsmpb.Connection) bool { return x.State != state }); len(fit) > 0 {
+		if fit := slices.DeleteFunc(slices.Clone(own), func(x ownConnection) bool { return x.State != state }); len(fit) > 0 {
 			own = fit
 			break
 		}
@@ -133,7 +146,7 @@ func (q *request) connection(call, dn string, states ...fsmpb.ConnectionState) (
 	case 0:
 		return nil, 0, fail(http.StatusConflict, "rejected", "DN %.70q is not in call %s", dn, call)
 	case 1:
-		return &fsmpb.Conn{Call: id, Device: own[0].Device}, own[0].State, nil
+		return own[0].conn(), own[0].State, nil
 	}
 	return nil, 0, invalid("call %s has several of the client's DNs: name one as dn", call)
 }
@@ -172,22 +185,35 @@ func end(q *request, body []byte) ([]*fsmpb.KeyedRequest, *problem) {
 	if p := decode(body, &b); p != nil {
 		return nil, p
 	}
-	id, own := q.connections(q.PathValue("id"))
+	own, hasOthers := q.connections(q.PathValue("id"))
 	if b.DN != "" || len(own) == 0 {
 		x, _, p := q.connection(q.PathValue("id"), b.DN)
 		return []*fsmpb.KeyedRequest{command(&fsmpb.Request{Service: fsmpb.Service_CLEAR_CONNECTION, First: x})}, p
 	}
-	c, _ := q.v.Call(id)
-	service := fsmpb.Service_CLEAR_CONNECTION
-	hasOthers := slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return q.isDN(x) && !slices.Contains(own, x) })
-	if !hasOthers && (len(own) > 1 || len(c.Connections) > 2 || own[0].State == fsmpb.ConnectionState_QUEUED_STATE) {
-		service, own = fsmpb.Service_CLEAR_CALL, own[:1]
-	}
 	var steps []*fsmpb.KeyedRequest
-	for _, x := range own {
-		steps = append(steps, command(&fsmpb.Request{Service: service, First: &fsmpb.Conn{Call: id, Device: x.Device}}))
+	for i, x := range own {
+		service := fsmpb.Service_CLEAR_CONNECTION
+		switch {
+		case hasOthers:
+		case i > 0 && (own[i-1].call == x.call || !isConference(x.call)):
+			continue // an earlier step clears it, also over a trunk between servers
+		case len(x.call.Connections) > 2, x.State == fsmpb.ConnectionState_QUEUED_STATE, i+1 < len(own) && own[i+1].call == x.call:
+			service = fsmpb.Service_CLEAR_CALL
+		}
+		steps = append(steps, command(&fsmpb.Request{Service: service, First: x.conn()}))
 	}
 	return steps, nil
+}
+
+// isConference reports whether a call would continue without one of its parties.
+func isConference(c *fsm.Call) bool {
+	talking := 0
+	for _, x := range c.Connections {
+		if x.State == fsmpb.ConnectionState_CONNECTED || x.State == fsmpb.ConnectionState_HOLD {
+			talking++
+		}
+	}
+	return talking > 2
 }
 
 func consult(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
@@ -262,7 +288,7 @@ func setData(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 	if p := decode(body, &b); p != nil {
 		return nil, p
 	}
-	id, own := q.connections(q.PathValue("id"))
+	own, _ := q.connections(q.PathValue("id"))
 	data, p := b.callData()
 	switch {
 	case p != nil:
@@ -272,7 +298,7 @@ func setData(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 	case len(own) == 0:
 		return nil, q.noControl(q.PathValue("id"))
 	}
-	return &fsmpb.KeyedRequest{Body: &fsmpb.KeyedRequest_SetCallData{SetCallData: &fsmpb.SetCallData{Connection: &fsmpb.Conn{Call: id}, Data: data}}}, nil
+	return &fsmpb.KeyedRequest{Body: &fsmpb.KeyedRequest_SetCallData{SetCallData: &fsmpb.SetCallData{Connection: &fsmpb.Conn{Call: own[0].call.Id}, Data: data}}}, nil
 }
 
 // agentStates maps the API's agent states to ECMA-323's requestedAgentState.

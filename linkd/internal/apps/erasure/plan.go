@@ -137,7 +137,7 @@ func (f *finder) findCalls() {
 
 func (f *finder) active(id uint64) bool {
 	_, inModel := f.v.Call(id)
-	c, ok := f.v.CallRecord(f.sw, id)
+	c, ok := f.v.CallRecord(f.sw, f.v.RecordID(id))
 	return inModel || f.v.IsUnmonitored(id) || ok && !c.Ended
 }
 
