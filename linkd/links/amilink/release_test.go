@@ -19,6 +19,8 @@ func digest(t *testing.T, name string, level uint32) string {
 	names.Level, names.Scope = func() uint32 { return level }, scope{}
 	if strings.Contains(name, "@") {
 		events, names = neighbourFlow(t, name, level)
+	} else if flow, ok := strings.CutPrefix(name, "records/"); ok {
+		events = recordFlow(t, flow)
 	} else {
 		events, _, _ = recorded(t, name)
 	}
@@ -40,7 +42,7 @@ func digest(t *testing.T, name string, level uint32) string {
 // During a rolling upgrade, nodes of both releases must derive the same facts and read each other's
 // checkpoints. The checksums were made by each release's own driver, and never change.
 func TestClosedLevelsHaveTheFactsAndNotesOfTheirReleases(t *testing.T) {
-	for _, level := range []uint32{12, 13} {
+	for _, level := range []uint32{12, 13, 14} {
 		text, err := os.ReadFile(fmt.Sprintf("testdata/level%d.sums", level))
 		if err != nil {
 			t.Fatal(err)
