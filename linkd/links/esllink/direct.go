@@ -84,7 +84,7 @@ func (r *request) prepareDirect(d redirection, p parties, to target, route esl.R
 
 // direct has the caller run the target's extension.
 func (r *request) direct(d redirection, to target, route esl.Route) inline {
-	steps := inline{esl.Phrase(forgetDials + " call_timeout bridge_hangup_cause " + redirectedTo + " " + dialHook)}
+	steps := inline{esl.Phrase(forgetDials + " call_timeout " + redirectedTo + " " + dialHook)}
 	if d.external { // the extension may bind keys for its calling side
 		steps = steps.then(esl.Phrase("set:execute_on_pre_bridge_digits=clear_digit_action all"))
 	}
@@ -96,6 +96,7 @@ func (r *request) direct(d redirection, to target, route esl.Route) inline {
 		return steps.then(esl.Phrase("transfer:%s", place))
 	}
 	return steps.then(
+		esl.Phrase("multiunset:bridge_hangup_cause "+mailboxAction), // for hangUpIfServed
 		esl.Phrase("multiset:hangup_after_bridge=true continue_on_fail=true"),
 		esl.Phrase("set_profile_var:rdnis=${destination_number}"),
 		esl.Phrase("set_profile_var:destination_number=%s", to.word), // for the CDR
@@ -123,7 +124,7 @@ func hangUpIfServed() (steps batch) {
 	for _, comparison := range []esl.Word{
 		esl.Phrase("${current_application} == callcenter"),
 		esl.Phrase("${current_application} == voicemail"),
-		esl.Phrase("${current_application}-${" + mailboxAction + "} == lua-save"),
+		esl.Phrase("%s == save", self().get(mailboxAction)), // a script runs other applications
 		esl.Phrase("${hangup_after_bridge}-${bridge_hangup_cause} == false-NORMAL_CLEARING"),
 	} {
 		steps = steps.then(selfIf(comparison).hangUp())
