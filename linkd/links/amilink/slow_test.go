@@ -195,3 +195,11 @@ func TestCallBackIsUnansweredUntilTheCustomerAnswers(t *testing.T) {
 	events = slices.Concat(events[:answer], events[indexOf(t, events, "HangupRequest", "PJSIP/1601"):])
 	followingScene(t, scope{}).play(events).expectRecords("agent alone", "outbound 95556100>7600 no_answer (7600 answered)")
 }
+
+func TestClickToCallMayDialBeforeItsAnswerIsReported(t *testing.T) {
+	s := followingScene(t, scope{}).play(recordFlow(t, "dial-overtakes-the-answer"))
+	originated, delivered := slices.Index(s.told, "originated a/1201"), slices.Index(s.told, "delivered a/95552309")
+	if originated < 0 || delivered < originated {
+		t.Errorf("the call must be originated and then delivered: %q", s.told)
+	}
+}

@@ -70,6 +70,19 @@ func (g *Graph) originates(c *Channel, exten string) {
 	g.refresh(c.Call, detail{})
 }
 
+// presumeAnswer connects a dialled party that runs the dialplan. A dial that sends it there reports its own
+// end from another thread.
+func (g *Graph) presumeAnswer(c *Channel) {
+	switch {
+	case c.IsWire(), c.Phase != PhaseUp, c.isConnected():
+	case g.isOrphan(c): // it outlives its caller after all
+		c.answer()
+		g.update(c.Call, c.Device, detail{})
+	case c.Dialler != nil && g.at(levelDecidingEvents):
+		g.answers(c)
+	}
+}
+
 // EarlyMedia reports a dialled channel as alerting. Many carriers send 183 and no 180, and the channel's
 // phase does not change.
 func (g *Graph) EarlyMedia(c *Channel) {
@@ -159,7 +172,7 @@ func (g *Graph) BeginDial(from, to *Channel, exten string) {
 	if from.Call == nil { // it was transferred away, and yet it goes on
 		g.enter(from, g.newCall(from.ID))
 	}
-	g.reviveOrphan(from)
+	g.presumeAnswer(from)
 	g.originates(from, exten)
 	if g.splitsOff(from) {
 		g.depart(from, g.newCall(to.ID))

@@ -32,11 +32,3 @@ func (g *Graph) keepOrphansAlerting(c *Call) {
 		}
 	}
 }
-
-// reviveOrphan connects an orphan that has answered and runs the dialplan after all.
-func (g *Graph) reviveOrphan(c *Channel) {
-	if c.Phase == PhaseUp && g.isOrphan(c) {
-		c.answer()
-		g.update(c.Call, c.Device, detail{})
-	}
-}

@@ -17,7 +17,7 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 	}
 	queue = strings.Clone(queue)
 	g.AddQueue(queue)
-	g.reviveOrphan(c)
+	g.presumeAnswer(c)
 	g.originates(c, exten)
 	g.Locate(c, g.ownerOf(queue), "")
 	device := g.QueueDevice(c, queue)

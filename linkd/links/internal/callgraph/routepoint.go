@@ -77,6 +77,7 @@ func (g *Graph) RouteStep(c *Channel, s Step) {
 
 // arrive queues a caller at a route point and asks for a route.
 func (g *Graph) arrive(c *Channel, s Step) {
+	g.presumeAnswer(c)
 	g.Locate(c, g.ownerOf(s.Point), "")
 	point := g.QueueDevice(c, s.Point)
 	g.leaveRoutePoint(c, party(point))
