@@ -1034,6 +1034,7 @@ type Journal struct {
 	LinkChangedMs int64     `protobuf:"varint,40,opt,name=link_changed_ms,json=linkChangedMs,proto3" json:"link_changed_ms,omitempty"` // while unsure_from_ms is set: the steady time at which the change began
 	SeenUntilMs   int64     `protobuf:"varint,41,opt,name=seen_until_ms,json=seenUntilMs,proto3" json:"seen_until_ms,omitempty"`       // the steady time at which the last outage was noticed
 	EndedEpoch    uint64    `protobuf:"varint,32,opt,name=ended_epoch,json=endedEpoch,proto3" json:"ended_epoch,omitempty"`            // log index of the last Restore that has renumbered the ended calls
+	HasTrunk      bool      `protobuf:"varint,50,opt,name=has_trunk,json=hasTrunk,proto3" json:"has_trunk,omitempty"`                  // level 15: a call has been joined across a trunk between its servers
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1171,6 +1172,13 @@ func (x *Journal) GetEndedEpoch() uint64 {
 		return x.EndedEpoch
 	}
 	return 0
+}
+
+func (x *Journal) GetHasTrunk() bool {
+	if x != nil {
+		return x.HasTrunk
+	}
+	return false
 }
 
 // Outage is a span of wall time in which calls may have been missed. to_ms is 0 while it lasts. Level 14.
@@ -2453,7 +2461,7 @@ const file_journal_proto_rawDesc = "" +
 	"\vSWITCH_DOWN\x10\x15\x12\r\n" +
 	"\tSWITCH_UP\x10\x16\x12\n" +
 	"\n" +
-	"\x06ERASED\x10\x1e\"\x89\x04\n" +
+	"\x06ERASED\x10\x1e\"\xa6\x04\n" +
 	"\aJournal\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12-\n" +
@@ -2471,7 +2479,8 @@ const file_journal_proto_rawDesc = "" +
 	"\x0flink_changed_ms\x18( \x01(\x03R\rlinkChangedMs\x12\"\n" +
 	"\rseen_until_ms\x18) \x01(\x03R\vseenUntilMs\x12\x1f\n" +
 	"\vended_epoch\x18  \x01(\x04R\n" +
-	"endedEpoch\"6\n" +
+	"endedEpoch\x12\x1b\n" +
+	"\thas_trunk\x182 \x01(\bR\bhasTrunk\"6\n" +
 	"\x06Outage\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"F\n" +

@@ -761,6 +761,18 @@ func (m *Journal) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.HasTrunk {
+		i--
+		if m.HasTrunk {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0x90
+	}
 	if m.SeenUntilMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SeenUntilMs))
 		i--
@@ -2234,6 +2246,9 @@ func (m *Journal) SizeVT() (n int) {
 	}
 	if m.SeenUntilMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.SeenUntilMs))
+	}
+	if m.HasTrunk {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n

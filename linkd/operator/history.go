@@ -271,6 +271,9 @@ func (e *endedCall) summarise(c *fsmpb.CallRecord, mask trace.Mask) {
 	}
 	if e.Into == 0 && c.Into != 0 {
 		e.Into, e.How = c.Into, fmt.Sprintf("cleared by linger: continued as call %d", c.Into)
+		if !c.Gap {
+			e.How = fmt.Sprintf("joined call %d", c.Into)
+		}
 	}
 	switch c.Outcome {
 	case fsmpb.CallRecord_ANSWERED:

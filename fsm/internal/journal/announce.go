@@ -42,16 +42,19 @@ func (t *Journals) announce(j *joined, segment *fsmpb.CallRecord, e event) {
 		}
 	}
 	for _, e := range events {
-		t.emit(j.record, e.kind, e.device)
+		r := j.record
+		if e == (event{fsmpb.JournalEvent_ANSWERED, j.AnsweredBy}) && j.announced.GetAnsweredBy() == "" {
+			r.eventMS = j.AnsweredMs // readers recognise the first answer by its time
+		}
+		t.emit(r, e.kind, e.device)
 	}
 }
 
 // partyEvents returns the events that lead from the announced parties to the present ones.
 func (j *joined) partyEvents() (events []event) {
-	before := record{CallRecord: &fsmpb.CallRecord{Parties: j.announced}}
 	continues := j.HungUpBy == "" && (j.talking() > 1 || j.waiting())
 	for _, p := range j.Parties {
-		was := before.party(p.Device).GetState()
+		was := partyOf(j.announced, p.Device).GetState()
 		switch {
 		case p.State == was:
 		case p.Left != 0:

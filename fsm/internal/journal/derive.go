@@ -26,7 +26,7 @@ func (j *joined) derive() {
 	if len(d.segments) == 0 || slices.ContainsFunc(j.segments, isMerging) {
 		return // the result of the merger takes the call over
 	}
-	d.wires = wiresOf(d.segments)
+	d.wires = wiresOf(slices.Concat(d.segments[:1], slices.DeleteFunc(slices.Clone(d.segments[1:]), wasLostRinging)))
 	d.root = d.wires.root(d.segments[0])
 	d.path = d.wires.path(d.root)
 	j.moveToFront(d.root.Id)
@@ -48,6 +48,12 @@ func (j *joined) derive() {
 		d.Offered = d.Offered || c.Offered
 		d.Suspended = d.Suspended || c.Suspended
 	}
+}
+
+// wasLostRinging reports whether a segment has ended with its server before an answer, outside any queue.
+// The dialling server then knows more, so the trunk counts as the called party.
+func wasLostRinging(c *fsmpb.CallRecord) bool {
+	return c.Ended && c.Outcome == fsmpb.CallRecord_UNKNOWN && c.AnsweredBy == "" && len(c.Visits) == 0
 }
 
 // deriveParties takes the parties of all segments, without the ends of wires.

@@ -1,6 +1,8 @@
 package journal
 
 import (
+	"cmp"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
@@ -35,7 +37,7 @@ func exceeds(s *fsmpb.Span, items uint64) bool {
 
 // append adds an event to a switch's journal. before is the state that the event replaces, or nil.
 func (t *Journals) append(sw string, e *fsmpb.JournalEvent, before *fsmpb.Before) {
-	e.TimeMs = t.Now().WallMS
+	e.TimeMs = cmp.Or(e.TimeMs, t.Now().WallMS)
 	j := t.Journals.At(sw)
 	x := &fsmpb.JournalEntry{Switch: j.Switch, Number: j.Events.Last + 1, Epoch: j.Epoch, Event: state.AppendEncoded(nil, e), Uncounted: uncountedOf(e.Call), StoredMs: t.storedMS()}
 	if before != nil && state.KeepsGap(j) {
@@ -75,6 +77,7 @@ func copyJournal(j *fsmpb.Journal) *fsmpb.Journal {
 		Switch: j.Switch, Epoch: j.Epoch, Events: j.Events, Ended: j.Ended, Down: j.Down, LastGap: j.LastGap, Awaited: j.Awaited,
 		CoveredMs: j.CoveredMs, Erased: j.Erased, EndedBeforeIsland: j.EndedBeforeIsland,
 		Outages: j.Outages, UnsureFromMs: j.UnsureFromMs, LinkChangedMs: j.LinkChangedMs, SeenUntilMs: j.SeenUntilMs, EndedEpoch: j.EndedEpoch,
+		HasTrunk: j.HasTrunk,
 	}
 }
 

@@ -51,6 +51,7 @@ func (t *Journals) join(near *joined, wire newWire) *joined {
 	if near.indexOf(wire.far.segment.Id) >= 0 || keepsChannel(near.segments, wire.far.leg.Channel) {
 		return near
 	}
+	t.noteTrunk(near.Switch)
 	dialling, called, incoming := near, t.loadJoined(wire.far.segment), wire.far
 	if !wire.near.leg.Outgoing {
 		dialling, called, incoming = called, dialling, wire.near
@@ -68,9 +69,20 @@ func (t *Journals) join(near *joined, wire newWire) *joined {
 	other.keepWithheld(survivor.Withheld)
 	other.Outcome = fsmpb.CallRecord_TRANSFERRED
 	t.absorb(survivor, other)
+	if other.Sequence == 0 {
+		t.keepUnannounced(other.record)
+		return survivor
+	}
 	t.start(survivor.record)
 	t.finish(other.record)
 	return survivor
+}
+
+// keepUnannounced ends a record that has had no event, without one. Its call's ID still leads to the survivor.
+func (t *Journals) keepUnannounced(r record) {
+	r.end()
+	r.Sequence, r.FirstEvent = 1, t.Journals.At(r.Switch).Events.Last+1
+	t.keep(r.CallRecord)
 }
 
 // mergedInto finds the segments that a server has merged into a record, which has taken their legs.

@@ -25,7 +25,7 @@ import (
 type joined struct {
 	record
 	segments  []*fsmpb.CallRecord // never empty; a live one is also in Tables.CallRecords
-	announced []*fsmpb.CallParty  // the record's parties before the present change
+	announced *fsmpb.CallRecord   // the record before the present change; empty if it has had no event
 }
 
 // keptAttempts is the number of ended, unanswered segments that a joined call keeps. The record has their
@@ -54,9 +54,9 @@ func (t *Journals) loadJoined(c *fsmpb.CallRecord) *joined {
 	r := edit(t.Data, stored.Record, lastChange(stored.Record))
 	r.Legs, r.Dialogs, r.Ended, r.isDerived = nil, nil, false, true
 	t.keepStateAtGap(r)
-	j := &joined{record: r, segments: slices.Clone(stored.Segments)}
-	if r.Sequence > 0 {
-		j.announced = t.LiveRecord(r.Id).GetParties()
+	j := &joined{record: r, segments: slices.Clone(stored.Segments), announced: new(fsmpb.CallRecord)}
+	if before := t.LiveRecord(r.Id); before.GetSequence() > 0 {
+		j.announced = before
 	}
 	return j
 }
@@ -123,7 +123,7 @@ func (j *joined) active() []*fsmpb.CallRecord {
 
 // endSegment ends a record if it is a segment or may still become one, and reports whether it did.
 func (t *Journals) endSegment(r record) bool {
-	if t.JoinedCallOf(r.Id) == nil && (r.Into != 0 || endDeadline(r.CallRecord) <= t.TimeMS) {
+	if t.JoinedCallOf(r.Id) == nil && (r.Into != 0 || t.endDeadline(r.CallRecord) <= t.TimeMS) {
 		return false
 	}
 	if result := t.get(r.Into); result != nil { // it takes over the other segments first
@@ -143,7 +143,7 @@ func (t *Journals) endSegment(r record) bool {
 // storeJoined stores a joined call, or ends it after its last segment.
 func (t *Journals) storeJoined(j *joined) {
 	if !slices.ContainsFunc(j.segments, func(c *fsmpb.CallRecord) bool { return !c.Ended }) {
-		dueMS := endDeadline(j.segments...)
+		dueMS := t.endDeadline(j.segments...)
 		if dueMS <= t.TimeMS {
 			t.deleteJoined(j.Id)
 			t.finish(j.record)

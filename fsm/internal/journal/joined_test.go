@@ -80,6 +80,20 @@ func TestLossOfEitherServerLeavesOneRecord(t *testing.T) {
 	}
 }
 
+func TestAnswerOnALostServerStillCounts(t *testing.T) {
+	r, ringing := newTwoServers(t), nearLeg(7)
+	ringing.Connected = false
+	r.onCall("one/x", "Delivered x/tie", withLegs(ringing), "55:connected", "tie:alerting")
+	r.onCall("two/x", "A: Delivered x/A", withLegs(farLeg(7)), "55:connected", "A:alerting")
+	r.report("two", fsmpb.ServerReport_LOST)
+	r.onCall("one/x", "Established x/tie", withLegs(nearLeg(7)), "55:connected", "tie:connected")
+	r.Pass(fsm.DefaultLinger)
+	r.hangUp("one", "tie", "")
+	if c := r.counted(); c.Outcome != fsmpb.CallRecord_ANSWERED || c.TalkMs < fsm.DefaultLinger || !c.Gap {
+		t.Errorf("the record is %v", c)
+	}
+}
+
 func TestJoinedCallContinuesAfterAnOutageOfAllServers(t *testing.T) {
 	for _, first := range []int{0, 1} {
 		r := newTwoServers(t).talkAcross()
@@ -147,20 +161,25 @@ func TestQueueThatRingsOverTheTrunkForLongKeepsFewSegments(t *testing.T) {
 	}
 }
 
-func TestShortCallWithoutAnotherEndOnlyEndsLater(t *testing.T) {
+func TestShortCallEndsLaterOnlyOnASwitchWithATrunk(t *testing.T) {
 	var records []string
-	for _, legs := range [][]*fsmpb.SipDialog{nil, {farLeg(7)}} {
+	for _, hasTrunk := range []bool{false, true} {
 		r := newTwoServers(t)
-		r.onCall("two/x", "A: Delivered x/A", withLegs(legs...), "55:connected", "A:alerting")
-		r.onCall("two/x", "A: ConnectionCleared x/55", withLegs(), "55:null", "A:alerting")
-		r.onCall("two/x", "A: ConnectionCleared x/A", withLegs(), "A:null")
-		r.onCall("two/x", "CallCleared x/", withLegs())
-		if live := r.liveRecords(); len(live) != len(legs) {
-			t.Errorf("with the legs %v, %v are live", legs, live)
+		r.answer("one", "tie", "")
+		r.answer("two", "A", "A: ")
+		if hasTrunk {
+			r.legs(nearLeg(7), farLeg(7))
+		}
+		r.onCall("two/y", "A: Delivered x/A", withLegs(farLeg(8)), "55:connected", "A:alerting")
+		r.onCall("two/y", "A: ConnectionCleared x/55", withLegs(), "55:null", "A:alerting")
+		r.onCall("two/y", "A: ConnectionCleared x/A", withLegs(), "A:null")
+		r.onCall("two/y", "CallCleared x/", withLegs())
+		if waits := r.endedRecords()[3] == nil; waits != hasTrunk {
+			t.Errorf("with a trunk: %v; the end waits: %v", hasTrunk, waits)
 		}
 		r.Pass(2000)
-		c := r.counted()
-		c.SeenGap = 0
+		c := r.endedRecords()[3]
+		c.SeenGap, c.FirstEvent = 0, 0
 		records = append(records, c.String())
 	}
 	if records[0] != records[1] {
@@ -189,8 +208,9 @@ func TestNumberThatEitherServerWithholdsIsWithheldOnBoth(t *testing.T) {
 		if c := r.liveRecords()[0]; slices.Contains(c.Withheld, "55") != x.want {
 			t.Errorf("%+v: the record is %v", x, c)
 		}
-		if !slices.Contains(call.WithheldParties, "55") || !r.endedRecords()[2].CallingWithheld {
-			t.Errorf("%+v: the far call is %v, and its record %v", x, call, r.endedRecords()[2])
+		ended, _ := r.M.View().CallRecord("pbx", 2)
+		if !slices.Contains(call.WithheldParties, "55") || !ended.CallingWithheld {
+			t.Errorf("%+v: the far call is %v, and its record %v", x, call, ended)
 		}
 	}
 }

@@ -19,24 +19,32 @@ const (
 )
 
 // startDeadline returns the log time until which a call's start waits for the dialler of its first segment.
+// An answer ends the wait, because a consultation or a transfer can then refer to the record.
 func startDeadline(call, first *fsmpb.CallRecord) int64 {
-	if leg := callerLeg(first); call.Sequence == 0 && leg.GetDeclared() {
+	if leg := callerLeg(first); call.Sequence == 0 && first.AnsweredBy == "" && leg.GetDeclared() {
 		return leg.NotedMs + startWait
 	}
 	return 0
 }
 
-// endDeadline returns the log time until which the other end of a leg of some segments may appear.
-func endDeadline(segments ...*fsmpb.CallRecord) (dueMS int64) {
+// endDeadline returns the log time until which the other end of a leg of some segments may appear. Nothing
+// waits on a switch whose servers have shown no trunk between them.
+func (t *Journals) endDeadline(segments ...*fsmpb.CallRecord) (dueMS int64) {
 	w := wiresOf(segments)
 	for _, segment := range segments {
 		for _, leg := range segment.Legs {
-			if _, ok := w.farEnd(leg); !ok {
+			if _, ok := w.farEnd(leg); !ok && (leg.Declared || t.Journals.At(segment.Switch).GetHasTrunk()) {
 				dueMS = max(dueMS, leg.NotedMs+endWait)
 			}
 		}
 	}
 	return dueMS
+}
+
+func (t *Journals) noteTrunk(sw string) {
+	if j := t.Journals.At(sw); !j.HasTrunk {
+		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.HasTrunk = true })
+	}
 }
 
 // JoinExpired starts or ends a call for which no further segment has appeared.

@@ -249,7 +249,7 @@ func (t *Journals) emit(r record, event fsmpb.JournalEvent_Type, device string) 
 	if t.keepStateAtGap(r); r.AtGap != nil {
 		before, r.AtGap = &fsmpb.Before{Kind: &fsmpb.Before_Call{Call: r.AtGap}}, nil
 	}
-	t.append(r.Switch, &fsmpb.JournalEvent{Type: event, Device: device, Call: r.withoutLegs(), MissedFrom: r.missedFrom}, before)
+	t.append(r.Switch, &fsmpb.JournalEvent{Type: event, Device: device, Call: r.withoutLegs(), MissedFrom: r.missedFrom, TimeMs: r.eventMS}, before)
 	return r
 }
 
@@ -325,7 +325,9 @@ func (t *Journals) skipSequences() {
 		}
 	}
 	for _, j := range slices.Collect(t.JoinedCalls.Values()) {
-		t.tables.JoinedCalls.Edit(j, func(j *fsmpb.JoinedCall) { j.Record.Sequence += recoveryStep })
+		if j.Record.Sequence > 0 {
+			t.tables.JoinedCalls.Edit(j, func(j *fsmpb.JoinedCall) { j.Record.Sequence += recoveryStep })
+		}
 	}
 }
 

@@ -20,6 +20,7 @@ type record struct {
 	s *state.Data // for the kinds and agents of devices
 
 	missedFrom uint32 // for its next event
+	eventMS    int64  // the time of its next event; 0: that of the present fact
 	isDerived  bool   // it is the record of a joined call
 }
 

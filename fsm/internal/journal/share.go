@@ -57,7 +57,7 @@ func originFor(segment, whole *fsmpb.CallRecord) *fsmpb.CallOrigin {
 	case whole.Calling != "":
 		origin.Calling = state.DeviceParty(whole.Calling)
 	}
-	if whole.Called != "" {
+	if whole.Called != "" && !slices.Contains(whole.Withheld, whole.Called) {
 		origin.Called = state.DeviceParty(whole.Called)
 	}
 	if segment.Queue == "" {

@@ -87,6 +87,18 @@ func TestTrunkCallAnnouncesEachAnswerOnce(t *testing.T) {
 	}
 }
 
+func TestDeclaredTrunkCallHasTheEventsOfOneCall(t *testing.T) {
+	for _, late := range trunkServers {
+		r := commitTrunkFacts(t, trunkFacts(t, "queue-rings-two-far-phones", fromDialplan), lagging(late, 700))
+		c := r.counted()
+		for _, e := range r.events() {
+			if e.Call.Id != c.Id || e.Type == fsmpb.JournalEvent_ANSWERED && e.TimeMs != c.AnsweredMs {
+				t.Errorf("%s late: %v is an event of %v", late, e, c)
+			}
+		}
+	}
+}
+
 func TestTrunkCallSurvivesARestartAfterEachFact(t *testing.T) {
 	for name := range trunkFlows {
 		facts, at := trunkFacts(t, name, fromDialplan), lagging("east", 50)

@@ -81,6 +81,7 @@ type trunkRig struct {
 	machine               *fsm.Machine
 	nowMS                 int64
 	index, epoch, ordinal uint64
+	setUp                 uint64 // the journal's last event before the flow
 }
 
 func newTrunkRig(t *testing.T, startMS int64) *trunkRig {
@@ -108,7 +109,24 @@ func newTrunkRig(t *testing.T, startMS int64) *trunkRig {
 		r.fact(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: d.Id, Up: true}))
 		r.fact(driver.SnapshotFact(&fsmpb.DeviceSnapshot{Device: d.Id, CallsKnown: true, Began: r.ordinal}))
 	}
+	r.useTrunk()
+	j, _ := r.machine.View().Journal("pbx")
+	r.setUp = j.Events.Last
 	return r
+}
+
+// useTrunk makes an earlier call, from which the state learns that the servers have a trunk.
+func (r *trunkRig) useTrunk() {
+	for _, typ := range []fsmpb.EventType{fsmpb.EventType_ORIGINATED, fsmpb.EventType_CALL_CLEARED} {
+		for i, server := range trunkServers {
+			course := &fsmpb.Course{
+				Parties: []*fsmpb.Hearer{{Device: "tie", State: fsmpb.ConnectionState_CONNECTED}},
+				Legs:    []*fsmpb.SipDialog{{Party: "tie", Id: 1, Channel: uint64(i + 1), Outgoing: i == 0}},
+			}
+			e := &fsmpb.CallEvent{Type: typ, Subject: &fsmpb.SwitchConn{Call: server, Device: "tie"}, Linkage: server, Course: course}
+			r.fact(&fsmpb.Fact{Server: server, Body: &fsmpb.Fact_Call{Call: e}})
+		}
+	}
 }
 
 func (r *trunkRig) apply(c *fsmpb.Command) (id uint64) {
@@ -191,7 +209,7 @@ func commitTrunkFacts(t *testing.T, facts []*fsmpb.Fact, at schedule, after ...f
 func (r *trunkRig) events() (all []*fsmpb.JournalEvent) {
 	r.Helper()
 	last := make(map[uint64]*fsmpb.CallRecord)
-	for x := range r.machine.View().JournalAfter("pbx", 0) {
+	for x := range r.machine.View().JournalAfter("pbx", r.setUp) {
 		e := fsm.EventOf(x)
 		if e.Call == nil {
 			continue

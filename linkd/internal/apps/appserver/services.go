@@ -195,7 +195,7 @@ func end(q *request, body []byte) ([]*fsmpb.KeyedRequest, *problem) {
 		service := fsmpb.Service_CLEAR_CONNECTION
 		switch {
 		case hasOthers:
-		case i > 0 && (own[i-1].call == x.call || !isConference(x.call)):
+		case i > 0 && (own[i-1].call == x.call || !x.outlives(own[0].call)):
 			continue // an earlier step clears it, also over a trunk between servers
 		case len(x.call.Connections) > 2, x.State == fsmpb.ConnectionState_QUEUED_STATE, i+1 < len(own) && own[i+1].call == x.call:
 			service = fsmpb.Service_CLEAR_CALL
@@ -203,6 +203,12 @@ func end(q *request, body []byte) ([]*fsmpb.KeyedRequest, *problem) {
 		steps = append(steps, command(&fsmpb.Request{Service: service, First: x.conn()}))
 	}
 	return steps, nil
+}
+
+// outlives reports whether a connection stays when a call at another end of a trunk is cleared. Only the
+// caller's own call, which has no origin, takes all ringing phones with it.
+func (x ownConnection) outlives(cleared *fsm.Call) bool {
+	return isConference(x.call) || x.State == fsmpb.ConnectionState_ALERTING && cleared.Origin != nil
 }
 
 // isConference reports whether a call would continue without one of its parties.
