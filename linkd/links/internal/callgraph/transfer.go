@@ -11,11 +11,11 @@ import (
 
 // BlindTransfer takes a channel's transfer of its call to an extension.
 func (g *Graph) BlindTransfer(c *Channel, exten string) {
+	if c.InCall() && !g.isTransferring(c) {
+		g.presumeTransfer(c) // which can take c out of its call
+	}
 	if !c.InCall() {
 		return
-	}
-	if !g.isTransferring(c) {
-		g.presumeTransfer(c)
 	}
 	defer g.meetArrivals(g.arrivalsWith(c))
 	call, to := c.Call, c.Call.shownTarget(strings.Clone(exten))
