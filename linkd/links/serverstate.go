@@ -83,3 +83,14 @@ func (s serverState) OtherServers() map[string]driver.Notebook {
 	}
 	return others
 }
+
+// ReachableServers returns the links of the other servers that have not been reported as lost.
+func (s serverState) ReachableServers() (links []string) {
+	sw, _ := s.view().Switch(s.sw)
+	for _, other := range sw.GetServers() {
+		if other.Link != s.link && other.Reachable {
+			links = append(links, other.Link)
+		}
+	}
+	return links
+}

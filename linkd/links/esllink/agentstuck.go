@@ -178,7 +178,7 @@ func (test agentTest) on(ctx context.Context, c *Conn, a *agent) (bool, error) {
 }
 
 // onAnyServer reports whether a test holds for an agent on any connected server. Another server that does not
-// respond may have the agent's call, so the request is refused.
+// respond, or is reconnecting, may have the agent's call, so the request is refused.
 func (r *request) onAnyServer(a *agent, test agentTest) (bool, error) {
 	holds, err := test.on(r.Context(), r.Conn, a)
 	if holds || err != nil {
@@ -186,14 +186,20 @@ func (r *request) onAnyServer(a *agent, test agentTest) (bool, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), peerPatience)
 	defer cancel()
+	untested := r.reachableServers()
 	for _, peer := range r.peers.others(r.Conn) {
 		holds, err = test.on(ctx, peer, a)
 		if holds {
 			return true, nil
 		}
-		if err != nil && peer.server.client.Err() == nil {
+		if err == nil {
+			untested = slices.DeleteFunc(untested, func(link string) bool { return link == peer.o.Name })
+		} else if peer.server.client.Err() == nil {
 			return false, errOccupied
 		}
+	}
+	if len(untested) > 0 {
+		return false, errOccupied
 	}
 	return false, nil
 }
@@ -220,7 +226,7 @@ func (c *Conn) hasQueueCall(ctx context.Context, a *agent) (bool, error) {
 		isCertain = c.Picture.Agents[device].Serves() || c.Picture.isOfferedCall(a)
 		for id, x := range c.Picture.Channels {
 			if isOffer(x) || isPartyFor(x, device, a.channel) {
-				queries = append(queries, esl.API("uuid_getvar %s cc_agent", esl.Name(id)))
+				queries = append(queries, esl.API("uuid_getvar %s cc_agent", esl.ID(id)))
 			}
 		}
 	})
@@ -252,6 +258,6 @@ func (c *Conn) isOffHook(ctx context.Context, a *agent) (bool, error) {
 	if usesPhone || a.channel == "" {
 		return usesPhone, nil
 	}
-	results, err := c.server.client.Do(ctx, esl.API("uuid_exists %s", esl.Name(a.channel)))
+	results, err := c.server.client.Do(ctx, esl.API("uuid_exists %s", esl.ID(a.channel)))
 	return err == nil && strings.TrimSpace(results[0].Text) == "true", err
 }

@@ -107,3 +107,34 @@ func TestLogOnLeavesTheCallFromBeforeTheLogOff(t *testing.T) {
 		}
 	})
 }
+
+func TestReconnectingServerMayHaveTheAgentsCall(t *testing.T) {
+	for reconnects, want := range map[bool]string{false: "state Waiting DONE", true: "REFUSED invalidObjectState"} {
+		onPair(t, fsm.MaxLevel, func(p pair) {
+			p.west.k.reachable = []string{p.east.c.o.Name}
+			p.west.editLists(stateWaiting, stateInCall)
+			if reconnects {
+				p.east.c.Close()
+			}
+			if got := p.west.request("ready"); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestChannelQueriesAcceptAnIDThatIsNoName(t *testing.T) {
+	const id = "a=b@host:5060"
+	atMark(t, "inbound-hold", "start", func(d *desk) {
+		d.c.InTurn(func() {
+			d.answers["uuid_exists "+id] = "true"
+			d.answers["uuid_getvar "+id+" sip_call_id"] = "dialog"
+		})
+		if offHook, err := d.c.isOffHook(d.c.Context(), &agent{channel: id}); !offHook {
+			t.Errorf("the agent is on hook: %v", err)
+		}
+		if got := (socket{d.c}).ReadCallID(id); got != "dialog" {
+			t.Errorf("Call-ID %q", got)
+		}
+	})
+}

@@ -45,3 +45,11 @@ func (p *peers) others(c *Conn) []*Conn {
 	defer p.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(p.conns), func(x *Conn) bool { return x == c || x.Err() != nil })
 }
+
+// reachableServers returns the links of the other servers that may have calls, whether connected or not.
+func (c *Conn) reachableServers() []string {
+	if state, ok := c.o.State.(interface{ ReachableServers() []string }); ok {
+		return state.ReachableServers()
+	}
+	return nil
+}

@@ -225,6 +225,8 @@ type cluster struct {
 	parts map[string][]driver.Part
 	epoch uint64
 	level uint32
+
+	reachable []string // the links of other servers
 }
 
 func newCluster() *cluster {

@@ -19,7 +19,7 @@ func (c *Conn) SameServer(other driver.Conn) (same, known bool) {
 
 // ReadCallID implements graphlink.DialogReader.
 func (c socket) ReadCallID(channel string) string {
-	results, err := c.server.client.Do(c.Context(), esl.API("uuid_getvar %s sip_call_id", esl.Name(channel)))
+	results, err := c.server.client.Do(c.Context(), esl.API("uuid_getvar %s sip_call_id", esl.ID(channel)))
 	if err != nil || results[0].Err != nil {
 		return ""
 	}

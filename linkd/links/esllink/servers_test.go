@@ -16,6 +16,8 @@ func (o otherServer) OtherServers() map[string]driver.Notebook {
 	return map[string]driver.Notebook{"east": o.cluster}
 }
 
+func (o otherServer) ReachableServers() []string { return slices.Clone(o.reachable) }
+
 func TestCallsThatAnotherServerRecoversDoNotBeginAgain(t *testing.T) {
 	events := parseEvents(load(t, "crash-and-recover"))
 	crash := slices.IndexFunc(events, func(e esl.Event) bool { return e[variable+"recovered"] == "true" })
