@@ -18,11 +18,14 @@ func LocateContext(context string) Command {
 type action struct {
 	Application string `xml:"application,attr"`
 	Data        string `xml:"data,attr"`
+	Loop        string `xml:"loop,attr"`
 }
 
 type condition struct {
 	Field       string      `xml:"field,attr"`
 	Expression  string      `xml:"expression,attr"`
+	Element     string      `xml:"expression"` // replaces Expression
+	Regexes     []condition `xml:"regex"`
 	Break       string      `xml:"break,attr"`
 	Actions     []action    `xml:"action"`
 	AntiActions []action    `xml:"anti-action"`
@@ -54,9 +57,13 @@ func connects(actions []action) bool {
 	return slices.ContainsFunc(actions, func(a action) bool { return !slices.Contains(passive, a.Application) })
 }
 
+func (c condition) testsNumber() bool {
+	return c.Field == "destination_number" || c.Field == "${destination_number}"
+}
+
 // numberPattern returns the expression of a condition that tests only the dialled number, or nil.
 func (c condition) numberPattern() *regexp.Regexp {
-	if c.Field != "destination_number" && c.Field != "${destination_number}" || strings.Contains(c.Expression, "${") || strings.HasPrefix(c.Expression, "/") {
+	if !c.testsNumber() || c.Element != "" || strings.Contains(c.Expression, "${") || strings.HasPrefix(c.Expression, "/") {
 		return nil
 	}
 	pattern, _ := regexp.Compile(c.Expression) // nil for syntax that only PCRE has

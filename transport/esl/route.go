@@ -19,28 +19,29 @@ const (
 	RouteService
 	// RouteAnswered answers the caller for anything else, such as a menu.
 	RouteAnswered
-	// RouteUnsafe may hang up or call an external number before it answers.
+	// RouteUnsafe may hang up, call an external number or dial twice before it answers.
 	RouteUnsafe
 )
 
 // Route is the course of a call to a number in the XML dialplan.
 type Route struct {
-	Rings bool // it dials phones before its end
-	End   RouteEnd
+	Rings     bool // it dials phones before its end
+	End       RouteEnd
+	BindsKeys bool // it may bind feature keys
 }
 
 // maxTransfers bounds the transfers that RouteOf follows.
 const maxTransfers = 8
 
-// RouteOf reads a number's route from the response to [LocateContext]. It ignores the rules that depend only
-// on variables, because every real dialplan has some.
+// RouteOf reads a number's route from the response to [LocateContext]. The number must not be the caller's own.
+// Every real dialplan has rules that depend only on variables: only their feature keys and call limits count.
 func RouteOf(context, number string) Route {
 	w := routeWalk{context: parseContext(context)}
 	end := w.follow(number)
 	if w.answered && end != RouteService {
 		end = RouteAnswered
 	}
-	return Route{Rings: w.rings, End: end}
+	return Route{Rings: w.rings, End: end, BindsKeys: w.bindsKeys}
 }
 
 // routeWalk is the state of a channel whose dials all fail.
@@ -48,6 +49,7 @@ type routeWalk struct {
 	context   dialplanContext
 	transfers int
 	rings     bool // it has dialled phones
+	bindsKeys bool // it may have bound feature keys
 	answered  bool // the dialplan has answered it
 	continues bool // it has continue_on_fail=true
 }
@@ -55,7 +57,11 @@ type routeWalk struct {
 func (w *routeWalk) follow(number string) RouteEnd {
 	for _, x := range w.context.Extensions {
 		s := selectActions(x.Conditions, number)
+		w.bindsKeys = w.bindsKeys || slices.ContainsFunc(s.actions, action.bindsKeys)
 		if s.conditional {
+			if slices.ContainsFunc(s.actions, action.limitsCalls) {
+				return RouteUnsafe
+			}
 			if s.namesNumber && slices.ContainsFunc(s.actions, action.routes) {
 				return RouteUnsafe
 			}
@@ -91,7 +97,7 @@ func (w *routeWalk) run(a action) RouteEnd {
 		return RouteService
 	case a.Application == "answer":
 		w.answered = true
-	case a.Application == "bridge" && dialsUser(a.Data) && !dialsElsewhere(a.Data):
+	case a.dialsPhonesOnce() && !w.rings: // a 302 response is caught only in the first dial
 		w.rings = true
 	case a.Application == "transfer":
 		return w.transfer(a.Data)
@@ -118,7 +124,7 @@ func (w *routeWalk) transfer(data string) RouteEnd {
 var (
 	dialsUser      = regexp.MustCompile(`\b(user/|group/|error/|sofia_contact|group_call)`).MatchString
 	dialsElsewhere = regexp.MustCompile(`\b(sofia|loopback|lcr|freetdm)/`).MatchString
-	looksUpNumber  = regexp.MustCompile(`\(.*destination_number`).MatchString
+	namesBinding   = regexp.MustCompile(`\bbind_(meta_app|digit_action)\b`).MatchString
 	captureNumber  = regexp.MustCompile(`\$\d+`)
 )
 
@@ -128,6 +134,29 @@ var preparations = strings.Fields(`set unset multiset multiunset export bridge_e
 
 // routes reports whether an action may connect a call or end it.
 func (a action) routes() bool { return !slices.Contains(preparations, a.Application) }
+
+// dialsPhonesOnce reports whether an action is a single dial of phones. Each part of a list with :_: is a dial.
+func (a action) dialsPhonesOnce() bool {
+	if a.Application != "bridge" || a.Loop != "" || strings.Contains(a.Data, ":_:") {
+		return false
+	}
+	return dialsUser(a.Data) && !dialsElsewhere(a.Data)
+}
+
+// bindsKeys reports whether an action binds feature keys, or sets a hook that does.
+func (a action) bindsKeys() bool { return namesBinding(a.Application) || namesBinding(a.Data) }
+
+// userLimit begins the limit that FusionPBX applies to every user. Its usage can be queried before a transfer.
+const userLimit = "hash ${domain_name} ${destination_number} ${limit_max}"
+
+// limitsCalls reports whether an action may reject a call for a limit other than userLimit.
+func (a action) limitsCalls() bool {
+	if a.Application != "limit" || strings.HasPrefix(a.Data, userLimit) {
+		return false
+	}
+	arguments := strings.Fields(a.Data) // without a maximum, or with a negative one, it only counts
+	return len(arguments) > 3 && !strings.HasPrefix(arguments[3], "-")
+}
 
 func (a action) isService() bool {
 	switch a.Application {
@@ -146,12 +175,12 @@ type selection struct {
 	actions     []action // all that may run
 	matches     bool     // the last condition that was tested holds
 	conditional bool     // a condition depends on more than the number
-	namesNumber bool     // a condition matches the number, or looks it up
+	namesNumber bool     // a condition may match the number, or looks it up
 }
 
 func selectActions(conditions []condition, number string) (s selection) {
 	for _, c := range conditions {
-		s.matches = !c.excludes(number)
+		s.matches = c.mayMatch(number)
 		switch pattern := c.numberPattern(); {
 		case !s.matches:
 			s.actions = append(s.actions, c.AntiActions...)
@@ -167,7 +196,7 @@ func selectActions(conditions []condition, number string) (s selection) {
 			s.actions = append(s.actions, c.Actions...)
 		default:
 			s.conditional = true
-			s.namesNumber = s.namesNumber || looksUpNumber(c.Field)
+			s.namesNumber = s.namesNumber || c.mayName(number)
 			s.actions = slices.Concat(s.actions, c.Actions, c.AntiActions)
 		}
 		if len(c.Nested) > 0 {

@@ -24,22 +24,30 @@ func TestRouteShowsWhereAnUnansweredCallEnds(t *testing.T) {
 		conditions string
 		want       Route
 	}{
-		"phone":                {dn(rings), Route{true, RouteOpen}},
-		"phone and mailbox":    {dn(continues, rings, "transfer *99$1 XML acme"), Route{true, RouteService}},
-		"sample configuration": {dn(continues, rings, "answer", "bridge loopback/app=voicemail:default acme $1"), Route{true, RouteService}},
-		"mailbox unless busy":  {dn(rings, "voicemail default acme $1"), Route{true, RouteUnsafe}},
-		"some causes continue": {dn("set continue_on_fail=NO_ANSWER", rings), Route{false, RouteUnsafe}},
-		"hang-up":              {dn(continues, rings, "hangup"), Route{true, RouteUnsafe}},
-		"limit":                {dn("limit hash acme $1 1 !USER_BUSY", rings), Route{false, RouteUnsafe}},
-		"forwarded":            {dn("transfer 0044 XML acme"), Route{false, RouteUnsafe}},
-		"other context":        {dn("transfer *99102 XML beta"), Route{false, RouteUnsafe}},
-		"loop":                 {dn("transfer 102"), Route{false, RouteUnsafe}},
-		"phone and mobile":     {dn(rings + ",loopback/0044"), Route{false, RouteUnsafe}},
-		"queue":                {dn("answer", "callcenter 102@acme", "hangup"), Route{false, RouteService}},
-		"menu":                 {dn("answer", "ivr main"), Route{false, RouteAnswered}},
-		"office hours":         {dn() + conditionXML(`wday="2-6"`, "callcenter 102@acme"), Route{false, RouteUnsafe}},
-		"forwarding table":     {conditionXML(`field="${db(select/forward/${destination_number})}" expression="(.+)"`, "transfer $1"), Route{false, RouteUnsafe}},
+		"phone":                {dn(rings), Route{Rings: true, End: RouteOpen}},
+		"phone and mailbox":    {dn(continues, rings, "transfer *99$1 XML acme"), Route{Rings: true, End: RouteService}},
+		"sample configuration": {dn(continues, rings, "answer", "bridge loopback/app=voicemail:default acme $1"), Route{Rings: true, End: RouteService}},
+		"mailbox unless busy":  {dn(rings, "voicemail default acme $1"), Route{Rings: true, End: RouteUnsafe}},
+		"some causes continue": {dn("set continue_on_fail=NO_ANSWER", rings), Route{End: RouteUnsafe}},
+		"hang-up":              {dn(continues, rings, "hangup"), Route{Rings: true, End: RouteUnsafe}},
+		"limit":                {dn("limit hash acme $1 1 !USER_BUSY", rings), Route{End: RouteUnsafe}},
+		"forwarded":            {dn("transfer 0044 XML acme"), Route{End: RouteUnsafe}},
+		"other context":        {dn("transfer *99102 XML beta"), Route{End: RouteUnsafe}},
+		"loop":                 {dn("transfer 102"), Route{End: RouteUnsafe}},
+		"phone and mobile":     {dn(rings + ",loopback/0044"), Route{End: RouteUnsafe}},
+		"queue":                {dn("answer", "callcenter 102@acme", "hangup"), Route{End: RouteService}},
+		"menu":                 {dn("answer", "ivr main"), Route{End: RouteAnswered}},
+		"office hours":         {dn() + conditionXML(`wday="2-6"`, "callcenter 102@acme"), Route{End: RouteUnsafe}},
+		"forwarding table":     {conditionXML(`field="${db(select/forward/${destination_number})}" expression="(.+)"`, "transfer $1"), Route{End: RouteUnsafe}},
 		"selected by variable": {conditionXML(`field="${user_exists}" expression="true"`, rings), Route{}},
+		"second dial":          {dn(continues, rings, "bridge user/103@acme"), Route{Rings: true, End: RouteUnsafe}},
+		"enterprise dial":      {dn(rings + ":_:user/103@acme"), Route{End: RouteUnsafe}},
+		"limit by variable":    {conditionXML(`field="${a}"`, "limit hash in acme 9 !USER_BUSY"), Route{End: RouteUnsafe}},
+		"counter by variable":  {conditionXML(`field="${a}"`, "limit hash in acme -1"), Route{}},
+		"user's limit":         {conditionXML(`field="${a}"`, "limit "+userLimit), Route{}},
+		"keys by variable":     {conditionXML(`field="${a}"`, "bind_meta_app 1 b s x"), Route{BindsKeys: true}},
+		"list of expressions":  {`<condition regex="any"><regex field="destination_number" expression="102"/></condition>` + conditionXML("", "hangup"), Route{End: RouteUnsafe}},
+		"expression element":   {`<condition field="destination_number"><expression>600</expression></condition>` + conditionXML("", "callcenter q"), Route{}},
 		"malformed":            {dn(rings) + "<", Route{}},
 	} {
 		context := `<context name="acme"><extension continue="true">` + conditionXML("", "export a=b") +
@@ -48,6 +56,20 @@ func TestRouteShowsWhereAnUnansweredCallEnds(t *testing.T) {
 			"</extension><extension>" + x.conditions + "</extension></context>"
 		if got := RouteOf(context, "102"); got != x.want {
 			t.Errorf("%s: %+v, want %+v", name, got, x.want)
+		}
+	}
+}
+
+func TestUnreadablePatternIsUnsafeUnlessItExcludesTheNumber(t *testing.T) {
+	for want, expressions := range map[RouteEnd][]string{
+		RouteUnsafe:  {`^(?!100)1\d\d$`, `^${prefix}\d\d$`, `^1[${digits}]2$`, `^\d{${length}}$`, `^\d++$`, `/^102$/i`, `^9${a}|102`, `^\Q1${a}\E$`},
+		RouteUnknown: {`^dnd\+${caller_id_number}$`, `^\Q${caller_id_number}\E$`, `^forward\+(\Q${caller_id_number}\E)(?:\/(\d+))?$`, `^((?!6000)60\d{2})$`},
+	} {
+		for _, expression := range expressions {
+			rule := conditionXML(`field="destination_number" expression="`+expression+`"`, "bridge user/102", "hangup")
+			if got := RouteOf("<context><extension>"+rule+"</extension></context>", "102").End; got != want {
+				t.Errorf("%s: %v, want %v", expression, got, want)
+			}
 		}
 	}
 }

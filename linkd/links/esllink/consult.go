@@ -244,13 +244,14 @@ func (r *request) transfer() error {
 		if err != nil {
 			return err
 		}
-		more, err := r.redirect(*redial, to)
+		m, err := r.redirect(*redial, to)
 		if err != nil {
 			return err
 		}
+		commands = append(commands, redial.before...)
 		return r.until(func(p *picture) bool {
 			return !p.Channels[t.heldLine.ID].InCall() && r.Joined(p.Graph, t.active, t.held)
-		}, append(commands, more...)...)
+		}, append(commands, m.command)...)
 	}
 	return r.untilJoined(t, commands...)
 }

@@ -3,6 +3,7 @@ package esllink
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -24,13 +25,15 @@ const mailboxPrefix = "*99"
 func (r *request) directRoute(d redirection, p parties, to target) (esl.Route, error) {
 	loopback := esl.Route{End: esl.RouteUnsafe}
 	names := r.tenant.names
-	if !names.TransfersDirectly() || d.crosses {
+	if !names.TransfersDirectly() || d.crosses || p.caller["Caller-Caller-ID-Number"] == to.number {
 		return loopback, nil
 	}
 	route := esl.RouteOf(to.dialplan, to.number)
 	box, isMailbox := strings.CutPrefix(to.number, mailboxPrefix)
 	switch {
-	case route == esl.Route{End: esl.RouteService}:
+	case route.BindsKeys && names.DN(to.number) == "": // only a DN keeps its keys
+		return loopback, nil
+	case route.End == esl.RouteService && !route.Rings:
 		return route, nil
 	case route.End == esl.RouteUnknown && isMailbox && names.DN(box) != "":
 		return route, nil
@@ -54,7 +57,40 @@ func (r *request) directRoute(d redirection, p parties, to target) (esl.Route, e
 			return loopback, err
 		}
 	}
+	isNear, err := r.isNearLimit(p, to)
+	if err != nil || isNear {
+		return loopback, err
+	}
 	return route, nil
+}
+
+// callLimit is the variable with the number of a user's calls above which FusionPBX hangs up on a caller.
+const callLimit = "limit_max"
+
+// isNearLimit reports whether a user lacks room for the caller and for one call that overtakes it. The dialplan
+// applies the caller's own limit unless it loads the user's.
+func (r *request) isNearLimit(p parties, to target) (bool, error) {
+	listed, err := r.userData(to.word, "var", callLimit)
+	if err != nil {
+		return false, err
+	}
+	for _, limit := range []string{listed, p.caller[variable+callLimit]} {
+		if limit == "" || strings.HasPrefix(limit, "-") {
+			continue
+		}
+		usage, err := r.query(esl.API("limit_usage hash %s %s", esl.Name(r.own.Domain), to.word))
+		if err != nil || !hasRoomForTwo(usage, limit) {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// hasRoomForTwo is false for a text that is no number, such as a rate.
+func hasRoomForTwo(usage, limit string) bool {
+	calls, usageErr := strconv.Atoi(strings.TrimSpace(usage))
+	maximum, limitErr := strconv.Atoi(limit)
+	return usageErr == nil && limitErr == nil && calls+2 <= maximum
 }
 
 // userData returns a user's attribute or variable in the directory; empty if it has none.

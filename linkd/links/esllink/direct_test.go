@@ -30,6 +30,10 @@ func (d *desk) addToDump(device, lines string) {
 func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 	type answers = map[string]string
 	script := answers{locateContext: "can't find anything", "user_data 102@acme.test attr id": "102"}
+	limited := func(limit, usage string) answers {
+		return answers{"user_data 102@acme.test var limit_max": limit, "limit_usage hash acme.test 102": usage}
+	}
+	keys := answers{locateContext: `<context><extension><condition><action application="bind_meta_app"/><action application="callcenter"/></condition></extension></context>`}
 	for name, x := range map[string]struct {
 		level   uint32
 		to      string
@@ -48,6 +52,12 @@ func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 		"a script's queue":        {15, "600", script, "execute_extension:"},
 		"a script's mailbox":      {15, "*99102", script, "execute_extension:"},
 		"a script's other DN":     {15, "103", script, "loopback/"},
+		"user below its limit":    {15, "102", limited("5", "3"), "transfer:"},
+		"user near its limit":     {15, "102", limited("5", "4"), "loopback/"},
+		"user with a rate limit":  {15, "102", limited("5/60", "0"), "loopback/"},
+		"unknown usage":           {15, "102", limited("5", "-ERR"), "loopback/"},
+		"DN with keys":            {15, "600", keys, "transfer:"},
+		"other queue with keys":   {15, "609", keys, "loopback/"},
 		"level 14":                {14, "102", nil, "loopback/"},
 	} {
 		atLevelAndMark(t, x.level, "direct/to-phone", "talking", func(d *desk) {
@@ -58,6 +68,17 @@ func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 			}
 			if strings.Contains(steps, bowOutHook) != (x.want == "loopback/" && x.level == 15) {
 				t.Errorf("%s: only a loopback of level 15 may leave: %s", name, steps)
+			}
+		})
+	}
+}
+
+func TestCallersOwnLimitOrNumberNeedsALoopback(t *testing.T) {
+	for _, line := range []string{"variable_limit_max: 1", "Caller-Caller-ID-Number: 102"} {
+		atMark(t, "direct/to-phone", "talking", func(d *desk) {
+			d.addToDump("5559001", line)
+			if sent := d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, "102"); strings.Contains(sent, "transfer:102") || !strings.Contains(sent, "loopback/102") {
+				t.Errorf("with %q: %s", line, sent)
 			}
 		})
 	}
@@ -139,5 +160,22 @@ func TestRecordsOfDirectTransfers(t *testing.T) {
 		if got := recordsOf(t, parseEvents(load(t, "direct/"+name))); got != want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, want)
 		}
+	}
+}
+
+func TestTransferIsRefusedIfThePhoneEndsBeforeItsMove(t *testing.T) {
+	for line, want := range map[string]fsmpb.OutcomeResult{"": fsmpb.OutcomeResult_DONE, variable + movePending + ": true\n": fsmpb.OutcomeResult_REFUSED} {
+		atMark(t, "direct/to-phone", "talking", func(d *desk) {
+			d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, "102")
+			if o := d.outcome(); o != nil {
+				t.Errorf("outcome %v before any event", o)
+			}
+			for _, item := range d.rest.Stream {
+				d.play(d.rest, line+item)
+			}
+			if o := d.outcome(); o.GetResult() != want {
+				t.Errorf("with %q: outcome %v, want %v", line, o, want)
+			}
+		})
 	}
 }

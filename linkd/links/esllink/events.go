@@ -45,7 +45,7 @@ var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State C
 	Caller-Privacy-Hide-Number Caller-Privacy-Hide-Name Caller-Channel-Answered-Time Bridge-A-Unique-ID Bridge-B-Unique-ID
 	Caller-Channel-Bridged-Time Application Application-Data Job-UUID Job-Command Action Conference-Name Conference-Unique-ID Valet-Extension Bridge-To-UUID
 	CC-Action CC-Queue CC-Agent CC-Agent-Status CC-Agent-State CC-Agent-Contact CC-Agent-Bridged CC-Member-Session-UUID CC-Cause CC-Hangup-Cause CC-Cancel-Reason
-	from-user from-host user host call-id`), variables(requestedTo, requestedBy, transfersTo, clearedByClient, mailboxAction, mailboxID,
+	from-user from-host user host call-id`), variables(requestedTo, requestedBy, transfersTo, movePending, clearedByClient, mailboxAction, mailboxID,
 	redirects, holds, consultsBy, confers, joins,
 	`domain_name requested_domain_name user_name sip_authorized sip_call_id
 	dialed_user dialed_domain sip_gateway_name sip_req_user sip_term_status sip_hangup_disposition originator ent_originate_aleg_uuid

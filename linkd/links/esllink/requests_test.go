@@ -160,7 +160,9 @@ func TestTransferToAnUnknownNumberIsRefused(t *testing.T) {
 				}
 			}
 		}
-		if d.start(d.order("101", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "5559002"})); d.outcome().GetResult() != fsmpb.OutcomeResult_DONE {
+		d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, "5559002")
+		d.playUntil(d.rest, "held") // any event of the phone settles the request
+		if d.outcome().GetResult() != fsmpb.OutcomeResult_DONE {
 			t.Errorf("to a known number: %v", d.outcome())
 		}
 	})

@@ -117,18 +117,27 @@ func (r *request) partiesOf(d redirection) (parties, error) {
 	return p, nil
 }
 
-// redirect returns the commands of a redirection. The caller returns to the device if nothing answers.
-func (r *request) redirect(d redirection, to target) ([]esl.Command, error) {
+// move is the command that follows a redirection's before.
+type move struct {
+	command  esl.Command
+	isQueued bool // the phone's channel runs it later, unless that ends first
+}
+
+// movePending is on the caller and the phone until a queued move runs.
+const movePending = "holdline_moving"
+
+// redirect returns the move of a redirection. The caller returns to the device if nothing answers.
+func (r *request) redirect(d redirection, to target) (move, error) {
 	if !r.tenant.names.SteersBridges() {
-		return append(d.before, esl.API("uuid_transfer %s %s XML %s", esl.ID(d.caller), to.word, esl.Name(r.own.Context))), nil
+		return move{command: esl.API("uuid_transfer %s %s XML %s", esl.ID(d.caller), to.word, esl.Name(r.own.Context))}, nil
 	}
 	p, err := r.partiesOf(d)
 	if err != nil {
-		return nil, err
+		return move{}, err
 	}
 	route, err := r.directRoute(d, p, to)
 	if err != nil {
-		return nil, err
+		return move{}, err
 	}
 	steps := unbindKeys()
 	if isStandby(p.owner) && p.caller[variable+"cc_queue"] != "" {
@@ -144,11 +153,14 @@ func (r *request) redirect(d redirection, to target) ([]esl.Command, error) {
 		steps = steps.then(r.direct(d, to, route)...)
 	}
 	caller := legOf(d.caller)
-	move := prepare.then(recordedBy(p.owner).run(caller, steps))
+	commands := prepare.then(recordedBy(p.owner).run(caller, steps))
 	if d.phone == "" || bypassPeer(p.owner) != "" { // no channel is certain to run a batch
-		return append(d.before, esl.API("eval %s", move.text())), nil
+		return move{command: esl.API("eval %s", commands.text())}, nil
 	}
-	return append(d.before, move.command(legOf(d.phone), caller, caller)), nil
+	// A busy server would take seconds to read so long a text as an API command.
+	phone := legOf(d.phone)
+	commands = batch{phone.set(esl.Phrase(movePending)), caller.set(esl.Phrase(movePending))}.then(commands...)
+	return move{command: commands.command(phone, caller, caller), isQueued: true}, nil
 }
 
 // byLoopback has the caller dial the target through a loopback.
@@ -216,9 +228,36 @@ func (r *request) finishRedirection(to target, plan func(*picture) (redirection,
 	if err != nil {
 		return err
 	}
-	commands, err := r.redirect(d, to)
+	m, err := r.redirect(d, to)
 	if err != nil {
 		return err
 	}
-	return r.finish(commands...)
+	if m.isQueued {
+		return r.untilMoved(d, m.command)
+	}
+	return r.finish(append(d.before, m.command)...)
+}
+
+// untilMoved settles a request at the first event of the caller or the phone after a queued move has run. The
+// request is refused if either ends before that.
+func (r *request) untilMoved(d redirection, command esl.Command) error {
+	ids := []string{d.caller, d.phone}
+	commands := d.before
+	for _, id := range ids {
+		commands = append(commands, esl.API("uuid_setvar %s "+movePending+" true", esl.ID(id)))
+	}
+	if err := r.write(false, commands...); err != nil {
+		return err
+	}
+	return r.until(func(*picture) bool {
+		switch e := r.last; {
+		case !slices.Contains(ids, e[channelID]):
+			return false
+		case e[variable+movePending] == "":
+			return true
+		case hasEnded(e):
+			return r.Refuse(graphlink.ErrNoConnection)
+		}
+		return false
+	}, command)
 }

@@ -1,6 +1,7 @@
 package eslface
 
 import (
+	"errors"
 	"net/url"
 	"regexp"
 	"strings"
@@ -58,7 +59,10 @@ func (t *tenant) runBatch(text string) error {
 		if id == "off" {
 			id, rest = rest, id
 		}
-		_ = t.on(id, func(c *call, x *channel) error { return t.batched(c, x, command[0], rest) }) // a batch ignores failures
+		err := t.on(id, func(c *call, x *channel) error { return t.batched(c, x, command[0], rest) })
+		if errors.Is(err, errNotMoved) { // a batch ignores other failures
+			return err
+		}
 	}
 	return nil
 }
@@ -99,10 +103,10 @@ var runsExtension = regexp.MustCompile(`\|multiunset:group_confirm_key.*?\|(?:ex
 // runInline takes a channel's transfer to an inline dialplan.
 func (t *tenant) runInline(c *call, x *channel, script string) error {
 	if dial := dialsLoopback.FindStringSubmatch(script); dial != nil {
-		return t.redirect(c, x, dial[2])
+		return t.move(c, x, dial[2])
 	}
 	if extension := runsExtension.FindStringSubmatch(script); extension != nil {
-		return t.redirect(c, x, extension[1])
+		return t.move(c, x, extension[1])
 	}
 	if room := entersRoom.FindStringSubmatch(script); room != nil {
 		members := strings.Split(room[1], "%2C")
@@ -131,6 +135,17 @@ func (t *tenant) runInline(c *call, x *channel, script string) error {
 		return err
 	}
 	phone.consults.caller, phone.consults.waiting = x, x
+	return nil
+}
+
+// errNotMoved refuses a redirection that the model rejects. FreeSWITCH would dial and return the caller, but the
+// model has no events for that, so the request would time out.
+const errNotMoved = refusal("Transfer failed")
+
+func (t *tenant) move(c *call, x *channel, to string) error {
+	if t.redirect(c, x, to) != nil {
+		return errNotMoved
+	}
 	return nil
 }
 

@@ -174,7 +174,8 @@ func (t *tenant) endJob(x *channel, result string) {
 	}
 }
 
-// sendMessage is sendmsg. It succeeds for any live channel, whatever becomes of the application.
+// sendMessage is sendmsg. It succeeds for any live channel, whatever becomes of the application,
+// except after errNotMoved.
 func (s *session) sendMessage(c command) string {
 	t, app, data := s.f.tenants[0], c.header("execute-app-name"), c.header("execute-app-arg")
 	err := s.record(app, []string{c.arguments, data}, func() error {
@@ -195,6 +196,9 @@ func (s *session) sendMessage(c command) string {
 	})
 	if errors.Is(err, errChannel) {
 		return "-ERR invalid session id [" + c.arguments + "]"
+	}
+	if errors.Is(err, errNotMoved) {
+		return "-ERR " + err.Error()
 	}
 	return "+OK"
 }
