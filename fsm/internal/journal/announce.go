@@ -24,9 +24,7 @@ func (t *Journals) announce(j *joined, segment *fsmpb.CallRecord, e event) {
 		return
 	}
 	t.start(j.record)
-	if wiresOf(j.active()).isWire(segment, e.device) {
-		e.device = ""
-	}
+	e.device = wiresOf(j.active()).subjectOf(segment, e)
 	events := j.partyEvents()
 	switch e.kind {
 	case fsmpb.JournalEvent_TRANSFERRED, fsmpb.JournalEvent_CONFERENCED:
@@ -48,6 +46,27 @@ func (t *Journals) announce(j *joined, segment *fsmpb.CallRecord, e event) {
 		}
 		t.emit(r, e.kind, e.device)
 	}
+}
+
+// subjectOf returns the device of a segment's event for the joined call; empty if it has none there. Both
+// servers can report a failure. That of the dialling one counts, because the other's can precede the join.
+func (w wires) subjectOf(segment *fsmpb.CallRecord, e event) string {
+	from, isDialled := w.dialler(segment)
+	failed := e.kind == fsmpb.JournalEvent_FAILED
+	switch {
+	case failed && isDialled && !from.leg.Connected:
+		return ""
+	case !w.isWire(segment, e.device):
+		return e.device
+	case !failed:
+		return ""
+	}
+	for _, leg := range slices.Backward(segment.Legs) {
+		if far, ok := w.farEnd(leg); ok && leg.Party == e.device {
+			return far.segment.Called
+		}
+	}
+	return ""
 }
 
 // partyEvents returns the events that lead from the announced parties to the present ones.

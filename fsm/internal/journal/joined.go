@@ -73,11 +73,12 @@ func (t *Journals) putSegment(r record, e event) bool {
 	j := t.loadJoined(r.CallRecord)
 	t.updateSegment(j, r, e)
 	superseded := t.takeMerged(j, merged)
+	before := len(j.segments)
 	for _, p := range partners {
 		j = t.join(j, p)
 	}
 	j.derive()
-	if e == noEvent && len(partners) > 0 {
+	if e == noEvent && len(j.segments) > before {
 		e = event{kind: fsmpb.JournalEvent_UPDATED}
 	}
 	t.announce(j, r.CallRecord, e)

@@ -327,6 +327,9 @@ const (
 	// LevelTrunkJoins: the calls at both ends of a trunk between two servers have one record while they are live.
 	LevelTrunkJoins = 15
 
+	// LevelStaleLists: a driver's list does not bring back a call that has just ended.
+	LevelStaleLists = 15
+
 	// LevelSlowMonitors: facts keep waiting for snapshots while the switch is still starting monitors.
 	LevelSlowMonitors = 15
 

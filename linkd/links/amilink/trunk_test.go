@@ -99,6 +99,20 @@ func TestDeclaredTrunkCallHasTheEventsOfOneCall(t *testing.T) {
 	}
 }
 
+func TestBusyPhoneBeyondTheTrunkFailsOnce(t *testing.T) {
+	for _, lagMS := range []int64{0, 700} {
+		var got []string
+		for _, e := range commitTrunkFacts(t, trunkFacts(t, "far-busy", fromDialplan), lagging("east", lagMS)).events() {
+			if e.Type == fsmpb.JournalEvent_FAILED {
+				got = append(got, e.Device)
+			}
+		}
+		if !slices.Equal(got, []string{"1502"}) {
+			t.Errorf("%d ms late: failures of %q", lagMS, got)
+		}
+	}
+}
+
 func TestTrunkCallSurvivesARestartAfterEachFact(t *testing.T) {
 	for name := range trunkFlows {
 		facts, at := trunkFacts(t, name, fromDialplan), lagging("east", 50)
