@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// othersWait is how long an agent request that one server has accepted waits for the others.
+	// othersWait is how long an agent request that one server has accepted waits for its events, and for
+	// the other servers.
 	othersWait = time.Second
 	// pendingPoll is how often a repetition looks for the end of a client's request for the same agent.
 	pendingPoll = 50 * time.Millisecond
@@ -69,10 +70,12 @@ func (c *Conn) collect(attempts []*attempt) (*fsmpb.Outcome, error) {
 	results := make(chan error, len(attempts))
 	for _, a := range attempts {
 		c.Go(func() {
-			results <- a.wait(c.o.Limits.RequestTimeout)
+			err := a.wait(c.o.Limits.RequestTimeout)
 			if a.outcome.Load().GetResult() == fsmpb.OutcomeResult_DONE {
 				c.After(othersWait, giveUp)
+				a.m.fence() // without this request's events, the server's driver would refuse the client's next
 			}
+			results <- err
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			if a.m.withheld[a.intent] == a {
