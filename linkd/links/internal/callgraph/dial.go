@@ -240,10 +240,18 @@ func (g *Graph) EndDial(from, to *Channel, r DialResult) {
 		g.drop(to, detail{cause: "callPickup", to: partyOr(by.Device)})
 	case r.TimedOut && g.timedOut(from, to):
 		g.drop(to, detail{cause: "callNotAnswered", to: partyOr("")})
-	case r.Failure != "" && !to.IsWire():
+	case r.Failure != "" && !to.IsWire() && !g.mayRingElsewhere(to):
 		to.failed = r.Failure
 		g.update(to.Call, to.Device, detail{cause: to.failed})
 	}
+}
+
+// mayRingElsewhere reports whether another endpoint of a channel's DN was dialled, and has not responded yet.
+func (g *Graph) mayRingElsewhere(c *Channel) bool {
+	isPending := func(x *Channel) bool {
+		return x.Device == c.Device && x.WasDialled() && !x.IsAbandoned() && x.state() == fsmpb.ConnectionState_NULL
+	}
+	return g.at(levelDecidingEvents) && c.IsPhone() && c.Call.Find(isPending) != nil
 }
 
 // timedOut reports whether a caller's own Dial has given up on a ringing phone. That must not wait for
