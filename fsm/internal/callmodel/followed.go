@@ -219,6 +219,9 @@ func (d *draft) endUnmonitored() {
 
 // lose ends the following of a call whose end the driver has not seen.
 func (d *draft) lose() {
+	if d.Level >= state.LevelUnlistedCalls && !state.IsUnmonitored(d.c) && !d.calls.HasWatchedParty(d.c) {
+		d.end(CauseTerminated) // it was on its way to another device, so no snapshot decides it
+	}
 	if state.IsUnmonitored(d.c) {
 		d.emitUnmonitored(&fsmpb.CallChange{Type: fsmpb.EventType_CALL_CLEARED, Cause: CauseTerminated, Reconstructed: true, Course: new(fsmpb.Course)})
 	}

@@ -190,3 +190,14 @@ func TestCallerWhoHangsUpAfterRingingOutHasAbandoned(t *testing.T) {
 		}
 	}
 }
+
+func TestCallThatEndsInAGapOnItsWayToAnotherDNEndsWithTheList(t *testing.T) {
+	r := newSoftswitch(t)
+	r.event("A: Delivered x/A", "55:connected", "A:alerting")
+	r.event("A: Diverted x/A", "55:connected", "A:null")
+	r.claim()
+	r.list()
+	if c, _ := r.M.View().CallRecord("pbx", 1); !c.Ended || !c.Gap || r.M.View().CallCount() > 0 {
+		t.Errorf("the record is %v", c)
+	}
+}

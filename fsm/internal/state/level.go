@@ -330,6 +330,9 @@ const (
 	// LevelStaleLists: a driver's list does not bring back a call that has just ended.
 	LevelStaleLists = 15
 
+	// LevelUnlistedCalls: a driver's list also ends a call that has just left its last monitored device.
+	LevelUnlistedCalls = 15
+
 	// LevelSlowMonitors: facts keep waiting for snapshots while the switch is still starting monitors.
 	LevelSlowMonitors = 15
 
