@@ -183,14 +183,29 @@ func (g *Graph) takeTimers(known *Graph, takes func(id string) bool) {
 	}
 }
 
-// takeRetrievals ends the holds of a checkpoint that the lists deny: the party that was held is still
-// there, and is not held.
+// levelConferencesInGaps is the feature level from which a conference during a gap ends its maker's hold.
+const levelConferencesInGaps = 15
+
+// takeRetrievals ends the holds of a checkpoint that the lists deny: the holder is with the party that it
+// held or consulted, and that party is not held. Any other party may have replaced the held one.
 func (g *Graph) takeRetrievals(known *Graph) {
 	for id, o := range known.Channels {
-		c, peer := g.Channels[id], g.Channels[o.heldPeer]
-		if o.IsHeld() && c != nil && !c.IsHeld() && peer != nil && peer.peerHold == listedOffHold && c.Bridge != "" && peer.Bridge == c.Bridge {
+		c := g.Channels[id]
+		if !o.IsHeld() || c == nil || c.IsHeld() || c.Bridge == "" {
+			continue
+		}
+		deniesHold := func(peer *Channel) bool {
+			wasConsulted := g.at(levelConferencesInGaps) && o.consulted(known.Channels[peer.ID])
+			return peer.peerHold == listedOffHold && (peer.ID == o.heldPeer || wasConsulted)
+		}
+		if slices.ContainsFunc(g.Bridges[c.Bridge], deniesHold) {
 			o.hold, c.ownHold = notHolding, holdKnown
 			known.update(o.Call, o.Device, detail{})
 		}
 	}
+}
+
+// consulted reports whether a channel, which may be nil, is in another call with c's phone.
+func (c *Channel) consulted(peer *Channel) bool {
+	return peer.InCall() && peer.Call != c.Call && peer.Call.Find(func(x *Channel) bool { return x.Device == c.Device }) != nil
 }
