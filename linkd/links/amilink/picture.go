@@ -168,7 +168,7 @@ func (p *picture) bridgeEnter(m *ami.Message) {
 	if replaced := m.Get("SwapUniqueid"); replaced != "" {
 		p.SwapIntoBridge(p.seen(m, ""), bridgeOf(m), p.Touch(replaced))
 	} else {
-		p.EnterBridge(p.seen(m, ""), bridgeOf(m))
+		p.EnterBridge(p.seen(m, ""), bridgeOf(m), false)
 	}
 }
 

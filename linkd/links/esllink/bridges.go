@@ -248,7 +248,7 @@ func (p *picture) threeWay(c, host *callgraph.Channel) {
 	}
 	for _, x := range []*callgraph.Channel{c, host} {
 		if bridge != "" && x.Bridge != bridge {
-			p.EnterBridge(x, callgraph.Bridge{ID: bridge})
+			p.EnterBridge(x, callgraph.Bridge{ID: bridge}, false)
 		}
 	}
 }
@@ -268,7 +268,7 @@ func (p *picture) room(c *callgraph.Channel, e esl.Event) {
 			p.Hold(c, false, "")
 		}
 		p.unbridge(c)
-		p.EnterBridge(c, room)
+		p.EnterBridge(c, room, false)
 	}
 }
 

@@ -24,13 +24,14 @@ type Bridge struct {
 
 func (b Bridge) holds() bool { return b.Kind == HoldingBridge || b.Kind == AgentBridge }
 
-// EnterBridge takes a channel's entry into a bridge.
-func (g *Graph) EnterBridge(c *Channel, b Bridge) {
+// EnterBridge takes a channel's entry into a bridge. replaces means that it takes the place of an unknown
+// channel, so that the meeting of the two calls waits for a time. SwapIntoBridge needs no timer.
+func (g *Graph) EnterBridge(c *Channel, b Bridge, replaces bool) {
 	seated := g.seat(c, b)
 	switch {
 	case !seated:
 	case c.counterpart != nil: // see meeting.go
-	case g.merging[c.Bridge] > 0:
+	case replaces, g.merging[c.Bridge] > 0:
 		g.legacyMeetLater(c)
 	default:
 		g.meet(c)

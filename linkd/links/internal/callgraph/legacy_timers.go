@@ -5,14 +5,8 @@ import "strings"
 // Below levelDecidingEvents, the event of a transfer or of a queue's exit has meetingWait to arrive. A timer
 // that runs when the level is raised still fires.
 
-func (g *Graph) legacySwapIntoBridge(c *Channel, b Bridge) {
-	seated := g.seat(c, b)
-	if seated {
-		g.legacyMeetLater(c)
-	}
-}
-
-func (g *Graph) legacyMergeInto(bridge string) {
+// MergeInto announces that the channels of another bridge are about to enter one.
+func (g *Graph) MergeInto(bridge string) {
 	g.later(meetingWait, timer{kind: mergeTimer, subject: strings.Clone(bridge)})
 }
 

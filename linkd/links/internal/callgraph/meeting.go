@@ -12,7 +12,7 @@ const levelDecidingEvents = 15
 // SwapIntoBridge is EnterBridge for a channel that takes the place of another. Either may be nil.
 func (g *Graph) SwapIntoBridge(c *Channel, b Bridge, replaced *Channel) {
 	if !g.at(levelDecidingEvents) {
-		g.legacySwapIntoBridge(c, b)
+		g.EnterBridge(c, b, true)
 		return
 	}
 	switch {
@@ -27,13 +27,13 @@ func (g *Graph) SwapIntoBridge(c *Channel, b Bridge, replaced *Channel) {
 	default:
 		g.postponeMeeting(c, b.ID, replaced)
 	}
-	g.EnterBridge(c, b)
+	g.EnterBridge(c, b, false)
 }
 
 // MergeBridges announces that the channels of one bridge are about to enter another.
 func (g *Graph) MergeBridges(from, into string) {
 	if !g.at(levelDecidingEvents) {
-		g.legacyMergeInto(into)
+		g.MergeInto(into)
 		return
 	}
 	for _, c := range g.Bridges[from] {

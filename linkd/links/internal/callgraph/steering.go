@@ -25,6 +25,6 @@ func (g *Graph) Gather(room string, members []*Channel) {
 		g.addToBridge(c, room)
 	}
 	for _, c := range members {
-		g.EnterBridge(c, Bridge{ID: room, Kind: RoomBridge})
+		g.EnterBridge(c, Bridge{ID: room, Kind: RoomBridge}, false)
 	}
 }
