@@ -114,9 +114,12 @@ func (r *Replica) Wake() {
 // Apply implements raft.FSM.
 func (r *Replica) Apply(l *raft.Log) any { return r.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch implements raft.BatchingFSM: readers are woken once a batch. The
-// answer to each entry is []fsm.Result or an error. After an error nothing more
-// is applied.
+// wakeEvery is the number of commands after which readers do not wait for the rest of a batch. The
+// backlog of a failover arrives as one.
+const wakeEvery = 64
+
+// ApplyBatch implements raft.BatchingFSM. It wakes readers at the end, and between the entries of a long
+// batch. The result of each entry is []fsm.Result or an error. After an error nothing more is applied.
 func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 	commands := 0
 	r.saturation.begin()
@@ -126,7 +129,12 @@ func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 	}()
 	answers := make([]any, len(logs))
 	applied := false
+	wokenAt := 0
 	for i, l := range logs {
+		if commands-wokenAt >= wakeEvery {
+			wokenAt = commands
+			r.Wake()
+		}
 		if l.Type == raft.LogConfiguration {
 			// Raft hands memberships to a BatchingFSM here, not to StoreConfiguration.
 			r.StoreConfiguration(l.Index, raft.DecodeConfiguration(l.Data))

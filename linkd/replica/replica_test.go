@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -66,6 +67,18 @@ func TestBatchIsAppliedInOrderAndToldOnce(t *testing.T) {
 	v, err := r.WaitFor(t.Context(), func(s *fsm.State) bool { _, ok := s.Switch("pbx2"); return ok })
 	if err != nil || v.Index() != 3 || v.ClusterID() != "c1" {
 		t.Errorf("view at %d of cluster %q, %v", v.Index(), v.ClusterID(), err)
+	}
+}
+
+func TestReadersDoNotWaitForTheEndOfALongBatch(t *testing.T) {
+	r := New(new(heardClock), none(t))
+	changed := r.Changed()
+	var woken []bool
+	r.DelayApply(func(*fsmpb.Entry) { woken = append(woken, r.Changed() != changed) })
+	many := slices.Repeat([]*fsmpb.Command{putSwitch("pbx")}, wakeEvery)
+	r.ApplyBatch([]*raft.Log{entry(t, 1, 1, bootstrap()), entry(t, 2, 1, many...), entry(t, 3, 1, many...)})
+	if want := []bool{false, false, true}; !slices.Equal(woken, want) {
+		t.Errorf("readers woken before each entry: %v, want %v", woken, want)
 	}
 }
 
