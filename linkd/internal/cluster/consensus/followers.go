@@ -88,9 +88,7 @@ func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raf
 		return err
 	}
 	t.n.measureLag(q.Term, id)
-	if opensTerm(q) {
-		t.n.prepareOpening(id, to, q)
-	}
+	t.n.prepareOpening(id, to, q)
 	if f, _ := t.n.followers.get(q.Term, id); t.n.isFull(q) && f.match == q.PrevLogEntry {
 		t.n.refill(q)
 	}

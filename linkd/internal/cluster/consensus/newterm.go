@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -17,23 +16,36 @@ func (n *Node) EstimateRoundTrips(estimate func(address string) time.Duration) {
 	n.estimate.Store(&estimate)
 }
 
-// opensTerm reports whether an append has the entry with which Raft begins the leader's term.
-func opensTerm(q *raft.AppendEntriesRequest) bool {
-	return slices.ContainsFunc(q.Entries, func(l *raft.Log) bool { return l.Type == raft.LogNoop && l.Term == q.Term })
+// openingOf returns the index of the entry with which Raft begins the leader's term, if an append has that
+// entry or was built just before it. Otherwise it returns 0.
+func openingOf(q *raft.AppendEntriesRequest) uint64 {
+	if len(q.Entries) == 0 && q.PrevLogTerm < q.Term {
+		return q.PrevLogEntry + 1
+	}
+	for _, l := range q.Entries {
+		if l.Type == raft.LogNoop && l.Term == q.Term {
+			return l.Index
+		}
+	}
+	return 0
 }
 
-// prepareOpening precedes such an append. Raft starts a pipeline only after the response, so the append
-// to a distant follower waits briefly for the barrier that a new leader adds at once.
+// prepareOpening completes the first append of a term. Raft starts a pipeline only after the response, so
+// the append to a distant follower waits briefly for the barrier that a new leader adds at once.
 func (n *Node) prepareOpening(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest) {
+	opening := openingOf(q)
+	if opening == 0 {
+		return
+	}
 	if estimate := n.estimate.Load(); estimate != nil {
 		n.paces.presume(id, (*estimate)(string(to)))
 	}
 	pace := n.paces.of(id)
-	if !pace.distant || q.Entries[len(q.Entries)-1].Type != raft.LogNoop {
+	if !pace.distant || lastOf(q) > opening {
 		return
 	}
 	end := time.Now().Add(pace.roundTrip / 4)
-	for n.leads(q.Term) && n.Raft().LastIndex() == lastOf(q) && time.Now().Before(end) {
+	for n.leads(q.Term) && n.Raft().LastIndex() <= opening && time.Now().Before(end) {
 		clock.Sleep(n.ctx, poll)
 	}
 	n.refill(q)

@@ -6,7 +6,7 @@ import (
 )
 
 func TestFirstCommitsOfATermTakeOneRoundTripEach(t *testing.T) {
-	beforeElection(t, func() (bool, bool) { return false, false }, func(t *testing.T, leader *Node, _ func() []string) {
+	beforeElection(t, neverSpoil, func(t *testing.T, leader *Node, _ func() []string) {
 		leader.EstimateRoundTrips(func(string) time.Duration { return roundTrip })
 		<-leader.Raft().LeaderCh()
 		// Each entry follows one that Raft has already passed to the transport.
@@ -36,4 +36,18 @@ func TestFastHeartbeatOverridesAnEstimate(t *testing.T) {
 	if p.of("f").distant {
 		t.Error("the follower is distant after a fast heartbeat")
 	}
+}
+
+// Raft can build its first append before it has stored the entry that begins its term.
+func TestEmptyFirstAppendWaitsForTheBarrier(t *testing.T) {
+	beforeElection(t, neverSpoil, func(t *testing.T, leader *Node, _ func() []string) {
+		leader.EstimateRoundTrips(func(string) time.Duration { return roundTrip })
+		leader.logs.(*slowLog).sync.Store(int64(time.Millisecond))
+		<-leader.Raft().LeaderCh()
+		began := time.Now()
+		err := leader.Raft().Barrier(0).Error()
+		if trips := time.Since(began).Round(roundTrip) / roundTrip; err != nil || trips != 1 {
+			t.Errorf("the barrier: error %v after %d round trips, want one", err, trips)
+		}
+	})
 }

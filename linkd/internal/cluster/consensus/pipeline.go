@@ -2,7 +2,6 @@ package consensus
 
 import (
 	"errors"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -226,13 +225,7 @@ func (n *Node) Committed() {
 // Distant reports whether a commit needs a distant follower, so that entries should not wait for
 // each other.
 func (n *Node) Distant() bool {
-	var pipelined []raft.ServerID
-	for p := range n.pipelines.Range {
-		if id := p.(*pipeline).id; n.paces.of(id).distant {
-			pipelined = append(pipelined, id)
-		}
-	}
-	if len(pipelined) == 0 {
+	if !n.hasDistantPipeline() {
 		return false
 	}
 	voters, near := 0, 0
@@ -240,9 +233,28 @@ func (n *Node) Distant() bool {
 		if s.Suffrage != raft.Voter {
 			continue
 		}
-		if voters++; !slices.Contains(pipelined, s.ID) {
+		voters++
+		if n.isNear(s.ID) {
 			near++
 		}
 	}
 	return near <= voters/2
+}
+
+func (n *Node) hasDistantPipeline() bool {
+	for p := range n.pipelines.Range {
+		if n.paces.of(p.(*pipeline).id).distant {
+			return true
+		}
+	}
+	return false
+}
+
+// isNear reports whether a member stores entries without a round trip to another site. A lost one does not.
+func (n *Node) isNear(id raft.ServerID) bool {
+	if id == n.config.LocalID {
+		return true
+	}
+	f, _ := n.followers.get(n.Raft().CurrentTerm(), id)
+	return f.match > 0 && !n.paces.of(id).distant
 }

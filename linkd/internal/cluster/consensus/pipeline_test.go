@@ -22,6 +22,8 @@ type farWire struct {
 	spoil func() (reject, lose bool)
 }
 
+func neverSpoil() (reject, lose bool) { return false, false }
+
 func (w farWire) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	time.Sleep(roundTrip / 2)
 	defer time.Sleep(roundTrip / 2)
@@ -106,7 +108,7 @@ func beforeElection(t *testing.T, spoil func() (reject, lose bool), test func(t 
 		lw.Connect("f", fw)
 		fw.Connect("l", lw)
 		start := func(id raft.ServerID, state *journal, wire raft.Transport, timeout time.Duration) *Node {
-			c, logs, snaps := raft.DefaultConfig(), monotonicLog{raft.NewInmemStore()}, raft.NewInmemSnapshotStore()
+			c, logs, snaps := raft.DefaultConfig(), &slowLog{monotonicLog: monotonicLog{raft.NewInmemStore()}}, raft.NewInmemSnapshotStore()
 			c.LocalID, c.Logger, c.HeartbeatTimeout, c.ElectionTimeout = id, hclog.NewNullLogger(), timeout, timeout
 			if err := raft.BootstrapCluster(c, logs, logs, snaps, wire, raft.Configuration{Servers: []raft.Server{{ID: "f", Address: "f"}, {ID: "l", Address: "l"}}}); err != nil {
 				t.Fatal(err)
@@ -131,7 +133,7 @@ func beforeElection(t *testing.T, spoil func() (reject, lose bool), test func(t 
 }
 
 func TestDistantFollowerAppliesWithinOneAndAHalfRoundTrips(t *testing.T) {
-	withDistantFollower(t, func() (bool, bool) { return false, false }, func(t *testing.T, leader *Node, applied func() []string) {
+	withDistantFollower(t, neverSpoil, func(t *testing.T, leader *Node, applied func() []string) {
 		if !leader.Distant() {
 			t.Fatal("there is no pipeline")
 		}
@@ -154,7 +156,7 @@ func TestDistantFollowerAppliesWithinOneAndAHalfRoundTrips(t *testing.T) {
 }
 
 func TestPipelineEndsWhenTheFollowerProvesNear(t *testing.T) {
-	withDistantFollower(t, func() (bool, bool) { return false, false }, func(t *testing.T, leader *Node, applied func() []string) {
+	withDistantFollower(t, neverSpoil, func(t *testing.T, leader *Node, applied func() []string) {
 		leader.paces.heartbeat("f", time.Millisecond)
 		time.Sleep(3 * time.Second) // later heartbeats are slow again, as on a busy node
 		if err := leader.Apply([]byte("x"), 0).Error(); err != nil || leader.Distant() {
@@ -193,4 +195,42 @@ func TestPipelineSurvivesRejectedAndLostAppends(t *testing.T) {
 	if spoilt < 20 {
 		t.Errorf("only %d appends failed", spoilt)
 	}
+}
+
+func TestLostVoterIsNotNear(t *testing.T) {
+	withDistantFollower(t, neverSpoil, func(t *testing.T, leader *Node, _ func() []string) {
+		if err := leader.Raft().AddVoter("lost", "lost", 0, 0).Error(); err != nil {
+			t.Fatal(err)
+		}
+		if !leader.Distant() {
+			t.Error("the majority counts as near, although only a distant follower responds")
+		}
+		leader.followers.set(leader.Raft().CurrentTerm(), "lost", position{match: 1})
+		if leader.Distant() {
+			t.Error("the majority counts as distant, although a near follower responds")
+		}
+	})
+}
+
+// slowBatches is a state machine that takes a round trip for each batch.
+type slowBatches struct{ raft.FSM }
+
+func (slowBatches) ApplyBatch([]*raft.Log) []any {
+	time.Sleep(roundTrip)
+	return nil
+}
+
+func TestCommitNoticePrecedesTheLeadersApply(t *testing.T) {
+	withDistantFollower(t, neverSpoil, func(t *testing.T, leader *Node, applied func() []string) {
+		state := leader.orderSnapshots(slowBatches{}).(raft.BatchingFSM)
+		for i := range 5 { // Raft's own timer can report one commit by chance
+			if err := leader.Apply([]byte("x"), 0).Error(); err != nil {
+				t.Fatal(err)
+			}
+			state.ApplyBatch(nil)
+			if got := len(applied()); got != i+1 {
+				t.Fatalf("the follower has applied %d entries when the leader has %d", got, i+1)
+			}
+		}
+	})
 }

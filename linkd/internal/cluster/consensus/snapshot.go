@@ -40,7 +40,11 @@ type batchingFSM struct {
 	batching raft.BatchingFSM
 }
 
-func (f batchingFSM) ApplyBatch(logs []*raft.Log) []any { return f.batching.ApplyBatch(logs) }
+// ApplyBatch sends the commit notices first, so that followers apply the entries while the leader does.
+func (f batchingFSM) ApplyBatch(logs []*raft.Log) []any {
+	f.n.Committed()
+	return f.batching.ApplyBatch(logs)
+}
 
 // ownSnapshot holds Node.completing from the end of Persist until Release. In between, Raft
 // closes the sink, records the index and compacts the log.
