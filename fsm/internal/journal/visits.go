@@ -95,10 +95,17 @@ func (r record) applyToVisits(ch *fsmpb.CallChange, before []*fsmpb.CallParty, a
 	case answered && ch.Device != r.Calling:
 		r.answerVisit(ch.LastRedirection.GetId(), ch.Device)
 	case r.HungUpBy != "":
-		r.editVisits(waits, func(v *fsmpb.Visit) { v.Result = fsmpb.Visit_ABANDONED })
+		over := func(v *fsmpb.Visit) bool { return waits(v) && !r.awaitsExit(v, ch) }
+		r.editVisits(over, func(v *fsmpb.Visit) { v.Result = fsmpb.Visit_ABANDONED })
 	default:
 		r.editVisits(r.unattended, func(v *fsmpb.Visit) { v.Result = r.inferResult(v, ch) })
 	}
+}
+
+// awaitsExit reports whether the driver will still state a visit's result. A caller's hang-up can overtake
+// the queue's timeout, an exit key or an answer.
+func (r record) awaitsExit(v *fsmpb.Visit, ch *fsmpb.CallChange) bool {
+	return r.s.Level >= state.LevelStatedExits && ch.Course != nil && r.inCall(v.Queue)
 }
 
 // inferResult returns what a change means for an unattended visit. WAITING leaves it to a later change.

@@ -15,7 +15,10 @@ import (
 
 // asterisk returns Asterisk's dialect.
 func asterisk() callgraph.Dialect {
-	return callgraph.Dialect{Parse: parseName, IsEndpoint: isEndpoint, Compare: byAge, Predates: predates, Namespace: "urn:holdline:asterisk"}
+	return callgraph.Dialect{
+		Parse: parseName, IsEndpoint: isEndpoint, Compare: byAge, Predates: predates, Namespace: "urn:holdline:asterisk",
+		HangupOvertakesExit: true,
+	}
 }
 
 // directoryOf returns the directory of a switch.

@@ -1,6 +1,10 @@
 package amilink
 
-import "github.com/holdline/holdline/transport/ami"
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/transport/ami"
+)
 
 func (p *picture) callerJoins(m *ami.Message) {
 	c := p.seen(m, "")
@@ -19,6 +23,18 @@ func (p *picture) callerLeaves(m *ami.Message) {
 	p.ContinueQueue(c, m.Get("Queue"))
 	p.LeaveQueue(c)
 	p.LeftQueueForStep(c, stepOf(m))
+}
+
+// queueReturned takes a caller's QUEUESTATUS.
+func (p *picture) queueReturned(c *callgraph.Channel, status string) {
+	switch {
+	case status == "TIMEOUT":
+		p.ExplainExit(c, fsmpb.QueueExit_EXIT_TIMEOUT)
+	case status == "CONTINUE" && c.IsHangingUp(): // option c also sets it after a hang-up in the agent's announcement
+		p.ExplainExit(c, fsmpb.QueueExit_EXIT_ABANDONED)
+	default:
+		p.ExplainExit(c, fsmpb.QueueExit_EXIT_DIVERTED)
+	}
 }
 
 // stepOf identifies the step of the dialplan that an event's channel is at.

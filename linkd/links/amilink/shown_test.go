@@ -43,6 +43,12 @@ var recordFlows = map[string]string{
 	"redirected-from-queue-to-menu":    `inbound 5555100>5559500 abandoned (7501 diverted) "Pat Caller" [7501] hangup=5555100`,
 	"rings-out-to-congestion":          `inbound 5551100>5559100 failed "Pat Caller" [1101] hangup=`,
 	"rings-out-to-menu":                `inbound 5553100>5559300 abandoned "Pat Caller" [1301] hangup=5553100`,
+
+	// These visits have the results of Asterisk's queue_log.
+	"hangup-overtakes-timeout":         `inbound 5551100>5559100 abandoned (7101 timed_out) "Pat Caller" [7101] hangup=5551100`,
+	"hangup-overtakes-ringing-timeout": `inbound 5552100>5559200 abandoned (7201 timed_out) "Pat Caller" [7201 1201 1202 1203] hangup=5552100`,
+	"hangup-overtakes-key":             `inbound 5554100>5559400 abandoned (7401 exited) "Pat Caller" [7401] hangup=5554100`,
+	"hangup-overtakes-answer":          `inbound 5556100>5559600 abandoned (7601 answered) "Pat Caller" [7601 1603 1601 1602] hangup=5556100`,
 }
 
 func recordFlow(t *testing.T, name string) (events []*ami.Message) {

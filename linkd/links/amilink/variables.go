@@ -5,7 +5,6 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
@@ -85,11 +84,7 @@ func (p *picture) varSet(m *ami.Message) {
 	case clearedVariable:
 		p.PartyHangsUp(c)
 	case queueStatusVariable:
-		exit := fsmpb.QueueExit_EXIT_DIVERTED
-		if value == "TIMEOUT" {
-			exit = fsmpb.QueueExit_EXIT_TIMEOUT
-		}
-		p.ExplainExit(c, exit)
+		p.queueReturned(c, value)
 	case transferVariable:
 		c.SetRestricted(value == noTransfer)
 	case clientVariable, modeVariable, mutedVariable:

@@ -49,6 +49,8 @@ type Dialect struct {
 	ListsHolds bool
 	// ListsRegistered means that lists have only the registered phones, so that any other is out of service.
 	ListsRegistered bool
+	// HangupOvertakesExit means that a caller's hangup request can precede a queue's exit that has another reason.
+	HangupOvertakesExit bool
 }
 
 // NameParts are the parts of a channel's name.

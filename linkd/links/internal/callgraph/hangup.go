@@ -58,6 +58,9 @@ func (g *Graph) EndDialplan(c *Channel) {
 	default:
 		g.noteHangupRequest(c)
 	}
+	if c != nil && g.isReleasedCaller(c) {
+		g.settleExit(c) // an h extension can delay its Hangup
+	}
 }
 
 // noteHangupRequest gives a channel its place among those of its call that asked to hang up.

@@ -68,7 +68,7 @@ func (g *Graph) LeaveQueue(c *Channel) {
 	}
 	g.releaseBefore(c)
 	if c.request != 0 && !c.isTaken() {
-		g.release(c) // the caller abandoned
+		g.release(c) // the caller has hung up
 	}
 	queue := c.Queue
 	g.setQueue(c, "")
@@ -86,7 +86,7 @@ func (g *Graph) LeaveQueue(c *Channel) {
 	case c.wait == taken && len(answered) > 0:
 		g.connectAnnounced(c.Call)
 		w.more = withExit(fsmpb.QueueExit_EXIT_ANSWERED)
-	case c.IsHangingUp():
+	case c.IsHangingUp() && !g.mayOvertakeExit(c):
 		w.more = withExit(fsmpb.QueueExit_EXIT_ABANDONED)
 	case g.follow(c.Call):
 		c.exited = queue

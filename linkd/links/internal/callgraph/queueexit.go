@@ -13,6 +13,7 @@ import (
 //	was redirected              another step of the dialplan than at its entry
 //	was dismissed by the queue  a later event with the reason
 //	was hung up by a command    the end of its dialplan
+//	has hung up                 a hangup request, and the end of its dialplan without any reason above
 
 // maxExitWait bounds the wait for the reason. None comes for a redirected caller whose entry only a list has shown.
 const maxExitWait = 30 * time.Second
@@ -35,6 +36,16 @@ func (g *Graph) LeftQueueForStep(c *Channel, step string) {
 	c.queueStep = ""
 }
 
+// mayOvertakeExit reports whether a caller that has hung up may still leave its queue for another reason.
+func (g *Graph) mayOvertakeExit(c *Channel) bool {
+	return g.Dialect.HangupOvertakesExit && g.isReleasedCaller(c) && !c.isTaken()
+}
+
+// isReleasedCaller reports whether a queue's caller was cleared before the reason for its exit is known.
+func (g *Graph) isReleasedCaller(c *Channel) bool {
+	return c.connection == released && g.at(levelDecidingEvents)
+}
+
 // awaitExit waits for the reason for which a channel has left its queue, if an event can still give one.
 func (g *Graph) awaitExit(c *Channel) {
 	switch {
@@ -53,18 +64,27 @@ func withExit(exit fsmpb.QueueExit) func(*fsmpb.CallEvent) {
 
 // ExplainExit takes the reason for which a channel has just left a queue.
 func (g *Graph) ExplainExit(c *Channel, exit fsmpb.QueueExit) {
-	if queue := c.exited; queue != "" && c.Call != nil {
-		c.exited = ""
-		g.cancel(exitTimer, "", c.ID)
+	queue := c.exited
+	if queue == "" || c.Call == nil {
+		return
+	}
+	c.exited = ""
+	g.cancel(exitTimer, "", c.ID)
+	if g.isReleasedCaller(c) {
+		g.supplement(c.Call, fsmpb.EventType_CONNECTION_CLEARED, queue, detail{more: withExit(exit)})
+	} else {
 		g.supplement(c.Call, fsmpb.EventType_DIVERTED, queue, detail{to: partyOr(""), more: withExit(exit)})
 	}
 }
 
 // settleExit reports an exit from a queue that no event explains.
 func (g *Graph) settleExit(c *Channel) {
-	if c.isGivenUp() {
-		g.ExplainExit(c, fsmpb.QueueExit_EXIT_DIVERTED) // another program has moved it
-	} else {
+	switch {
+	case !c.isGivenUp():
 		g.ExplainExit(c, fsmpb.QueueExit_EXIT_KEY)
+	case g.isReleasedCaller(c):
+		g.ExplainExit(c, fsmpb.QueueExit_EXIT_ABANDONED)
+	default:
+		g.ExplainExit(c, fsmpb.QueueExit_EXIT_DIVERTED) // another program has moved it
 	}
 }
