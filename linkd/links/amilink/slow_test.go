@@ -203,3 +203,14 @@ func TestClickToCallMayDialBeforeItsAnswerIsReported(t *testing.T) {
 		t.Errorf("the call must be originated and then delivered: %q", s.told)
 	}
 }
+
+func TestCalleeThatACommandHangsUpIsNotDiverted(t *testing.T) {
+	events := slices.DeleteFunc(recordFlow(t, "client-clears-callee"), func(m *ami.Message) bool {
+		return m.Get("Variable") == clearedVariable // it is set only for a switch with a journal
+	})
+	events = moved(events, indexOf(t, events, "Hangup", "PJSIP/1402"), indexOf(t, events, "BridgeLeave", "PJSIP/1402")+1)
+	s := followingScene(t, scope{}).play(events)
+	if !slices.Contains(s.told, "connection_cleared a/1402") {
+		t.Errorf("the connection of 1402 must be cleared: %q", s.told)
+	}
+}

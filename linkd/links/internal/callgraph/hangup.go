@@ -188,6 +188,9 @@ func (g *Graph) goesTo(c *Channel) *fsmpb.Party {
 	if c.IsCaller() || c.IsHangingUp() || c.HasAnswered() && c.Call.ending {
 		return nil
 	}
+	if c.departure == leftPeer && g.at(levelDecidingEvents) {
+		return nil // a command has hung it up: a redirected peer would have left their bridge first
+	}
 	others := c.Call.Talking(c.Device)
 	for _, x := range c.Call.Channels {
 		switch {
