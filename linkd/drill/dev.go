@@ -28,6 +28,9 @@ type DevOptions struct {
 // plantable is the fault that can be planted in the nodes.
 const plantable = "skip-resync"
 
+// droppedCalls is the number of calls that this fault leaves stuck.
+const droppedCalls = 5
+
 // Check tells what is wrong with the options.
 func (o DevOptions) Check() error {
 	switch {
@@ -140,6 +143,12 @@ func (s *Scene) drill(ctx context.Context, say func(string, ...any)) error {
 	truth, err := s.Sides().Truth(ctx)
 	if err != nil {
 		return err
+	}
+	if s.o.Plant != "" { // a hot standby misses nothing, so the resync would have nothing to repair
+		say("the switch drops %d calls without an event, which only a resync can find", droppedCalls)
+		if err := s.Sides().inject(ctx, switchsim.Fault{Kind: "forget", Count: droppedCalls}); err != nil {
+			return err
+		}
 	}
 	say("%s leads; %d calls are active. Killing it (kill -9) ...", leader.ID, len(truth.Calls))
 	killed := time.Now()

@@ -18,6 +18,17 @@ func TestDevDrillInBER(t *testing.T) {
 	})
 }
 
+func TestDevDrillFindsStuckCallsWithoutTheResync(t *testing.T) {
+	testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
+		o := SceneOptions{Linkd: linkd, Protocol: CSTA, Seed: 1, Rate: 8, Agents: 40, Platform: bed, Plant: plantable}
+		var out strings.Builder
+		err := Dev(t.Context(), DevOptions{Out: &out, Drill: true, SceneOptions: o})
+		if err == nil || !strings.Contains(out.String(), "which ended at the switch") {
+			t.Errorf("the drill returned %v, want a stuck call\n%s", err, &out)
+		}
+	})
+}
+
 func passDrill(t *testing.T, o SceneOptions) {
 	if testing.Short() {
 		t.Skip("runs a cluster")
