@@ -18,6 +18,7 @@ func LocateContext(context string) Command {
 type action struct {
 	Application string `xml:"application,attr"`
 	Data        string `xml:"data,attr"`
+	Text        string `xml:",chardata"` // replaces Data
 	Loop        string `xml:"loop,attr"`
 }
 
@@ -25,7 +26,6 @@ type condition struct {
 	Field       string      `xml:"field,attr"`
 	Expression  string      `xml:"expression,attr"`
 	Element     string      `xml:"expression"` // replaces Expression
-	Regexes     []condition `xml:"regex"`
 	Break       string      `xml:"break,attr"`
 	Actions     []action    `xml:"action"`
 	AntiActions []action    `xml:"anti-action"`
@@ -63,7 +63,15 @@ func (c condition) testsNumber() bool {
 
 // numberPattern returns the expression of a condition that tests only the dialled number, or nil.
 func (c condition) numberPattern() *regexp.Regexp {
-	if !c.testsNumber() || c.Element != "" || strings.Contains(c.Expression, "${") || strings.HasPrefix(c.Expression, "/") {
+	if !c.testsNumber() {
+		return nil
+	}
+	return c.pattern()
+}
+
+// pattern returns a condition's expression, or nil if Go cannot evaluate it.
+func (c condition) pattern() *regexp.Regexp {
+	if c.Element != "" || strings.Contains(c.Expression, "${") || strings.HasPrefix(c.Expression, "/") {
 		return nil
 	}
 	pattern, _ := regexp.Compile(c.Expression) // nil for syntax that only PCRE has

@@ -3,7 +3,7 @@ package esl
 import (
 	"cmp"
 	"regexp"
-	"slices"
+	"strings"
 )
 
 // Go cannot evaluate an expression that has variables, or syntax that only PCRE has. Such an expression may match
@@ -15,7 +15,7 @@ var (
 	// cannotWiden finds flags, a remaining expansion or quotation, and a wildcard in a class or a count.
 	cannotWiden   = regexp.MustCompile(`^/|\$\{|\\Q|[\[{][^\]}]*\(\.\*\)`).MatchString
 	isOwnNumber   = regexp.MustCompile(`^\^(\\Q)?\$\{caller_id_number\}(\\E)?\$$`).MatchString
-	looksUpNumber = regexp.MustCompile(`\(.*destination_number|destination_number:`).MatchString
+	plainVariable = regexp.MustCompile(`\$\{\w+\}`)
 )
 
 // mayMatch reports whether a condition can hold for a number that is not the caller's own.
@@ -36,10 +36,22 @@ func (c condition) mayMatch(number string) bool {
 	return matches || err != nil || cannotWiden(wider)
 }
 
-// mayName reports whether a condition may select its extension by a number.
-func (c condition) mayName(number string) bool {
-	if c.testsNumber() {
-		return c.mayMatch(number)
+// failsWith reports whether a condition tests only variables, and is certain to fail with their values.
+func (c condition) failsWith(number string, variables Lookup) bool {
+	if len(c.Others) > 0 || !plainVariable.MatchString(c.Field) {
+		return false
 	}
-	return looksUpNumber(c.Field) || slices.ContainsFunc(c.Regexes, func(x condition) bool { return x.mayName(number) })
+	field := strings.ReplaceAll(c.Field, "${destination_number}", number)
+	field = plainVariable.ReplaceAllStringFunc(field, func(reference string) string {
+		value, isKnown := variables(strings.Trim(reference, "${}"))
+		if !isKnown {
+			return reference
+		}
+		return value
+	})
+	if strings.Contains(field, "$") { // an unknown variable, or a function
+		return false
+	}
+	pattern := c.pattern()
+	return pattern != nil && !pattern.MatchString(field)
 }

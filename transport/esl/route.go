@@ -11,7 +11,7 @@ type RouteEnd int
 
 // The ends of a route.
 const (
-	// RouteUnknown means that the context cannot be read, or that variables select the extension.
+	// RouteUnknown means that the context cannot be read, or has no extension for the number.
 	RouteUnknown RouteEnd = iota
 	// RouteOpen ends after its last dial, without a hang-up.
 	RouteOpen
@@ -33,10 +33,15 @@ type Route struct {
 // maxTransfers bounds the transfers that RouteOf follows.
 const maxTransfers = 8
 
+// Lookup returns a caller's variable. One that a transfer or a dial can change is not known.
+type Lookup func(name string) (value string, isKnown bool)
+
+func noVariables(string) (string, bool) { return "", false }
+
 // RouteOf reads a number's route from the response to [LocateContext]. The number must not be the caller's own.
-// Every real dialplan has rules that depend only on variables: only their feature keys and call limits count.
-func RouteOf(context, number string) Route {
-	w := routeWalk{context: parseContext(context)}
+// A rule that may take the call makes the route unsafe, unless the caller's variables exclude it.
+func RouteOf(context, number string, variables Lookup) Route {
+	w := routeWalk{context: parseContext(context), variables: variables}
 	end := w.follow(number)
 	if w.answered && end != RouteService {
 		end = RouteAnswered
@@ -47,6 +52,8 @@ func RouteOf(context, number string) Route {
 // routeWalk is the state of a channel whose dials all fail.
 type routeWalk struct {
 	context   dialplanContext
+	variables Lookup
+	passed    []action // all that it may have run
 	transfers int
 	rings     bool // it has dialled phones
 	bindsKeys bool // it may have bound feature keys
@@ -56,15 +63,17 @@ type routeWalk struct {
 
 func (w *routeWalk) follow(number string) RouteEnd {
 	for _, x := range w.context.Extensions {
-		s := selectActions(x.Conditions, number)
+		isLast := x.Continue != "true"
+		s := selectActions(x.Conditions, number, noVariables)
+		w.passed = append(w.passed, s.actions...)
+		if s.isDoubtful(isLast) { // a lookup costs a command
+			s = selectActions(x.Conditions, number, w.unchangedVariable)
+		}
 		w.bindsKeys = w.bindsKeys || slices.ContainsFunc(s.actions, action.bindsKeys)
+		if s.isDoubtful(isLast) {
+			return RouteUnsafe
+		}
 		if s.conditional {
-			if slices.ContainsFunc(s.actions, action.limitsCalls) {
-				return RouteUnsafe
-			}
-			if s.namesNumber && slices.ContainsFunc(s.actions, action.routes) {
-				return RouteUnsafe
-			}
 			continue
 		}
 		for _, a := range s.actions {
@@ -72,7 +81,7 @@ func (w *routeWalk) follow(number string) RouteEnd {
 				return end
 			}
 		}
-		if s.matches && x.Continue != "true" {
+		if s.proceeds && isLast {
 			break
 		}
 	}
@@ -80,6 +89,15 @@ func (w *routeWalk) follow(number string) RouteEnd {
 		return RouteOpen
 	}
 	return RouteUnknown
+}
+
+// unchangedVariable is the Lookup of variables that no action can have set.
+func (w *routeWalk) unchangedVariable(name string) (string, bool) {
+	maySet := func(a action) bool { return strings.Contains(strings.ToLower(a.Data+a.Text), strings.ToLower(name)) }
+	if slices.ContainsFunc(w.passed, maySet) {
+		return "", false
+	}
+	return w.variables(name)
 }
 
 // run returns RouteOpen if the channel continues after an action.
@@ -146,13 +164,10 @@ func (a action) dialsPhonesOnce() bool {
 // bindsKeys reports whether an action binds feature keys, or sets a hook that does.
 func (a action) bindsKeys() bool { return namesBinding(a.Application) || namesBinding(a.Data) }
 
-// userLimit begins the limit that FusionPBX applies to every user. Its usage can be queried before a transfer.
-const userLimit = "hash ${domain_name} ${destination_number} ${limit_max}"
-
-// limitsCalls reports whether an action may reject a call for a limit other than userLimit.
-func (a action) limitsCalls() bool {
-	if a.Application != "limit" || strings.HasPrefix(a.Data, userLimit) {
-		return false
+// changesRoute reports whether a route depends on whether an action runs.
+func (a action) changesRoute() bool {
+	if a.Application != "limit" {
+		return a.routes() || strings.Contains(a.Data, "continue_on_fail")
 	}
 	arguments := strings.Fields(a.Data) // without a maximum, or with a negative one, it only counts
 	return len(arguments) > 3 && !strings.HasPrefix(arguments[3], "-")
@@ -173,36 +188,40 @@ func (a action) isService() bool {
 // selection is the result of an extension's conditions for a number.
 type selection struct {
 	actions     []action // all that may run
-	matches     bool     // the last condition that was tested holds
-	conditional bool     // a condition depends on more than the number
-	namesNumber bool     // a condition may match the number, or looks it up
+	proceeds    bool     // the extension may end the search for further ones
+	conditional bool     // the result of a condition is not known
 }
 
-func selectActions(conditions []condition, number string) (s selection) {
+// isDoubtful reports whether the route depends on a condition whose result is not known. isLast means that the
+// extension lacks continue="true".
+func (s selection) isDoubtful(isLast bool) bool {
+	return s.conditional && (s.proceeds && isLast || slices.ContainsFunc(s.actions, action.changesRoute))
+}
+
+func selectActions(conditions []condition, number string, variables Lookup) (s selection) {
+	mayHaveProceeded := false // at an earlier condition
 	for _, c := range conditions {
-		s.matches = c.mayMatch(number)
+		mayMatch := c.mayMatch(number) && !c.failsWith(number, variables)
+		s.proceeds = mayHaveProceeded || mayMatch || len(c.AntiActions) > 0
 		switch pattern := c.numberPattern(); {
-		case !s.matches:
+		case !mayMatch:
 			s.actions = append(s.actions, c.AntiActions...)
 			if c.breaksOnFalse() {
 				return s
 			}
 			continue
-		case pattern != nil:
-			s.namesNumber = true
-			s.conditional = s.conditional || len(c.Others) > 0
+		case pattern != nil && len(c.Others) == 0:
 			s.actions = append(s.actions, withCaptures(c.Actions, pattern, number)...)
 		case c.Field == "" && len(c.Others) == 0:
 			s.actions = append(s.actions, c.Actions...)
 		default:
 			s.conditional = true
-			s.namesNumber = s.namesNumber || c.mayName(number)
+			mayHaveProceeded = mayHaveProceeded || c.Break == "on-true" || len(c.AntiActions) > 0
 			s.actions = slices.Concat(s.actions, c.Actions, c.AntiActions)
 		}
 		if len(c.Nested) > 0 {
-			nested := selectActions(c.Nested, number)
+			nested := selectActions(c.Nested, number, variables)
 			s.conditional = true
-			s.namesNumber = s.namesNumber || nested.namesNumber
 			s.actions = append(s.actions, nested.actions...)
 		}
 		if c.Break == "on-true" && !s.conditional {

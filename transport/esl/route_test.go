@@ -15,6 +15,45 @@ func conditionXML(attributes string, steps ...string) string {
 	return text + "</condition>"
 }
 
+func callerVariables(name string) (string, bool) {
+	value, isKnown := map[string]string{"blocked": "", "speaks": "de"}[name]
+	return value, isKnown
+}
+
+func TestRuleThatMayTakeTheCallIsUnsafe(t *testing.T) {
+	const blocked, unknown = `field="${blocked}" expression="true"`, `field="${a}" expression="true"`
+	last := func(conditions string) string { return "<extension>" + conditions + "</extension>" }
+	rule := func(attributes, step string) string {
+		return `<extension continue="true">` + conditionXML(attributes, step) + "</extension>"
+	}
+	open, unsafe := Route{Rings: true, End: RouteOpen}, Route{End: RouteUnsafe}
+	for name, x := range map[string]struct {
+		rules string
+		want  Route
+	}{
+		"variable excludes it":    {rule(blocked, "hangup"), open},
+		"number excludes it":      {rule(`field="${destination_number}${speaks}" expression="520de"`, "hangup"), open},
+		"variable selects it":     {rule(`field="${speaks}" expression="de"`, "hangup"), unsafe},
+		"unknown variable":        {rule(unknown, "lua block.lua"), unsafe},
+		"variable set on the way": {rule(unknown, "set blocked=true") + rule(blocked, "hangup"), unsafe},
+		"function":                {rule(`field="${db(select/${speaks})}" expression="true"`, "hangup"), unsafe},
+		"caller's number":         {rule(`field="caller_id_number" expression="^555"`, "hangup"), unsafe},
+		"time":                    {rule(`wday="1"`, "hangup"), unsafe},
+		"anti-action":             {last("<condition " + blocked + `><anti-action application="hangup"/></condition>`), unsafe},
+		"ends the search":         {last(conditionXML(unknown, "log x")), unsafe},
+		"ends the search early":   {last(conditionXML(unknown+` break="on-true"`) + conditionXML(blocked)), unsafe},
+		"ends at a busy phone":    {rule(unknown, "set continue_on_fail=false"), unsafe},
+		"limit":                   {rule(unknown, "limit hash in acme ${limit_max}"), unsafe},
+		"counter":                 {rule(unknown, "limit hash in acme -1"), open},
+		"keys":                    {rule(unknown, "bind_meta_app 1 b s x"), Route{Rings: true, End: RouteOpen, BindsKeys: true}},
+	} {
+		context := "<context>" + x.rules + last(conditionXML("", "bridge user/102")) + "</context>"
+		if got := RouteOf(context, "102", callerVariables); got != x.want {
+			t.Errorf("%s: %+v, want %+v", name, got, x.want)
+		}
+	}
+}
+
 func TestRouteShowsWhereAnUnansweredCallEnds(t *testing.T) {
 	const continues, rings = "set continue_on_fail=true", "bridge user/$1@acme"
 	dn := func(steps ...string) string {
@@ -39,13 +78,10 @@ func TestRouteShowsWhereAnUnansweredCallEnds(t *testing.T) {
 		"menu":                 {dn("answer", "ivr main"), Route{End: RouteAnswered}},
 		"office hours":         {dn() + conditionXML(`wday="2-6"`, "callcenter 102@acme"), Route{End: RouteUnsafe}},
 		"forwarding table":     {conditionXML(`field="${db(select/forward/${destination_number})}" expression="(.+)"`, "transfer $1"), Route{End: RouteUnsafe}},
-		"selected by variable": {conditionXML(`field="${user_exists}" expression="true"`, rings), Route{}},
+		"selected by variable": {conditionXML(`field="${user_exists}" expression="true"`, rings), Route{End: RouteUnsafe}},
 		"second dial":          {dn(continues, rings, "bridge user/103@acme"), Route{Rings: true, End: RouteUnsafe}},
 		"enterprise dial":      {dn(rings + ":_:user/103@acme"), Route{End: RouteUnsafe}},
 		"limit by variable":    {conditionXML(`field="${a}"`, "limit hash in acme 9 !USER_BUSY"), Route{End: RouteUnsafe}},
-		"counter by variable":  {conditionXML(`field="${a}"`, "limit hash in acme -1"), Route{}},
-		"user's limit":         {conditionXML(`field="${a}"`, "limit "+userLimit), Route{}},
-		"keys by variable":     {conditionXML(`field="${a}"`, "bind_meta_app 1 b s x"), Route{BindsKeys: true}},
 		"list of expressions":  {`<condition regex="any"><regex field="destination_number" expression="102"/></condition>` + conditionXML("", "hangup"), Route{End: RouteUnsafe}},
 		"expression element":   {`<condition field="destination_number"><expression>600</expression></condition>` + conditionXML("", "callcenter q"), Route{}},
 		"malformed":            {dn(rings) + "<", Route{}},
@@ -54,7 +90,7 @@ func TestRouteShowsWhereAnUnansweredCallEnds(t *testing.T) {
 			"</extension><extension>" + conditionXML(`field="${blocked}" expression="true"`, "hangup") +
 			"</extension><extension>" + conditionXML(`field="destination_number" expression="^\*99102$"`, "lua app.lua voicemail") +
 			"</extension><extension>" + x.conditions + "</extension></context>"
-		if got := RouteOf(context, "102"); got != x.want {
+		if got := RouteOf(context, "102", callerVariables); got != x.want {
 			t.Errorf("%s: %+v, want %+v", name, got, x.want)
 		}
 	}
@@ -67,7 +103,7 @@ func TestUnreadablePatternIsUnsafeUnlessItExcludesTheNumber(t *testing.T) {
 	} {
 		for _, expression := range expressions {
 			rule := conditionXML(`field="destination_number" expression="`+expression+`"`, "bridge user/102", "hangup")
-			if got := RouteOf("<context><extension>"+rule+"</extension></context>", "102").End; got != want {
+			if got := RouteOf("<context><extension>"+rule+"</extension></context>", "102", noVariables).End; got != want {
 				t.Errorf("%s: %v, want %v", expression, got, want)
 			}
 		}

@@ -2,6 +2,7 @@ package esllink
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,28 +29,64 @@ func (r *request) directRoute(d redirection, p parties, to target) (esl.Route, e
 	if !names.TransfersDirectly() || d.crosses || p.caller["Caller-Caller-ID-Number"] == to.number {
 		return loopback, nil
 	}
-	route := esl.RouteOf(to.dialplan, to.number)
-	box, isMailbox := strings.CutPrefix(to.number, mailboxPrefix)
+	route := esl.RouteOf(to.dialplan, to.number, r.variablesOf(d.caller))
 	switch {
 	case route.BindsKeys && names.DN(to.number) == "": // only a DN keeps its keys
 		return loopback, nil
+	case route.End == esl.RouteUnknown:
+		return r.assumedRoute(p, to)
 	case route.End == esl.RouteService && !route.Rings:
 		return route, nil
-	case route.End == esl.RouteUnknown && isMailbox && names.DN(box) != "":
-		return route, nil
-	case route.End == esl.RouteUnsafe, names.DN(to.number) == "":
+	case names.DN(to.number) == "":
 		return loopback, nil
 	case route.End == esl.RouteAnswered && isStandby(p.owner): // no event would show the transfer
 		return loopback, nil
-	case names.Kind(to.number) == fsmpb.DeviceKind_ACD:
-		return route, nil
 	}
-	if route.End == esl.RouteUnknown {
-		id, err := r.userData(to.word, "attr", "id")
-		if err != nil || id == "" { // it may be a group with external members
-			return loopback, err
+	return route, nil
+}
+
+// isProfileField matches the fields of a caller profile that a transfer can change. They read like variables.
+var isProfileField = regexp.MustCompile(`(?i)^(calle[er]_id_.*|context|dialplan|rdnis)$`).MatchString
+
+// describesInvite matches variables that keep their value from a channel's first INVITE.
+var describesInvite = regexp.MustCompile(`^sip_(h_|from_|looped_call$)`).MatchString
+
+// changesInTransfer reports whether a transfer or its dial can change a caller's variable.
+func (r *request) changesInTransfer(name string) bool {
+	isState := isChannelState(name) && !describesInvite(name)
+	return isState || isProfileField(name) || slices.Contains(r.own.Variables.Items(), name)
+}
+
+// variablesOf queries a caller's variables. Its dump would lack the global ones.
+func (r *request) variablesOf(caller string) esl.Lookup {
+	return func(name string) (string, bool) {
+		if r.changesInTransfer(name) {
+			return "", false
 		}
-		route.Rings = true
+		value, err := r.query(esl.API("uuid_getvar %s %s", esl.ID(caller), esl.Name(name)))
+		if value == "_undef_" {
+			return "", true
+		}
+		return value, err == nil && value != ""
+	}
+}
+
+// assumedRoute is directRoute for a dialplan that cannot be read. It assumes FusionPBX's default rules.
+func (r *request) assumedRoute(p parties, to target) (esl.Route, error) {
+	loopback := esl.Route{End: esl.RouteUnsafe}
+	names := r.tenant.names
+	box, isMailbox := strings.CutPrefix(to.number, mailboxPrefix)
+	switch {
+	case isMailbox && names.DN(box) != "":
+		return esl.Route{}, nil
+	case names.DN(to.number) == "":
+		return loopback, nil
+	case names.Kind(to.number) == fsmpb.DeviceKind_ACD:
+		return esl.Route{}, nil
+	}
+	id, err := r.userData(to.word, "attr", "id")
+	if err != nil || id == "" { // it may be a group with external members
+		return loopback, err
 	}
 	for _, name := range forwardings {
 		value, err := r.userData(to.word, "var", name)
@@ -61,7 +98,7 @@ func (r *request) directRoute(d redirection, p parties, to target) (esl.Route, e
 	if err != nil || isNear {
 		return loopback, err
 	}
-	return route, nil
+	return esl.Route{Rings: true}, nil
 }
 
 // callLimit is the variable with the number of a user's calls above which FusionPBX hangs up on a caller.

@@ -27,11 +27,25 @@ func (d *desk) addToDump(device, lines string) {
 	})
 }
 
+// unreadableDialplan returns the responses of a server whose dialplan a script generates.
+func unreadableDialplan() map[string]string {
+	return map[string]string{locateContext: "can't find anything", "user_data 102@acme.test attr id": "102"}
+}
+
 func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 	type answers = map[string]string
-	script := answers{locateContext: "can't find anything", "user_data 102@acme.test attr id": "102"}
+	script := unreadableDialplan()
+	forwarded := unreadableDialplan()
+	forwarded["user_data 102@acme.test var forward_busy_enabled"] = "true"
 	limited := func(limit, usage string) answers {
-		return answers{"user_data 102@acme.test var limit_max": limit, "limit_usage hash acme.test 102": usage}
+		all := unreadableDialplan()
+		all["user_data 102@acme.test var limit_max"] = limit
+		all["limit_usage hash acme.test 102"] = usage
+		return all
+	}
+	hangsUpIf := func(name, expression string) answers {
+		return answers{locateContext: `<context><extension><condition field="${` + name + `}" expression="` + expression + `"><action application="hangup"/></condition></extension>` +
+			`<extension><condition><action application="callcenter"/></condition></extension></context>`}
 	}
 	keys := answers{locateContext: `<context><extension><condition><action application="bind_meta_app"/><action application="callcenter"/></condition></extension></context>`}
 	for name, x := range map[string]struct {
@@ -47,17 +61,20 @@ func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 		"extension that hangs up": {15, "111", nil, "loopback/"},
 		"group":                   {15, "700", nil, "loopback/"},
 		"external number":         {15, "5559002", nil, "loopback/"},
-		"forwarded user":          {15, "102", answers{"user_data 102@acme.test var forward_busy_enabled": "true"}, "loopback/"},
+		"forwarded user":          {15, "102", forwarded, "loopback/"},
 		"a script's user":         {15, "102", script, "execute_extension:"},
 		"a script's queue":        {15, "600", script, "execute_extension:"},
 		"a script's mailbox":      {15, "*99102", script, "execute_extension:"},
 		"a script's other DN":     {15, "103", script, "loopback/"},
-		"user below its limit":    {15, "102", limited("5", "3"), "transfer:"},
+		"user below its limit":    {15, "102", limited("5", "3"), "execute_extension:"},
 		"user near its limit":     {15, "102", limited("5", "4"), "loopback/"},
 		"user with a rate limit":  {15, "102", limited("5/60", "0"), "loopback/"},
 		"unknown usage":           {15, "102", limited("5", "-ERR"), "loopback/"},
 		"DN with keys":            {15, "600", keys, "transfer:"},
 		"other queue with keys":   {15, "609", keys, "loopback/"},
+		"rule for other callers":  {15, "600", hangsUpIf("paid", "no"), "transfer:"},
+		"rule for this caller":    {15, "600", hangsUpIf("paid", "^$"), "loopback/"},
+		"rule for transfers":      {15, "600", hangsUpIf("rdnis", "101"), "loopback/"},
 		"level 14":                {14, "102", nil, "loopback/"},
 	} {
 		atLevelAndMark(t, x.level, "direct/to-phone", "talking", func(d *desk) {
@@ -76,8 +93,9 @@ func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 func TestCallersOwnLimitOrNumberNeedsALoopback(t *testing.T) {
 	for _, line := range []string{"variable_limit_max: 1", "Caller-Caller-ID-Number: 102"} {
 		atMark(t, "direct/to-phone", "talking", func(d *desk) {
+			d.c.InTurn(func() { maps.Copy(d.answers, unreadableDialplan()) })
 			d.addToDump("5559001", line)
-			if sent := d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, "102"); strings.Contains(sent, "transfer:102") || !strings.Contains(sent, "loopback/102") {
+			if sent := d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, "102"); strings.Contains(sent, "execute_extension:102") || !strings.Contains(sent, "loopback/102") {
 				t.Errorf("with %q: %s", line, sent)
 			}
 		})

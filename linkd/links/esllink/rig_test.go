@@ -118,6 +118,8 @@ func (p *pbx) obey(peer net.Conn, out chan string, command string) {
 	case known, strings.HasPrefix(rest, "user_data"), rest == "module_exists mod_conference":
 	case strings.HasPrefix(rest, "uuid_dump"):
 		answer = "-ERR No such channel!"
+	case strings.HasPrefix(rest, "uuid_getvar"):
+		answer = "_undef_"
 	case verb == "auth" && rest != "secret":
 		answer = "-ERR invalid"
 	case verb == "event":
