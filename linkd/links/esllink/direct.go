@@ -71,9 +71,16 @@ func (r *request) variablesOf(caller string) esl.Lookup {
 	}
 }
 
+// trustsDialplan is the global variable by which a site allows direct transfers into a dialplan that cannot be read.
+const trustsDialplan = "holdline_direct_transfers"
+
 // assumedRoute is directRoute for a dialplan that cannot be read. It assumes FusionPBX's default rules.
 func (r *request) assumedRoute(p parties, to target) (esl.Route, error) {
 	loopback := esl.Route{End: esl.RouteUnsafe}
+	trusts, err := r.query(esl.API("global_getvar " + trustsDialplan))
+	if err != nil || trusts != "true" {
+		return loopback, err
+	}
 	names := r.tenant.names
 	box, isMailbox := strings.CutPrefix(to.number, mailboxPrefix)
 	switch {

@@ -27,9 +27,9 @@ func (d *desk) addToDump(device, lines string) {
 	})
 }
 
-// unreadableDialplan returns the responses of a server whose dialplan a script generates.
+// unreadableDialplan returns the responses of a server whose dialplan a trusted script generates.
 func unreadableDialplan() map[string]string {
-	return map[string]string{locateContext: "can't find anything", "user_data 102@acme.test attr id": "102"}
+	return map[string]string{locateContext: "can't find anything", "user_data 102@acme.test attr id": "102", "global_getvar " + trustsDialplan: "true"}
 }
 
 func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
@@ -62,6 +62,7 @@ func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 		"group":                   {15, "700", nil, "loopback/"},
 		"external number":         {15, "5559002", nil, "loopback/"},
 		"forwarded user":          {15, "102", forwarded, "loopback/"},
+		"untrusted script":        {15, "600", answers{locateContext: "can't find anything"}, "loopback/"},
 		"a script's user":         {15, "102", script, "execute_extension:"},
 		"a script's queue":        {15, "600", script, "execute_extension:"},
 		"a script's mailbox":      {15, "*99102", script, "execute_extension:"},

@@ -115,7 +115,7 @@ func (p *pbx) obey(peer net.Conn, out chan string, command string) {
 	switch {
 	case known && strings.HasPrefix(rest, "uuid_dump"):
 		answer = p.stamp(answer, 0)
-	case known, strings.HasPrefix(rest, "user_data"), rest == "module_exists mod_conference":
+	case known, strings.HasPrefix(rest, "user_data"), rest == "global_getvar "+trustsDialplan, rest == "module_exists mod_conference":
 	case strings.HasPrefix(rest, "uuid_dump"):
 		answer = "-ERR No such channel!"
 	case strings.HasPrefix(rest, "uuid_getvar"):
