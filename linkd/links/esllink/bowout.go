@@ -26,8 +26,11 @@ const (
 func (d *loopbackDial) leaveWhenUnbilled(near leg, domain esl.Word) {
 	far := near.otherHalf()
 	both := func(assignment esl.Word) batch { return batch{near.set(assignment), far.set(assignment)} }
+	// The loopback can end the caller's bridge before the caller has run the hooks that complete its transfer.
+	caller := near.peer()
+	leave := batch{caller.runHook(restoreHook), caller.runHook(bridgeHook)}.then(both(esl.Phrase(bowsOut + "=true"))...)
 	d.after = d.after.then(
-		near.setHook(bowOutHook, both(esl.Phrase(bowsOut+"=true")).onlyIf(mayLeave(near, domain))),
+		near.setHook(bowOutHook, leave.onlyIf(mayLeave(near, domain))),
 		near.setHook(stayHook, both(esl.Phrase(bowsOut+"=false"))),
 		far.store(bowOutHook, near.get(bowOutHook)),
 		far.store(stayHook, near.get(stayHook)),

@@ -127,12 +127,14 @@ func (k consultation) release() batch {
 	}
 }
 
+// restoreHook is the command that ends the recall of prepareCaller.
+const restoreHook = bridgeHook + "_restore"
+
 // prepareCaller precedes the caller's bridge to the target. The target can end at any point of its set-up, and
 // FreeSWITCH reads another variable at each. The caller's own afterBridge, such as a survey, is restored later.
 func (k consultation) prepareCaller() inline {
-	const restore = bridgeHook + "_restore"
 	return unbindKeys().then(
-		esl.Phrase("set:"+restore+"=uuid_setvar_multi %s "+restore+";"+afterBridge+"=${"+afterBridge+"}", k.caller.id),
+		esl.Phrase("set:"+restoreHook+"=uuid_setvar_multi %s "+restoreHook+";"+afterBridge+"=${"+afterBridge+"}", k.caller.id),
 		esl.Phrase("multiset:continue_on_fail=true "+survivesSetUp+"=true "+afterBridge+"=%s:XML:%s", k.home.number, k.home.context),
 	)
 }

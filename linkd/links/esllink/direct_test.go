@@ -137,6 +137,18 @@ func TestRequestFirstStopsALoopbackFromLeaving(t *testing.T) {
 	})
 }
 
+func TestLoopbackCompletesTheTransferBeforeItLeaves(t *testing.T) {
+	atMark(t, "direct/to-phone", "talking", func(d *desk) {
+		_, hook, _ := strings.Cut(d.ask(fsmpb.Service_CONSULTATION_CALL, "102"), bowOutHook)
+		before, _, _ := strings.Cut(hook, bowsOut+"=true")
+		for _, name := range []string{restoreHook, bridgeHook} {
+			if !strings.Contains(before, name+")") {
+				t.Errorf("%s does not run in %s", name, before)
+			}
+		}
+	})
+}
+
 func TestSitesOwnHooksAreKept(t *testing.T) {
 	for _, name := range []string{heldHangup, dialplanHangupHook} {
 		for lines, sets := range map[string]bool{"": true, variable + name + ": own": false} {

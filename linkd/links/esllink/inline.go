@@ -95,6 +95,9 @@ func (l leg) setHook(name string, b batch) esl.Word {
 	return l.store(name, esl.Phrase("eval %s", esl.Literal(b.text())))
 }
 
+// runHook runs the command in a variable, if that is set.
+func (l leg) runHook(name string) esl.Word { return esl.Phrase("${expand(%s)}", l.get(name)) }
+
 // onHangup runs a batch when the channel has hung up.
 func (l leg) onHangup(b batch) esl.Word { return l.setHook(hangupHook, b) }
 
