@@ -1,6 +1,7 @@
 package esl
 
 import (
+	"cmp"
 	"encoding/xml"
 	"regexp"
 	"slices"
@@ -20,6 +21,14 @@ type action struct {
 	Data        string `xml:"data,attr"`
 	Text        string `xml:",chardata"` // replaces Data
 	Loop        string `xml:"loop,attr"`
+}
+
+// UnmarshalXML takes an action's text for its data, as FreeSWITCH does.
+func (a *action) UnmarshalXML(d *xml.Decoder, start xml.StartElement) error {
+	type plain action
+	err := d.DecodeElement((*plain)(a), &start)
+	a.Data = cmp.Or(strings.TrimSpace(a.Text), a.Data)
+	return err
 }
 
 type condition struct {

@@ -93,7 +93,7 @@ func (w *routeWalk) follow(number string) RouteEnd {
 
 // unchangedVariable is the Lookup of variables that no action can have set.
 func (w *routeWalk) unchangedVariable(name string) (string, bool) {
-	maySet := func(a action) bool { return strings.Contains(strings.ToLower(a.Data+a.Text), strings.ToLower(name)) }
+	maySet := func(a action) bool { return strings.Contains(strings.ToLower(a.Data), strings.ToLower(name)) }
 	if slices.ContainsFunc(w.passed, maySet) {
 		return "", false
 	}
@@ -216,7 +216,7 @@ func selectActions(conditions []condition, number string, variables Lookup) (s s
 			s.actions = append(s.actions, c.Actions...)
 		default:
 			s.conditional = true
-			mayHaveProceeded = mayHaveProceeded || c.Break == "on-true" || len(c.AntiActions) > 0
+			mayHaveProceeded = mayHaveProceeded || len(c.AntiActions) > 0
 			s.actions = slices.Concat(s.actions, c.Actions, c.AntiActions)
 		}
 		if len(c.Nested) > 0 {
@@ -224,9 +224,11 @@ func selectActions(conditions []condition, number string, variables Lookup) (s s
 			s.conditional = true
 			s.actions = append(s.actions, nested.actions...)
 		}
-		if c.Break == "on-true" && !s.conditional {
+		breaks := c.Break == "on-true" || c.Break == "always"
+		if breaks && !s.conditional {
 			return s
 		}
+		mayHaveProceeded = mayHaveProceeded || breaks
 	}
 	return s
 }

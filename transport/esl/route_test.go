@@ -42,6 +42,8 @@ func TestRuleThatMayTakeTheCallIsUnsafe(t *testing.T) {
 		"anti-action":             {last("<condition " + blocked + `><anti-action application="hangup"/></condition>`), unsafe},
 		"ends the search":         {last(conditionXML(unknown, "log x")), unsafe},
 		"ends the search early":   {last(conditionXML(unknown+` break="on-true"`) + conditionXML(blocked)), unsafe},
+		"ends at the number":      {last(conditionXML(`wday="1"`) + conditionXML(`field="destination_number" expression="102" break="on-true"`) + conditionXML(blocked)), unsafe},
+		"limit as text":           {`<extension continue="true"><condition wday="1"><action application="limit">hash a b 1</action></condition></extension>`, unsafe},
 		"ends at a busy phone":    {rule(unknown, "set continue_on_fail=false"), unsafe},
 		"limit":                   {rule(unknown, "limit hash in acme ${limit_max}"), unsafe},
 		"counter":                 {rule(unknown, "limit hash in acme -1"), open},
