@@ -215,7 +215,8 @@ func (p *pipeline) announce() {
 	}
 }
 
-// Committed has the commit index sent to each follower with a pipeline. Call it when entries were applied.
+// Committed has the commit index sent to each follower with a pipeline. It runs before entries are
+// applied. Call it afterwards too, for a follower whose append had not been sent by then.
 func (n *Node) Committed() {
 	for p := range n.pipelines.Range {
 		signal(p.(*pipeline).committed)
