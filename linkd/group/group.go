@@ -136,7 +136,7 @@ func (g *Group) Start(ctx context.Context, t raft.Transport) error {
 	g.running.Go(func() { g.proposer.Run(ctx) })
 	g.running.Go(func() { g.watchLeader(ctx) })
 	g.running.Go(func() { g.lead(ctx) })
-	g.running.Go(func() { takeSnapshots(ctx, g.replica, func() { g.raft.Snapshot() }) }) // Raft logs a failure
+	g.running.Go(func() { takeSnapshots(ctx, g.replica, g.snapshot) })
 	return nil
 }
 

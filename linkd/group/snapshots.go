@@ -50,3 +50,22 @@ func snapshotDue(r applier) bool {
 	lag, _ := r.ApplyLoad()
 	return r.Unsaved() >= snapshotCommands && lag < snapshotLag
 }
+
+// A large snapshot takes seconds of CPU time. After a failover, returning clients need that time first.
+const (
+	largeSnapshot = 32 << 20
+	failoverGrace = time.Minute
+	// overdueCommands ends the wait, so that repeated failovers cannot prevent snapshots.
+	overdueCommands = 4 * snapshotCommands
+)
+
+// snapshot takes a snapshot that is due, or leaves it to a later check.
+func (g *Group) snapshot() {
+	if !yieldsToFailover(g.replica, time.Since(g.role.get().since)) {
+		g.raft.Snapshot() // Raft logs a failure
+	}
+}
+
+func yieldsToFailover(r applier, leaderAge time.Duration) bool {
+	return leaderAge < failoverGrace && r.SnapshotBytes() >= largeSnapshot && r.Unsaved() < overdueCommands
+}

@@ -58,3 +58,23 @@ func TestSnapshotWaitsUntilTheLogHasOutgrownTheLast(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeSnapshotYieldsToAFailover(t *testing.T) {
+	for name, c := range map[string]struct {
+		size      uint64
+		unsaved   int64
+		leaderAge time.Duration
+		want      bool
+	}{
+		"large":   {size: largeSnapshot, unsaved: snapshotCommands, want: true},
+		"small":   {size: largeSnapshot - 1, unsaved: snapshotCommands},
+		"later":   {size: largeSnapshot, unsaved: snapshotCommands, leaderAge: failoverGrace},
+		"overdue": {size: largeSnapshot, unsaved: overdueCommands},
+	} {
+		r := fakeApplier{snapshotBytes: c.size}
+		r.unsaved.Store(c.unsaved)
+		if got := yieldsToFailover(&r, c.leaderAge); got != c.want {
+			t.Errorf("%s: yields is %t, want %t", name, got, c.want)
+		}
+	}
+}
