@@ -13,8 +13,8 @@ func TestLargerFeedIsRecommended(t *testing.T) {
 	}{
 		"setting suffices": {"112499", 100_000, ""},
 		"automatic":        {"147999", 0, ""},
-		"too many DNs":     {"147999", 100_000, "limits: remove feed_records or set it to 384000 for 48000 DNs"},
-		"already raised":   {"147999", 384_000, ""},
+		"too many DNs":     {"147999", 100_000, "limits: remove feed_records or set it to 768000 for 48000 DNs"},
+		"already raised":   {"147999", 768_000, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := Config{Limits: Limits{FeedRecords: c.feed}, Switches: []Switch{{Name: "pbx", Ranges: []Range{{From: "100000", To: c.last}}}}}

@@ -346,6 +346,9 @@ const (
 	// LevelDialplanHangUps: a caller who hangs up in the dialplan has abandoned, also after ringing out.
 	LevelDialplanHangUps = 15
 
+	// LevelLongerFeed: the automatic feed_records is 16 per provisioned DN instead of 8.
+	LevelLongerFeed = 15
+
 	// LevelStatedExits: a visit of a followed call waits for its queue's exit, also after the caller has hung up.
 	LevelStatedExits = 15
 

@@ -15,11 +15,11 @@ type SizedLimit struct {
 }
 
 // FeedRecordsLimit lets the feed outlast the reattachment of all clients, in which each monitor adds
-// a record to the events of that time.
-func FeedRecordsLimit() SizedLimit { return SizedLimit{"feed_records", 100_000, 8, 4 << 20} }
+// a record to the events of that time. In an overloaded cluster, that takes up to a minute.
+func FeedRecordsLimit() SizedLimit { return SizedLimit{"feed_records", 100_000, 16, 4 << 20} }
 
-// FeedBytesLimit allows 512 bytes for each of those records.
-func FeedBytesLimit() SizedLimit { return SizedLimit{"feed_bytes", 128 << 20, 8 * 512, 4 << 30} }
+// FeedBytesLimit allows 256 bytes for each of those records.
+func FeedBytesLimit() SizedLimit { return SizedLimit{"feed_bytes", 128 << 20, 16 * 256, 4 << 30} }
 
 // MonitorsLimit lets one session monitor every DN, and as many calls.
 func MonitorsLimit() SizedLimit { return SizedLimit{"monitors_per_session", 20_000, 2, 1_000_000} }
@@ -41,7 +41,11 @@ func (s *Data) sized(l SizedLimit, stored uint64) uint64 {
 
 // MaxFeedRecords is the number of records that the feed keeps.
 func (s *Data) MaxFeedRecords() uint32 {
-	return uint32(s.sized(FeedRecordsLimit(), uint64(s.Settings.FeedRecords)))
+	limit := FeedRecordsLimit()
+	if s.Level < LevelLongerFeed {
+		limit.perDN = 8
+	}
+	return uint32(s.sized(limit, uint64(s.Settings.FeedRecords)))
 }
 
 // MaxFeedBytes is the number of encoded bytes that the feed keeps.

@@ -14,7 +14,7 @@ func TestFeedGrowsWithTheProvisionedDNs(t *testing.T) {
 		st.Writers().Devices.Put(&fsmpb.Device{Switch: "pbx", Id: strconv.Itoa(i), Provisioned: true})
 	}
 	st.Writers().Devices.Put(&fsmpb.Device{Switch: "pbx", Id: "0"})
-	for range 104_001 {
+	for range 208_001 {
 		s.Feed.append(new(fsmpb.Record))
 	}
 	for _, c := range []struct { // each trims further
@@ -22,6 +22,8 @@ func TestFeedGrowsWithTheProvisionedDNs(t *testing.T) {
 		fixed          []string
 		want           int
 	}{
+		{LevelLongerFeed, 100_000, nil, 208_000},
+		{LevelLongerFeed - 1, 100_000, nil, 104_000},
 		{LevelSizedLimits, 100_000, nil, 104_000},
 		{LevelSizedLimits, 101_000, nil, 101_000},
 		{LevelSizedLimits, 100_000, []string{"feed_records"}, 100_000},
