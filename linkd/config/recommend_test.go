@@ -11,7 +11,7 @@ func TestLargerFeedIsRecommended(t *testing.T) {
 		feed int
 		want string
 	}{
-		"setting suffices": {"112499", 100_000, ""},
+		"setting suffices": {"106249", 100_000, ""},
 		"automatic":        {"147999", 0, ""},
 		"too many DNs":     {"147999", 100_000, "limits: remove feed_records or set it to 768000 for 48000 DNs"},
 		"already raised":   {"147999", 768_000, ""},
