@@ -103,8 +103,16 @@ func (src *Source) follow(name string) *fsmpb.Call {
 // reachesMonitor reports whether a monitored device is in a call after an event, or has forwarded it.
 func (src *Source) reachesMonitor(e *fsmpb.CallEvent) bool {
 	return slices.ContainsFunc(e.Course.Parties, func(h *fsmpb.Hearer) bool {
-		return (h.State != fsmpb.ConnectionState_NULL || e.Type == fsmpb.EventType_DIVERTED) && src.Watched(src.Switch, h.Device)
+		counts := h.State != fsmpb.ConnectionState_NULL || e.Type == fsmpb.EventType_DIVERTED
+		return counts && src.Watched(src.Switch, h.Device) && !src.isExitedQueue(h, e)
 	})
+}
+
+// isExitedQueue reports whether a party is a queue that only applications still see, until the reason for the
+// caller's exit is known. A former party carries another's event only if no monitored one is left.
+func (src *Source) isExitedQueue(h *fsmpb.Hearer, e *fsmpb.CallEvent) bool {
+	viaFormerParty := e.Via != e.Subject.Device && e.HasLocal && e.Local == fsmpb.ConnectionState_NULL
+	return src.Level >= state.LevelStatedExits && h.State == fsmpb.ConnectionState_QUEUED_STATE && viaFormerParty && !IsMerger(e.Type)
 }
 
 // reveal prepares an unmonitored call for the event with which it starts for clients.

@@ -255,15 +255,24 @@ func TestAnyPartyCanBeForeign(t *testing.T) {
 					}
 					return callgraph.NoSide
 				}
+				openVisits := 0
 				commit := s.p.Emit
 				s.p.Emit = func(f *fsmpb.Fact) {
 					if strings.Contains(f.String(), "foreign") || f.GetCall().GetVia() != "" && f.GetCall().Subject.Device == "" {
 						t.Errorf("a fact names a foreign party, or none: %v", f)
 					}
+					if e := f.GetCall(); e.GetType() == fsmpb.EventType_QUEUED && strings.HasPrefix(e.Subject.Device, "70") { // a queue, not a parking space
+						openVisits++
+					} else if e.GetQueueExit() != 0 {
+						openVisits--
+					}
 					commit(f)
 				}
 				for _, m := range events {
 					s.p.Take(m)
+				}
+				if openVisits != 0 {
+					t.Errorf("%d visits have no stated exit among %q", openVisits, s.told)
 				}
 				// The model does not know the second unmonitored party of a conversation that a DN joins.
 				joinsLate := name == "conference-room" || name == "agent-login-two-calls"

@@ -185,7 +185,7 @@ func (g *Graph) settleBoundaries() {
 		}
 		switch {
 		case c.isHidden():
-		case !c.hasOwnPart() && !slices.ContainsFunc(c.Channels, (*Channel).isGuest):
+		case !c.hasOwnPart() && !slices.ContainsFunc(c.Channels, (*Channel).isGuest) && !g.owesExit(c):
 			g.hide(c)
 		case c.foreignState() != fsmpb.ConnectionState_NULL:
 			g.reportForeign(c, fsmpb.EventType_EVENT_UNKNOWN, "")

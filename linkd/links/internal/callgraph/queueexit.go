@@ -1,6 +1,7 @@
 package callgraph
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -44,6 +45,13 @@ func (g *Graph) mayOvertakeExit(c *Channel) bool {
 // isReleasedCaller reports whether a queue's caller was cleared before the reason for its exit is known.
 func (g *Graph) isReleasedCaller(c *Channel) bool {
 	return c.connection == released && g.at(levelDecidingEvents)
+}
+
+// owesExit reports whether applications still lack the result of a call's visit to one of the switch's own queues.
+func (g *Graph) owesExit(c *Call) bool {
+	return slices.ContainsFunc(c.Channels, func(x *Channel) bool {
+		return g.isReleasedCaller(x) && x.exited != "" && !isForeign(x.exited)
+	})
 }
 
 // awaitExit waits for the reason for which a channel has left its queue, if an event can still give one.
