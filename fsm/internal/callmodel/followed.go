@@ -29,10 +29,6 @@ func (src *Source) followedEvent(e *fsmpb.CallEvent) Verdict {
 		src.endFollowed(c, src.followedCall(e.Course.Into), e.Course)
 		return Verdict{Class: DataOnly}
 	}
-	if c == nil && src.listsEndedCall(e) {
-		src.Counters.LateFacts++
-		return Verdict{Class: Late}
-	}
 	if second := src.followedCall(e.GetSecondaryOld().GetCall()); state.IsUnmonitored(second) && second != c {
 		src.endFollowed(second, c, nil) // clients must not receive its ID
 	}
@@ -51,20 +47,6 @@ func (src *Source) followedEvent(e *fsmpb.CallEvent) Verdict {
 		src.applyUnmonitored(c, e) // its subject joined before the first monitored device
 	}
 	return v
-}
-
-// listsEndedCall reports whether an event only describes a call that has just ended. A new leader's list is
-// then older than its predecessor's last event, and no second end would follow.
-func (src *Source) listsEndedCall(e *fsmpb.CallEvent) bool {
-	if src.Level < state.LevelStaleLists || e.Type != fsmpb.EventType_EVENT_UNKNOWN {
-		return false
-	}
-	b := src.Tombstones.At(src.CallFor(src.Link.Name, e.Subject.Call))
-	if b.GetEpoch() == 0 || b.Epoch == src.Epoch {
-		return false // no earlier link has ended it
-	}
-	outlivesLinger := b.Lingered || src.CallRecords.At(b.Call).GetSuspended()
-	return !outlivesLinger && src.endedRecently(b)
 }
 
 // withValidParties returns an event whose course has only parties that a record can hold.

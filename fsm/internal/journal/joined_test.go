@@ -241,13 +241,3 @@ func TestDialogOfAnotherTenantIsNotFound(t *testing.T) {
 		t.Errorf("the switch finds %v, and another %v", own, other)
 	}
 }
-
-func TestStaleListDoesNotBringBackAnEndedSegment(t *testing.T) {
-	r := newTwoServers(t).talkAcross()
-	r.hangUp("two", "A", "A: ")
-	r.claimServers()
-	r.onCall("two/x", "Originated x/", func(e *fsmpb.CallEvent) { e.Type = fsmpb.EventType_EVENT_UNKNOWN }, "55:connected")
-	if live := r.liveRecords(); len(live) != 1 {
-		t.Errorf("the records are %v", live)
-	}
-}

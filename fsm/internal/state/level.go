@@ -327,9 +327,6 @@ const (
 	// LevelTrunkJoins: the calls at both ends of a trunk between two servers have one record while they are live.
 	LevelTrunkJoins = 15
 
-	// LevelStaleLists: a driver's list does not bring back a call that has just ended.
-	LevelStaleLists = 15
-
 	// LevelUnlistedCalls: a driver's list also ends a call that has just left its last monitored device.
 	LevelUnlistedCalls = 15
 
