@@ -3067,6 +3067,7 @@ type Call struct {
 	SentTo          string                 `protobuf:"bytes,80,opt,name=sent_to,json=sentTo,proto3" json:"sent_to,omitempty"`                            // level 15: the destination for which it has left its last watched party
 	Returned        bool                   `protobuf:"varint,81,opt,name=returned,proto3" json:"returned,omitempty"`                                     // level 15: it is the return of linked_to from an unmonitored device
 	Origin          *CallOrigin            `protobuf:"bytes,82,opt,name=origin,proto3" json:"origin,omitempty"`                                          // level 15
+	EarlierParties  []string               `protobuf:"bytes,83,rep,name=earlier_parties,json=earlierParties,proto3" json:"earlier_parties,omitempty"`    // level 15: former parties of the calls that it has absorbed, bounded
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3328,6 +3329,13 @@ func (x *Call) GetReturned() bool {
 func (x *Call) GetOrigin() *CallOrigin {
 	if x != nil {
 		return x.Origin
+	}
+	return nil
+}
+
+func (x *Call) GetEarlierParties() []string {
+	if x != nil {
+		return x.EarlierParties
 	}
 	return nil
 }
@@ -10528,7 +10536,7 @@ const file_state_proto_rawDesc = "" +
 	" \x01(\x03R\vformerDueMs\"3\n" +
 	"\aTypical\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x18\n" +
-	"\asamples\x18\x02 \x01(\rR\asamples\"\xbd\t\n" +
+	"\asamples\x18\x02 \x01(\rR\asamples\"\xe6\t\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -10567,7 +10575,8 @@ const file_state_proto_rawDesc = "" +
 	"\x06merged\x18\x1f \x01(\bR\x06merged\x12\x17\n" +
 	"\asent_to\x18P \x01(\tR\x06sentTo\x12\x1a\n" +
 	"\breturned\x18Q \x01(\bR\breturned\x123\n" +
-	"\x06origin\x18R \x01(\v2\x1b.holdline.fsm.v1.CallOriginR\x06origin\"\x84\x01\n" +
+	"\x06origin\x18R \x01(\v2\x1b.holdline.fsm.v1.CallOriginR\x06origin\x12'\n" +
+	"\x0fearlier_parties\x18S \x03(\tR\x0eearlierParties\"\x84\x01\n" +
 	"\n" +
 	"CallOrigin\x120\n" +
 	"\acalling\x18\x01 \x01(\v2\x16.holdline.fsm.v1.PartyR\acalling\x12.\n" +

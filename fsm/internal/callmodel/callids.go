@@ -229,7 +229,10 @@ func (src *Source) IsAnotherCall(c *fsmpb.Call, earlier uint64) bool {
 
 // namesNewCaller reports whether an event's calling party has never been in a call.
 func (src *Source) namesNewCaller(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
-	return differentDevices(e.Calling, c.Calling) && !wasInCall(c, e.Calling.Id) && !src.calls.transferredBy(c, e.Calling)
+	if !differentDevices(e.Calling, c.Calling) {
+		return false
+	}
+	return !wasInCall(c, e.Calling.Id) && !isEarlierParty(c, e.Calling) && !src.calls.transferredBy(c, e.Calling)
 }
 
 // LeftSince reports whether a device has left an ended call with the present fact or a later one. It

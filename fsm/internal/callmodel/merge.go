@@ -400,6 +400,7 @@ func (j *merger) store() (deferred bool) {
 	retired := slices.DeleteFunc(j.old(), func(c *fsmpb.Call) bool { return c.Id == r.Id })
 	for _, c := range retired {
 		j.calls.table.Delete(c.Id) // frees its IDs for the result
+		j.d.addEarlierParties(c)
 	}
 	j.d.noteDestination(j.e)
 	j.d.put()

@@ -114,6 +114,7 @@ func (src *Source) MergeUnseen(old *fsmpb.Call, into uint64, controller string, 
 	}
 	d.c.Data, d.c.Merged = d.limitData(data), true
 	d.addWithheld(old.WithheldParties...)
+	d.addEarlierParties(old)
 	if !sameData(c.Data, d.c.Data) {
 		d.emitData(c.Connections[0].Device, d.c.Data)
 	}

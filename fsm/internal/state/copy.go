@@ -15,7 +15,7 @@ func CopyCall(c *fsmpb.Call) *fsmpb.Call {
 		Late: c.Late, NoControl: c.NoControl, Gone: c.Gone, ConsultedFrom: c.ConsultedFrom,
 		Answered: c.Answered, Joined: c.Joined, Merged: c.Merged, Sites: c.Sites, Withheld: c.Withheld,
 		WithheldParties: c.WithheldParties, Deferred: c.Deferred, Recordings: c.Recordings, Followed: c.Followed,
-		SentTo: c.SentTo, Returned: c.Returned, Origin: c.Origin,
+		SentTo: c.SentTo, Returned: c.Returned, Origin: c.Origin, EarlierParties: c.EarlierParties,
 	}
 }
 

@@ -363,6 +363,9 @@ const (
 
 	// LevelLagAtReceipt: a monitor's lag is measured when the link receives its copy, not when that is committed.
 	LevelLagAtReceipt = 15
+
+	// LevelEarlierParties: a merged call remembers the former parties of the calls that it has absorbed.
+	LevelEarlierParties = 15
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

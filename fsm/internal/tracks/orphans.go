@@ -149,6 +149,7 @@ func (p *pass) describeModel(o *orphan, c *fsmpb.Call) {
 	}
 	if c.Merged {
 		o.OtherCallers = append(o.OtherCallers, nameOf(p.src, c.LastRedirection))
+		o.OtherCallers = append(o.OtherCallers, c.EarlierParties...)
 	}
 	p.describeID(o, c.Names...)
 }
