@@ -15,6 +15,9 @@ type Pressure struct {
 	// ApplyLoad returns how late this node applies entries, and how long one command takes it. Set it
 	// before Run; it may be nil.
 	ApplyLoad func() (lag, cost time.Duration)
+	// RequestLife returns how long a request to the switch may wait. If it is set, late commits alone do
+	// not have such requests rejected sooner. Set it before Run.
+	RequestLife func() time.Duration
 
 	admission admission
 	stopped   atomic.Bool // Run has ended: a shutdown does not wait for the lag
@@ -24,6 +27,7 @@ type Pressure struct {
 
 	mu      sync.Mutex
 	waited  time.Duration
+	behind  time.Duration // the lag of Apply alone
 	level   Level
 	calm    time.Time // since when little waits; zero: it does
 	changed chan struct{}
@@ -94,6 +98,7 @@ func (p *Pressure) note(commit, apply time.Duration, now time.Time) {
 	defer p.mu.Unlock()
 	waited := max(commit, apply)
 	p.waited = waited
+	p.behind = apply
 	level := p.level
 	switch {
 	case waited >= reachedAfter:
@@ -146,7 +151,28 @@ const (
 
 // Refuses tells whether it is time to refuse a kind of work.
 func (p *Pressure) Refuses(w Work) bool {
-	return p.lag() >= [...]time.Duration{Reading: reachedAfter, Attaching: noSessionsAfter, Asking: noRequestsAfter}[w]
+	switch w {
+	case Reading:
+		return p.lag() >= reachedAfter
+	case Attaching:
+		return p.lag() >= noSessionsAfter
+	}
+	return p.refusesRequests()
+}
+
+// refusesRequests lets requests wait for late commits while they can still succeed. A leader with a slow
+// disk needs seconds to decide on its exit, and its successor then commits them at once.
+func (p *Pressure) refusesRequests() bool {
+	p.mu.Lock()
+	waited, behind := p.waited, p.behind
+	p.mu.Unlock()
+	switch {
+	case waited < noRequestsAfter:
+		return false
+	case behind >= noRequestsAfter, p.RequestLife == nil:
+		return true
+	}
+	return waited >= p.RequestLife()
 }
 
 func (p *Pressure) lag() time.Duration {

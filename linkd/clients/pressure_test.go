@@ -71,3 +71,23 @@ func TestPressure(t *testing.T) {
 		expect("a leader, and still it waits", OverloadReached, true, true)
 	})
 }
+
+func TestRequestsWaitForLateCommitsWithinTheirLife(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		commit, apply, life time.Duration
+		refused             bool
+	}{
+		"late commits":        {commit: 9 * s, life: 10 * s},
+		"too late to succeed": {commit: 10 * s, life: 10 * s, refused: true},
+		"late Apply":          {commit: 5 * s, apply: 4 * s, life: 10 * s, refused: true},
+		"short life":          {commit: 3 * s, life: s},
+	} {
+		p := NewPressure(nil, nil)
+		p.RequestLife = func() time.Duration { return c.life }
+		p.note(c.commit, c.apply, time.Now())
+		if got := p.Refuses(Asking); got != c.refused {
+			t.Errorf("%s: refused is %t, want %t", name, got, c.refused)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/clients/ciscoserver"
@@ -78,6 +79,9 @@ func (f *planeFactory) build(g *group.Group, timeline *failover.Recorder) *dataP
 	p := &dataPlane{group: g, failover: timeline, metrics: &listeners.Metrics{Registerer: f.metrics}}
 	p.pressure = clients.NewPressure(g.Lag, g.Role().LeaderKnown)
 	p.pressure.ApplyLoad = g.Replica().ApplyLoad
+	p.pressure.RequestLife = func() time.Duration {
+		return time.Duration(g.Replica().View().Settings().IntentMs) * time.Millisecond
+	}
 	p.links = links.New(f.linkOptions(p))
 	return p
 }

@@ -91,3 +91,12 @@ func TestEpisodeLastsUntilItsSlowWritesEnd(t *testing.T) {
 		}
 	})
 }
+
+// Commits lag by more than 4 s before such a leader exits. A request of that time must reach its successor.
+func TestRequestsWaitForASlowLeadersSuccessor(t *testing.T) {
+	const secondPerWrite = 2 // see diskDelay
+	mustHold(t, Options{Seed: 1, Brief: true, Hurried: true, Traits: []Trait{TwoLinks, BusyQueue, Sites}, Episodes: []Episode{
+		{{Transfer, 1, 0, 100, 0}}, // the client stays on a follower
+		{{SlowDisk, 0, 0, 8000, secondPerWrite}},
+	}})
+}
