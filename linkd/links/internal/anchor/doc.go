@@ -18,7 +18,7 @@
 // A round also assumes that no response overtakes an earlier event, which is false while a monitor
 // lags. An anchor from rounds is therefore provisional: rounds go on until they have agreed for
 // longer than a monitor is assumed to lag, or until an event that occurs only once is found in
-// both sequences. If the lag is known, two rounds that far apart also bound the offset (lagbounds.go).
+// both sequences. Two rounds that are further apart than the lag also bound the offset (lagbounds.go).
 //
 // The package never sends a probe or starts a timer itself.
 package anchor

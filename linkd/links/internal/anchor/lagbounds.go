@@ -2,9 +2,21 @@ package anchor
 
 import "time"
 
-// lagBounds finds a stream's offset on a switch whose monitors have a known lag. Single rounds disagree
-// there whenever a copy is on its way. But an event that one side had in a round has reached the other
-// side one lag later, so two rounds that far apart bound the offset however busy the device is.
+// undeclaredLag is the lag that bounds assume without monitor_lag. It has a margin, because they also
+// cover a device whose monitor has been seen to lag.
+const undeclaredLag = 4 * MinAgreement
+
+// boundingLag is the time after which a copy on one side is taken to have reached the other.
+func (b *Buffer) boundingLag() time.Duration {
+	if b.lag > MinAgreement {
+		return b.lag
+	}
+	return undeclaredLag
+}
+
+// lagBounds finds the offset of a stream whose monitors lag. Single rounds disagree whenever a copy is
+// on its way. But an event that one side had in a round has reached the other side one lag later, so two
+// rounds that far apart bound the offset however busy the device is.
 type lagBounds struct {
 	// recent has the rounds that ended less than one lag before the last one began, oldest first.
 	recent []pastRound

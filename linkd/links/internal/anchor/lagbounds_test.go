@@ -70,3 +70,25 @@ func TestClaimWithAKnownLag(t *testing.T) {
 		})
 	}
 }
+
+// A planned switchover waits only 3 s for anchors. A lag that needs no monitor_lag must not outlast that.
+func TestShortLagDoesNotKeepADeviceUncovered(t *testing.T) {
+	const held, retrieved = "1000 HELD 7", "1000 RETRIEVED 7"
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "a")
+		s.rounds(0)
+		s.log(held)
+		s.rounds(0) // the standby's copy is on its way
+		s.own(held)
+		s.rounds(time.Second)
+		s.own(retrieved)
+		s.rounds(0)
+		if s.Unsettled() {
+			t.Error("a planned claim would still wait")
+		}
+		backlog, gaps := s.claim()
+		if diff := cmp.Diff([][]string{{retrieved}, nil}, [][]string{backlog, gaps}); diff != "" {
+			t.Errorf("backlog and gaps (-want +got):\n%s", diff)
+		}
+	})
+}

@@ -54,7 +54,7 @@ type search struct {
 	longestOffset int
 	rival         time.Duration // the longest agreement on any other offset
 
-	// bounds is further evidence, which exists only if the switch's monitors have a known lag.
+	// bounds is the evidence of pairs of rounds, which a lagging copy does not refute.
 	bounds lagBounds
 	// reportedAmong is the active link's set of monitors when that was last found to have the device.
 	reportedAmong fsm.Tally
