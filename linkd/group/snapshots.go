@@ -30,13 +30,13 @@ type applier interface {
 }
 
 // takeSnapshots calls take whenever a snapshot is due, until ctx ends.
-func takeSnapshots(ctx context.Context, r applier, take func()) {
+func takeSnapshots(ctx context.Context, r applier, leaderAge func() time.Duration, take func()) {
 	for {
 		clock.Sleep(ctx, snapshotCheck+rand.N(snapshotCheck))
 		if ctx.Err() != nil {
 			return
 		}
-		if snapshotDue(r) {
+		if snapshotDue(r) && !yieldsToFailover(r, leaderAge()) {
 			take()
 		}
 	}
@@ -59,11 +59,11 @@ const (
 	overdueCommands = 4 * snapshotCommands
 )
 
-// snapshot takes a snapshot that is due, or leaves it to a later check.
+// leaderAge is the time since the last change of leader.
+func (g *Group) leaderAge() time.Duration { return time.Since(g.role.get().since) }
+
 func (g *Group) snapshot() {
-	if !yieldsToFailover(g.replica, time.Since(g.role.get().since)) {
-		g.raft.Snapshot() // Raft logs a failure
-	}
+	g.raft.Snapshot() // Raft logs a failure
 }
 
 func yieldsToFailover(r applier, leaderAge time.Duration) bool {

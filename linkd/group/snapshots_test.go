@@ -24,7 +24,8 @@ func TestSnapshotFollowsManyCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r fakeApplier
 		var taken atomic.Int64
-		go takeSnapshots(t.Context(), &r, func() { r.unsaved.Store(0); taken.Add(1) })
+		leaderAge := func() time.Duration { return time.Hour }
+		go takeSnapshots(t.Context(), &r, leaderAge, func() { r.unsaved.Store(0); taken.Add(1) })
 		for _, c := range []struct {
 			unsaved int64
 			lag     time.Duration
@@ -71,10 +72,15 @@ func TestLargeSnapshotYieldsToAFailover(t *testing.T) {
 		"later":   {size: largeSnapshot, unsaved: snapshotCommands, leaderAge: failoverGrace},
 		"overdue": {size: largeSnapshot, unsaved: overdueCommands},
 	} {
-		r := fakeApplier{snapshotBytes: c.size}
-		r.unsaved.Store(c.unsaved)
-		if got := yieldsToFailover(&r, c.leaderAge); got != c.want {
-			t.Errorf("%s: yields is %t, want %t", name, got, c.want)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			r := fakeApplier{snapshotBytes: c.size}
+			r.unsaved.Store(c.unsaved)
+			var taken atomic.Bool
+			go takeSnapshots(t.Context(), &r, func() time.Duration { return c.leaderAge }, func() { taken.Store(true) })
+			time.Sleep(3 * snapshotCheck)
+			if got := !taken.Load(); got != c.want {
+				t.Errorf("%s: yields is %t, want %t", name, got, c.want)
+			}
+		})
 	}
 }
