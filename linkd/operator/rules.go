@@ -44,6 +44,7 @@ var rules = []rule{
 	lostSites,
 
 	unservedSwitches,
+	unclaimedSwitches,
 	differingServers,
 	unreportedDevices,
 	silentLinks,

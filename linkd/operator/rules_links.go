@@ -19,6 +19,9 @@ func broken(l *apipb.LinkInfo) bool {
 	return !open(l) && !slices.Contains([]string{"idle", "disabled", "unreachable node"}, l.State)
 }
 
+// inFirstAttempt reports whether a node is opening a link that has not failed before.
+func inFirstAttempt(l *apipb.LinkInfo) bool { return l.State == "connecting" && l.LastError == "" }
+
 // linksOf returns every node's report of a switch's links.
 func (s *snapshot) linksOf(sw string) (links []*apipb.LinkInfo) {
 	for _, l := range s.links {
@@ -33,7 +36,7 @@ func (s *snapshot) linksOf(sw string) (links []*apipb.LinkInfo) {
 func (s *snapshot) judgedLinks() (links []*apipb.LinkInfo) {
 	for _, l := range s.links {
 		switch {
-		case l.State == "connecting" && l.LastError == "": // its first attempt has not ended
+		case inFirstAttempt(l):
 		case s.member(l.Node).GetState() == "drained": // a witness needs no path to the switch
 		case s.isLostServer(l.Name): // troubledServers reports it
 		default:

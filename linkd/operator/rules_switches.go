@@ -28,6 +28,24 @@ func unservedSwitches(s *snapshot) (found findings) {
 	return found
 }
 
+// unclaimedSwitches reports each switch that is still normal in the state although no node reads it, as
+// after a restart of all nodes. If a link of the leader has failed, lostLinks gives the cause instead.
+func unclaimedSwitches(s *snapshot) (found findings) {
+	isRead := func(l *apipb.LinkInfo) bool { return l.State == "active" || l.State == "draining" }
+	hasFailed := func(l *apipb.LinkInfo) bool { return broken(l) && !inFirstAttempt(l) }
+	for _, sw := range s.switches {
+		links := s.linksOf(sw.Name)
+		if sw.Status != "normal" || slices.ContainsFunc(links, isRead) {
+			continue
+		}
+		ofLeader := slices.DeleteFunc(links, func(l *apipb.LinkInfo) bool { return l.Node != s.leader })
+		if len(ofLeader) > 0 && !slices.ContainsFunc(ofLeader, hasFailed) {
+			found = append(found, SwitchImpaired.Finding(Degraded, sw.Name, "linkctl links", "switch %s has no active link yet", sw.Name))
+		}
+	}
+	return found
+}
+
 // awaitedByNewSwitch names the remaining step of adding a switch that has never been in service. It is
 // empty if there is none, or if no node can log in, which is a fault.
 func (s *snapshot) awaitedByNewSwitch(sw *apipb.SwitchStatus) string {

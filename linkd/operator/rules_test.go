@@ -86,6 +86,9 @@ func TestRules(t *testing.T) {
 		"a witness has no path to the switch": {func(r *apipb.StatusResponse) {
 			r.Members[1].State, r.Links[1].State = "drained", "down"
 		}, "ok", nil},
+		"the leader has yet to claim a link": {func(r *apipb.StatusResponse) { r.Links[0].State = "connecting" }, "degraded",
+			[]string{"switch_impaired pbx: switch pbx has no active link yet"}},
+		"a planned switchover":      {func(r *apipb.StatusResponse) { r.Links[0].State, r.Links[1].State = "standby", "draining" }, "ok", nil},
 		"a standby's first attempt": {func(r *apipb.StatusResponse) { r.Links[1].State = "connecting" }, "ok", nil},
 		"a standby's second attempt": {func(r *apipb.StatusResponse) { r.Links[1].State, r.Links[1].LastError = "connecting", "i/o timeout" }, "degraded",
 			[]string{"link_lost a: link a of switch pbx on n2 is connecting: i/o timeout"}},
