@@ -232,7 +232,7 @@ func (src *Source) namesNewCaller(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
 	if !differentDevices(e.Calling, c.Calling) {
 		return false
 	}
-	return !wasInCall(c, e.Calling.Id) && !isEarlierParty(c, e.Calling) && !src.calls.transferredBy(c, e.Calling)
+	return !wasInCall(c, e.Calling.Id) && !passesOnForEarlierParty(c, e) && !src.calls.transferredBy(c, e.Calling)
 }
 
 // LeftSince reports whether a device has left an ended call with the present fact or a later one. It

@@ -295,9 +295,8 @@ func (src *Source) startsAnotherCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev stri
 	if gone := state.ConnIn(c.Gone, dev); Originates(e.Type) && state.ConnOf(c, dev) == nil {
 		return gone.GetEndHeard() || gone.GetStuck() || gone == nil && !state.IsParty(c.Calling, dev) // otherwise its monitor lags
 	}
-	left := state.ConnIn(c.Gone, e.Calling.GetId()).GetEndHeard() || isEarlierParty(c, e.Calling) && differentDevices(e.Calling, c.Calling)
-	dialsAgain := left && !src.calls.transferredBy(c, e.Calling) && !state.IsDevice(e.LastRedirection)
-	return src.namesNewCaller(c, e) || src.RanksCalls && dialsAgain
+	left := state.ConnIn(c.Gone, e.Calling.GetId()).GetEndHeard() && !src.calls.transferredBy(c, e.Calling)
+	return src.namesNewCaller(c, e) || src.RanksCalls && left && !state.IsDevice(e.LastRedirection)
 }
 
 // matchesEndedCall reports whether an event has an ended call's linkage ID or, lacking one, its caller.

@@ -28,7 +28,12 @@ func (d *draft) addEarlierParties(absorbed *fsmpb.Call) {
 	d.c.EarlierParties = earlier
 }
 
-// isEarlierParty reports whether a party was only in a call that c has absorbed.
-func isEarlierParty(c *fsmpb.Call, p *fsmpb.Party) bool {
-	return slices.Contains(c.EarlierParties, p.GetId()) && !wasInCall(c, p.GetId())
+// passesOnForEarlierParty reports whether an event names an earlier party as the caller, and comes from
+// where the call has been. From anywhere else, that party may be making a new call under a reused ID.
+func passesOnForEarlierParty(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
+	if !slices.Contains(c.EarlierParties, e.Calling.GetId()) || !state.IsDevice(e.LastRedirection) || e.Cause == CauseNewCall {
+		return false
+	}
+	from := e.LastRedirection.Id
+	return from == c.SentTo || state.IsParty(c.LastRedirection, from) || wasInCall(c, from)
 }

@@ -75,11 +75,13 @@ type Orphan struct {
 	Call         uint64
 	Linkages     []string // all that it has had
 	OtherCallers []string // that the switch may name instead of Calling
-	Absent       []string // former parties that cannot have returned
-	Merged       bool     // by a transfer or conference, after which switches disagree on the callee
-	External     bool     // its caller is none of the switch's devices
-	SameLink     bool     // its ID is from the track's link
-	Continuous   bool     // a monitor without a gap would have shown its end
+	// EarlierParties had left the calls that it has absorbed.
+	EarlierParties []string
+	Absent         []string // former parties that cannot have returned
+	Merged         bool     // by a transfer or conference, after which switches disagree on the callee
+	External       bool     // its caller is none of the switch's devices
+	SameLink       bool     // its ID is from the track's link
+	Continuous     bool     // a monitor without a gap would have shown its end
 }
 
 // Track is one life of a switch's call ID that no known call has yet.

@@ -87,7 +87,7 @@ func refutes(o *Orphan, t *Track) bool {
 	switch {
 	case t.Linkage != "" && len(o.Linkages) > 0:
 		return true
-	case differ(o.Calling, t.Calling) && !slices.Contains(o.OtherCallers, t.Calling):
+	case differ(o.Calling, t.Calling) && !slices.Contains(o.OtherCallers, t.Calling) && !namesEarlierParty(t, o):
 		return true
 	case differ(o.Called, t.Called) && !o.Merged && !namesConsulted(t, o):
 		return true
@@ -100,6 +100,12 @@ func refutes(o *Orphan, t *Track) bool {
 		was, ok := o.find(now)
 		return ok && !canFollow(was.State, now.State) || slices.Contains(o.Absent, now.Name)
 	})
+}
+
+// namesEarlierParty reports whether a track's caller is a name from before the orphan's mergers. If that
+// party is in the track, or may be, it has called again.
+func namesEarlierParty(t *Track, o *Orphan) bool {
+	return slices.Contains(o.EarlierParties, t.Calling) && len(t.Parties) > 1 && !t.Has(t.Calling)
 }
 
 // namesConsulted reports whether a track is a conference whose callee comes from another orphan, as on

@@ -129,9 +129,6 @@ func (t *Relay) returnsWith(c *fsmpb.RelayedCall, calling *fsmpb.Party) bool {
 // wasParty reports whether the model has had a device in a call.
 func (t *Relay) wasParty(c *fsmpb.RelayedCall, device string) bool {
 	model := t.Calls.At(c.Model)
-	if slices.Contains(model.GetEarlierParties(), device) {
-		return true
-	}
 	return cmp.Or(state.ConnIn(model.GetConnections(), device), state.ConnIn(model.GetGone(), device), state.ConnIn(t.Tombstones.At(c.Model).GetGone(), device)) != nil
 }
 

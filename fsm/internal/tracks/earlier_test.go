@@ -52,6 +52,8 @@ func TestNewCallUnderTheIDOfATransferredCallInheritsNothing(t *testing.T) {
 	for name, event := range map[string]string{
 		"an earlier party dials":  "B: Delivered z/B calling=+2 called=B cause=newCall local=alerting",
 		"the same, with no cause": "B: Delivered z/B calling=+2 called=B local=alerting",
+		"it dials a queue":        "B: Delivered z/B calling=+2 called=7000 last=7000 local=alerting",
+		"it is forwarded":         "B: Delivered z/B calling=+2 called=A last=A cause=newCall local=alerting",
 		"a stranger":              "B: Delivered z/B calling=+4 called=B last=A local=alerting",
 	} {
 		withAndWithoutRelay(t, name, func(r rig) {
@@ -60,4 +62,12 @@ func TestNewCallUnderTheIDOfATransferredCallInheritsNothing(t *testing.T) {
 			r.wantData(4, "")
 		})
 	}
+}
+
+func TestEarlierPartysCallInAGapInheritsNothing(t *testing.T) {
+	withAndWithoutRelay(t, "conference", func(r rig) {
+		r.Copies(strings.ReplaceAll(conferredTwice, "RESULT", "z")).Failover(devices...)
+		r.snapshot("A", "v:connected calling=+2 called=7000 parties=A:connected,+2:connected,+3:connected").snapshot("B").snapshot("Q")
+		r.wantData(4, "")
+	})
 }

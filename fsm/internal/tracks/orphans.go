@@ -149,7 +149,7 @@ func (p *pass) describeModel(o *orphan, c *fsmpb.Call) {
 	}
 	if c.Merged {
 		o.OtherCallers = append(o.OtherCallers, nameOf(p.src, c.LastRedirection))
-		o.OtherCallers = append(o.OtherCallers, c.EarlierParties...)
+		o.EarlierParties = c.EarlierParties
 	}
 	p.describeID(o, c.Names...)
 }
