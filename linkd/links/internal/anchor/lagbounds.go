@@ -6,12 +6,17 @@ import "time"
 // cover a device whose monitor has been seen to lag.
 const undeclaredLag = 4 * MinAgreement
 
-// boundingLag is the time after which a copy on one side is taken to have reached the other.
-func (b *Buffer) boundingLag() time.Duration {
+// narrowBounds adds a finished round to a stream's bounds. Without monitor_lag, their offset must also
+// pair an event, so that a longer lag than the assumed one remains a reported gap.
+func (b *Buffer) narrowBounds(s *stream, began, now time.Time) {
+	bounds, round := &s.search.bounds, pastRound{*s.search.current, now}
 	if b.lag > MinAgreement {
-		return b.lag
+		bounds.narrow(s, b.callIDs(), round, began.Add(-b.lag))
+		return
 	}
-	return undeclaredLag
+	bounds.narrow(s, b.callIDs(), round, began.Add(-undeclaredLag))
+	from, to := s.overlap(bounds.offset)
+	bounds.found = bounds.found && from < to
 }
 
 // lagBounds finds the offset of a stream whose monitors lag. Single rounds disagree whenever a copy is

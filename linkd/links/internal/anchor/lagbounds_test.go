@@ -92,3 +92,29 @@ func TestShortLagDoesNotKeepADeviceUncovered(t *testing.T) {
 		}
 	})
 }
+
+func TestLongUndeclaredLagIsAReportedGap(t *testing.T) {
+	const held, retrieved = "1000 HELD 7", "1000 RETRIEVED 7"
+	for name, play := range map[string]func(*standby){
+		"the standby's monitor lags": func(s *standby) {
+			s.log(held)
+			s.rounds(time.Second)
+			s.own(held)
+			s.rounds(750 * time.Millisecond)
+		},
+		"the active link's monitor lags": func(s *standby) {
+			s.own(held)
+			s.rounds(time.Second)
+			s.own(retrieved)
+			s.rounds(anchor.MinAgreement)
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newStandby(t, "a")
+			play(s)
+			if _, gaps := s.claim(); !cmp.Equal(gaps, []string{"1000"}) {
+				t.Errorf("%s: the gaps are %q, want one at 1000", name, gaps)
+			}
+		})
+	}
+}

@@ -73,14 +73,13 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 		b.follow(sw) // the buffer may have missed the epoch's inheritance
 	}
 	now := time.Now()
-	horizon := r.began.Add(-b.boundingLag())
 	active := v.MonitorsIn(b.sw, fsm.MonitorEpoch(sw))
 	for device, s := range b.searching {
 		// Probe L proves nothing about a device that the active link does not monitor.
 		if s.search.current == nil || !b.isReported(v, active, device, s.search) {
 			continue
 		}
-		s.search.bounds.narrow(s, b.callIDs(), pastRound{*s.search.current, now}, horizon)
+		b.narrowBounds(s, r.began, now)
 		s.finishRound(b.callIDs(), r.began, now)
 		// Only one of two offsets can be right, and a device that lags often may never get a final one.
 		b.noteWrongOffset(device, s.search.rival)
