@@ -29,10 +29,10 @@ func unservedSwitches(s *snapshot) (found findings) {
 }
 
 // unclaimedSwitches reports each switch that is still normal in the state although no node reads it, as
-// after a restart of all nodes. If a link of the leader has failed, lostLinks gives the cause instead.
+// after a restart of all nodes. Other rules report a failed link, and a leader that cannot be asked.
 func unclaimedSwitches(s *snapshot) (found findings) {
 	isRead := func(l *apipb.LinkInfo) bool { return l.State == "active" || l.State == "draining" }
-	hasFailed := func(l *apipb.LinkInfo) bool { return broken(l) && !inFirstAttempt(l) }
+	hasFailed := func(l *apipb.LinkInfo) bool { return l.State == "unreachable node" || broken(l) && !inFirstAttempt(l) }
 	for _, sw := range s.switches {
 		links := s.linksOf(sw.Name)
 		if sw.Status != "normal" || slices.ContainsFunc(links, isRead) {
