@@ -15,8 +15,8 @@ type Pressure struct {
 	// ApplyLoad returns how late this node applies entries, and how long one command takes it. Set it
 	// before Run; it may be nil.
 	ApplyLoad func() (lag, cost time.Duration)
-	// RequestLife returns how long a request to the switch may wait. If it is set, late commits alone do
-	// not have such requests rejected sooner. Set it before Run.
+	// RequestLife returns how long a request to the switch may wait. If it is set, such requests wait for
+	// late commits that long, up to 10 s. Set it before Run.
 	RequestLife func() time.Duration
 
 	admission admission
@@ -51,7 +51,8 @@ const (
 	reachedAfter     = time.Second // and reads are refused
 	noSessionsAfter  = 2 * time.Second
 	noRequestsAfter  = 4 * time.Second
-	relievedFor      = time.Second // below imminentAfter
+	hopelessAfter    = 10 * time.Second // a leader that exits for its disk has usually done so
+	relievedFor      = time.Second      // below imminentAfter
 	pressureMeasured = 50 * time.Millisecond
 )
 
@@ -172,7 +173,7 @@ func (p *Pressure) refusesRequests() bool {
 	case behind >= noRequestsAfter, p.RequestLife == nil:
 		return true
 	}
-	return waited >= p.RequestLife()
+	return waited >= min(p.RequestLife(), hopelessAfter)
 }
 
 func (p *Pressure) lag() time.Duration {

@@ -81,6 +81,7 @@ func TestRequestsWaitForLateCommitsWithinTheirLife(t *testing.T) {
 		"late commits":        {commit: 9 * s, life: 10 * s},
 		"too late to succeed": {commit: 10 * s, life: 10 * s, refused: true},
 		"late Apply":          {commit: 5 * s, apply: 4 * s, life: 10 * s, refused: true},
+		"long life":           {commit: 10 * s, life: time.Minute, refused: true},
 		"short life":          {commit: 3 * s, life: s},
 	} {
 		p := NewPressure(nil, nil)
