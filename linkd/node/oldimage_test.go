@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/node/internal/admission"
+	"github.com/holdline/holdline/transport/raftnet"
 )
 
 // withOldImage returns three stopped nodes. Node old has an image from before its last start, and
@@ -99,6 +100,27 @@ func TestTwoRestartedNodesElectALeader(t *testing.T) {
 			}
 			c.up(second)
 			c.await(time.Minute, "a leader is elected", c.nodes[first].Role().LeaderKnown)
+		})
+	}
+}
+
+// A busy port rejects a join request unread, so the peer has not compared the directory's age.
+func TestBusyPeerDoesNotEnableAVote(t *testing.T) {
+	for code, want := range map[string]bool{raftnet.CodeBusy: false, codeRefused: true} {
+		synctest.Test(t, func(t *testing.T) {
+			c, absent, restarted, peer := three(t)
+			defer c.end()
+			c.down(restarted)
+			c.down(absent)
+			c.refuseDials(peer, restarted, true) // its own join request would vouch
+			c.nodes[peer].port.HandleNew(methodJoin, func(context.Context, string, []byte) ([]byte, error) {
+				return nil, &raftnet.Error{Code: code, Text: "try again later"}
+			})
+			c.up(restarted)
+			time.Sleep(2 * inspectEvery)
+			if got := c.nodes[restarted].admitter.mayVote(); got != want {
+				t.Errorf("after the response %q, mayVote is %t, want %t", code, got, want)
+			}
 		})
 	}
 }
