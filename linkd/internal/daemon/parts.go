@@ -22,8 +22,7 @@ func (d *daemon) parts(ctx context.Context) []part {
 		resource("tasks of listeners and data planes", d.supervisor.awaitTasks),
 		step("handlers for peers", func() { handlePeerRequests(d.node.Port(), d.serving, d.disk, d.vault, d.operators.inbox) }),
 
-		// A duty runs during each term in which this node leads. Packages node and group add the
-		// duties that maintain the cluster itself: membership, feature level and log time.
+		// A duty runs during each term in which this node leads. The part "Raft" has further ones.
 		d.duty("active links", d.planeRunner.leadClusterLinks),
 		d.duty("deadlines", expireDeadlines(cluster, log)),
 		d.duty("configuration changes", applyConfiguration(cluster, log)),
@@ -41,7 +40,14 @@ func (d *daemon) parts(ctx context.Context) []part {
 		goroutine("disk monitor", d.disk.monitor.Run),
 		goroutine("stalled-disk alarm", func(ctx context.Context) { d.alarms.RunDiskStalled(ctx, d.disk.stalled, d.disk.monitor.Changed) }),
 
-		// This blocks until the node may use its data directory.
+		// This blocks until the node may use its data directory. It then runs what maintains the cluster itself.
+		// Package group starts its share, because an island runs a second group without a daemon.
+		//
+		//   - Goroutines of group: the proposer, the leader watch, the duties' runner and Raft snapshots.
+		//   - Duties of group: the feature level, log time and commit announcements.
+		//   - Goroutines of node: the crash watch and its updates, admission, the directories' ages, the first
+		//     election and state hash comparisons.
+		//   - Duties of node: the voters, reachability and probes of edges.
 		{name: "Raft", start: func(context.Context) error { return startRaft(ctx, d.env, d.node) }},
 
 		goroutine("memory pacing", func(ctx context.Context) { paceMemory(ctx, d.env, cluster) }),

@@ -2,7 +2,8 @@ package daemon
 
 import (
 	"crypto/tls"
-	"sync/atomic"
+	"slices"
+	"sync"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/config"
@@ -14,7 +15,6 @@ import (
 // stage is how far a node has started or stopped. Its text follows the node's name in a status.
 type stage string
 
-// The stages, in their order.
 const (
 	starting       stage = "is starting"
 	awaitingPeers  stage = "is waiting for the other nodes"
@@ -22,6 +22,9 @@ const (
 	registered     stage = ""
 	stopping       stage = "is stopping"
 )
+
+// stages is their order.
+var stages = []stage{starting, awaitingPeers, awaitingLeader, registered, stopping}
 
 // member is the part of node.Node that readiness depends on.
 type member interface {
@@ -34,20 +37,33 @@ type readiness struct {
 	config   *config.Config
 	member   member
 	isIsland func() bool
-	stage    atomic.Pointer[stage] // never nil
+
+	mu    sync.Mutex
+	stage stage // only advances
 }
 
 func newReadiness(c *config.Config, m member, isIsland func() bool) *readiness {
-	r := &readiness{config: c, member: m, isIsland: isIsland}
-	r.enter(starting)
-	return r
+	return &readiness{config: c, member: m, isIsland: isIsland, stage: starting}
 }
 
-func (r *readiness) enter(s stage) { r.stage.Store(&s) }
+// enter advances to a stage, unless the node has passed it.
+func (r *readiness) enter(s stage) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if slices.Index(stages, s) > slices.Index(stages, r.stage) {
+		r.stage = s
+	}
+}
+
+func (r *readiness) current() stage {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.stage
+}
 
 // waiting describes the stage of a node that is starting or stopping. Otherwise it is empty.
 func (r *readiness) waiting() []string {
-	if s := *r.stage.Load(); s != registered {
+	if s := r.current(); s != registered {
 		return []string{string(s)}
 	}
 	return nil

@@ -1,6 +1,9 @@
 package daemon
 
 import (
+	"os"
+	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/holdline/holdline/linkd/config"
@@ -47,6 +50,33 @@ func TestHealthChecksFollowStageAndRole(t *testing.T) {
 		}
 		if why := r.notServing(); (why == nil) != tc.serving {
 			t.Errorf("%s: /servez reports %q", name, why)
+		}
+	}
+}
+
+func TestStagesOnlyAdvanceAsTheDiagramShows(t *testing.T) {
+	design, err := os.ReadFile("DESIGN.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	named := map[string]stage{
+		"starting": starting, "awaitingPeers": awaitingPeers, "awaitingLeader": awaitingLeader, "registered": registered, "stopping": stopping,
+	}
+	var drawn []stage
+	for _, arrow := range regexp.MustCompile(`--> (\w+)`).FindAllStringSubmatch(string(design), -1) {
+		drawn = append(drawn, named[arrow[1]])
+	}
+	if !slices.Equal(drawn, stages) {
+		t.Fatalf("DESIGN.md has the stages %q, want %q", drawn, stages)
+	}
+	for i, first := range drawn {
+		for j, second := range drawn {
+			r := newReadiness(nil, nil, nil)
+			r.enter(first)
+			r.enter(second)
+			if got, want := r.current(), drawn[max(i, j)]; got != want {
+				t.Errorf("after %q and %q, the stage is %q, want %q", first, second, got, want)
+			}
 		}
 	}
 }
