@@ -151,10 +151,13 @@ func release14Migrates(t *testing.T, db *postgres) {
 	before, until := db.query(everything), db.query(`SELECT until FROM holdline.progress`)
 	wantArchived(t, db, report.ArchivePage{Until: until}, "migrating the schema")
 	db.want(everything, before)
+	db.want(`SELECT max(version) FROM holdline.migrations`, "2") // an archive of 0.14 stops at any later one
 	db.want(`REFRESH MATERIALIZED VIEW holdline.our_agents; SELECT id FROM holdline.calls_with('+12125550101')`, "13000")
 }
 
 func newerSchemaIsRejected(t *testing.T, db *postgres) {
+	wantArchived(t, db, report.ArchivePage{}, "0 new calls")
+	db.query(`UPDATE holdline.migrations SET revision = 999`)
 	wantArchived(t, db, report.ArchivePage{}, "0 new calls")
 	db.query(`INSERT INTO holdline.migrations VALUES (1000)`)
 	wantArchived(t, db, report.ArchivePage{}, "upgrade linkctl")

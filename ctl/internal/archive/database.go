@@ -22,6 +22,10 @@ import (
 //go:embed schema/*.sql
 var migrations embed.FS
 
+// lastBreaking is the last migration that an earlier archive could not work with. An archive stops at a
+// version that it does not know, so later migrations are recorded only as a revision of this one.
+const lastBreaking = 2
+
 const (
 	connectTime   = 10 * time.Second
 	statementTime = time.Minute
@@ -131,7 +135,7 @@ func (d *database) connect(ctx context.Context) (err error) {
 
 // migrate applies the migrations that the database lacks.
 func (d *database) migrate(ctx context.Context, tx pgx.Tx) error {
-	version, err := lockVersion(ctx, tx)
+	version, applied, err := lockVersion(ctx, tx)
 	if err != nil {
 		return err
 	}
@@ -139,32 +143,43 @@ func (d *database) migrate(ctx context.Context, tx pgx.Tx) error {
 	if version > len(files) {
 		return setupError{fmt.Errorf("the schema has version %d, and this release knows %d: upgrade linkctl", version, len(files))}
 	}
-	if 0 < version && version < len(files) {
-		d.log.Info("migrating the schema: this takes minutes in a large database", "from", version, "to", len(files))
+	if 0 < applied && applied < len(files) {
+		d.log.Info("migrating the schema: this takes minutes in a large database", "from", applied, "to", len(files))
 	}
-	for ; version < len(files); version++ {
-		sql, _ := migrations.ReadFile(files[version]) // it is embedded
-		_, err := tx.Exec(ctx, string(sql))
-		if err == nil {
-			_, err = tx.Exec(ctx, `INSERT INTO holdline.migrations (version) VALUES ($1)`, version+1)
-		}
-		if err != nil {
-			return fmt.Errorf("apply %s: %w", files[version], err)
+	for ; applied < len(files); applied++ {
+		if err := applyMigration(ctx, tx, files[applied], applied+1); err != nil {
+			return fmt.Errorf("apply %s: %w", files[applied], err)
 		}
 	}
 	return nil
 }
 
-// lockVersion waits for any other archive's migration, and returns the schema's version.
-func lockVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
+func applyMigration(ctx context.Context, tx pgx.Tx, file string, number int) error {
+	sql, _ := migrations.ReadFile(file) // it is embedded
+	if _, err := tx.Exec(ctx, string(sql)); err != nil {
+		return err
+	}
+	record := `INSERT INTO holdline.migrations (version) VALUES ($1)`
+	if number > lastBreaking {
+		record = `UPDATE holdline.migrations SET revision = $1 WHERE version = (SELECT max(version) FROM holdline.migrations)`
+	}
+	_, err := tx.Exec(ctx, record, number)
+	return err
+}
+
+// lockVersion waits for any other archive's migration. It returns the schema's version, and the number of
+// migrations that have been applied.
+func lockVersion(ctx context.Context, tx pgx.Tx) (version, applied int, err error) {
 	_, err = tx.Exec(ctx, `SELECT set_config('idle_in_transaction_session_timeout', '1min', true), pg_advisory_xact_lock($1)`, int64(migrationLock))
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	var exists bool
 	err = tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'holdline' AND tablename = 'migrations')`).Scan(&exists)
 	if exists {
-		err = tx.QueryRow(ctx, `SELECT max(version) FROM holdline.migrations`).Scan(&version)
+		// A database of 0.14 lacks the column revision.
+		const query = `SELECT max(version), max(greatest(version, (to_jsonb(m) ->> 'revision')::integer)) FROM holdline.migrations m`
+		err = tx.QueryRow(ctx, query).Scan(&version, &applied)
 	}
-	return version, err
+	return version, applied, err
 }

@@ -136,3 +136,6 @@ FROM holdline.calls missed
 WHERE direction = 'inbound' AND outcome IN ('abandoned', 'no_answer', 'busy', 'voicemail') AND into_id IS NULL;
 
 ANALYZE holdline.calls;
+
+-- The last migration that has been applied on top of a version, and that its archives can work with.
+ALTER TABLE holdline.migrations ADD COLUMN revision integer;
