@@ -82,7 +82,10 @@ func (r *router) run(ctx context.Context) {
 	defer running.Wait()
 	running.Go(func() { client.Run(ctx) })
 	for i := 0; ctx.Err() == nil; clock.Sleep(ctx, step) {
-		if r.follow(); w.paused() {
+		for _, caller := range r.follow() {
+			w.hangUp(caller) // it may sleep, which would stop virtual time under a contended lock
+		}
+		if w.paused() {
 			continue
 		}
 		if i++; i%int(callerEvery/step) == 0 {
@@ -96,8 +99,8 @@ func (r *router) run(ctx context.Context) {
 	}
 }
 
-// follow checks where the callers who have left the route point are.
-func (r *router) follow() {
+// follow checks where the callers who have left the route point are. It returns those on the default route.
+func (r *router) follow() (defaulted []string) {
 	w := r.w
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -118,10 +121,11 @@ func (r *router) follow() {
 			if why := r.forbidsDefault(since); why != "" {
 				w.fail("caller %s took the default route after %s, although %s", caller, time.Since(since), why)
 			}
-			w.hangUp(caller)
+			defaulted = append(defaulted, caller)
 		}
 		delete(r.waiting, caller)
 	}
+	return defaulted
 }
 
 // forbidsDefault says why a caller had to reach the router's destination; empty: the default is allowed.
