@@ -40,8 +40,8 @@ RACE_FLAGS := -race -cpu 1
 # costs a minute at the first build, which go run and the tests do without.
 PGO := cmd/linkd/linkd.pgo
 
-# The commit of the last release, 0.14, whose nodes must work together with this tree's.
-RELEASE := cec9d5f7
+# The commit of the last release, 0.15, whose nodes must work together with this tree's.
+RELEASE := 91881498
 
 # How long each fuzz test runs, and how often the soak repeats its tests.
 FUZZTIME ?= 20s
