@@ -4710,6 +4710,7 @@ type SessionProgress_Item struct {
 	Confirmed         *Position              `protobuf:"bytes,5,opt,name=confirmed,proto3" json:"confirmed,omitempty"`                                           // level 12: see Session
 	Unprobed          bool                   `protobuf:"varint,6,opt,name=unprobed,proto3" json:"unprobed,omitempty"`                                            // level 12: see Session
 	NeedsConfirmation bool                   `protobuf:"varint,7,opt,name=needs_confirmation,json=needsConfirmation,proto3" json:"needs_confirmation,omitempty"` // level 13: see Session
+	Loss              string                 `protobuf:"bytes,8,opt,name=loss,proto3" json:"loss,omitempty"`                                                     // level 16: why this client alone may have lost events; empty: it has not
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -4791,6 +4792,13 @@ func (x *SessionProgress_Item) GetNeedsConfirmation() bool {
 		return x.NeedsConfirmation
 	}
 	return false
+}
+
+func (x *SessionProgress_Item) GetLoss() string {
+	if x != nil {
+		return x.Loss
+	}
+	return ""
 }
 
 type SignOns_Item struct {
@@ -5133,9 +5141,9 @@ const file_command_proto_rawDesc = "" +
 	"EndSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1b\n" +
-	"\tby_client\x18\x03 \x01(\bR\bbyClient\"\xe8\x02\n" +
+	"\tby_client\x18\x03 \x01(\bR\bbyClient\"\xfc\x02\n" +
 	"\x0fSessionProgress\x12;\n" +
-	"\x05items\x18\x01 \x03(\v2%.holdline.fsm.v1.SessionProgress.ItemR\x05items\x1a\x97\x02\n" +
+	"\x05items\x18\x01 \x03(\v2%.holdline.fsm.v1.SessionProgress.ItemR\x05items\x1a\xab\x02\n" +
 	"\x04Item\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1e\n" +
 	"\n" +
@@ -5145,7 +5153,8 @@ const file_command_proto_rawDesc = "" +
 	"\banswered\x18\x04 \x01(\bR\banswered\x127\n" +
 	"\tconfirmed\x18\x05 \x01(\v2\x19.holdline.fsm.v1.PositionR\tconfirmed\x12\x1a\n" +
 	"\bunprobed\x18\x06 \x01(\bR\bunprobed\x12-\n" +
-	"\x12needs_confirmation\x18\a \x01(\bR\x11needsConfirmation\"d\n" +
+	"\x12needs_confirmation\x18\a \x01(\bR\x11needsConfirmation\x12\x12\n" +
+	"\x04loss\x18\b \x01(\tR\x04loss\"d\n" +
 	"\x06Expire\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.holdline.fsm.v1.DeadlineKindR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x15\n" +

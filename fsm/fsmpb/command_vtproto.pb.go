@@ -2896,6 +2896,13 @@ func (m *SessionProgress_Item) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Loss) > 0 {
+		i -= len(m.Loss)
+		copy(dAtA[i:], m.Loss)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Loss)))
+		i--
+		dAtA[i] = 0x42
+	}
 	if m.NeedsConfirmation {
 		i--
 		if m.NeedsConfirmation {
@@ -6180,6 +6187,10 @@ func (m *SessionProgress_Item) SizeVT() (n int) {
 	}
 	if m.NeedsConfirmation {
 		n += 2
+	}
+	l = len(m.Loss)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n

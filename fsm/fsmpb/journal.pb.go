@@ -1183,9 +1183,17 @@ func (x *Journal) GetHasTrunk() bool {
 
 // Outage is a span of wall time in which calls may have been missed. to_ms is 0 while it lasts. Level 14.
 type Outage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
-	ToMs          int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	FromMs int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs   int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	// Level 16, in a GapList.
+	Cause         string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`                           // empty: unknown
+	Detail        string `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`                         // the reason that a link gave
+	Devices       uint32 `protobuf:"varint,5,opt,name=devices,proto3" json:"devices,omitempty"`                      // that may have lost events
+	FirstTerm     uint64 `protobuf:"varint,6,opt,name=first_term,json=firstTerm,proto3" json:"first_term,omitempty"` // the Raft terms whose failovers are part of it; 0: none
+	LastTerm      uint64 `protobuf:"varint,7,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
+	SeenUntilMs   int64  `protobuf:"varint,8,opt,name=seen_until_ms,json=seenUntilMs,proto3" json:"seen_until_ms,omitempty"` // the steady time at which a call that vanished in it ends
+	Provisional   bool   `protobuf:"varint,9,opt,name=provisional,proto3" json:"provisional,omitempty"`                      // the switch had no link, but the next one may still have all events
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1234,6 +1242,142 @@ func (x *Outage) GetToMs() int64 {
 	return 0
 }
 
+func (x *Outage) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *Outage) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *Outage) GetDevices() uint32 {
+	if x != nil {
+		return x.Devices
+	}
+	return 0
+}
+
+func (x *Outage) GetFirstTerm() uint64 {
+	if x != nil {
+		return x.FirstTerm
+	}
+	return 0
+}
+
+func (x *Outage) GetLastTerm() uint64 {
+	if x != nil {
+		return x.LastTerm
+	}
+	return 0
+}
+
+func (x *Outage) GetSeenUntilMs() int64 {
+	if x != nil {
+		return x.SeenUntilMs
+	}
+	return 0
+}
+
+func (x *Outage) GetProvisional() bool {
+	if x != nil {
+		return x.Provisional
+	}
+	return false
+}
+
+// GapList has the periods in which events of a switch may have been lost. It replaces Journal.outages. Level 16.
+type GapList struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Switch  string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Gaps    []*Outage              `protobuf:"bytes,2,rep,name=gaps,proto3" json:"gaps,omitempty"`                       // disjoint, oldest first; only the last can be open
+	Opened  uint64                 `protobuf:"varint,3,opt,name=opened,proto3" json:"opened,omitempty"`                  // counts the gaps, and so identifies the last one
+	SinceMs int64                  `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // the wall time at which the list began
+	// From a change of leader or link until the end of its resync: the gap that a loss would open. Its
+	// from_ms is 0 while the previous leader's link is still the active one.
+	Change        *Outage `protobuf:"bytes,5,opt,name=change,proto3" json:"change,omitempty"`
+	Awaited       uint32  `protobuf:"varint,6,opt,name=awaited,proto3" json:"awaited,omitempty"` // the resync's remaining steps when the wait for it was last extended
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GapList) Reset() {
+	*x = GapList{}
+	mi := &file_journal_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GapList) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GapList) ProtoMessage() {}
+
+func (x *GapList) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GapList.ProtoReflect.Descriptor instead.
+func (*GapList) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *GapList) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *GapList) GetGaps() []*Outage {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+func (x *GapList) GetOpened() uint64 {
+	if x != nil {
+		return x.Opened
+	}
+	return 0
+}
+
+func (x *GapList) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *GapList) GetChange() *Outage {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *GapList) GetAwaited() uint32 {
+	if x != nil {
+		return x.Awaited
+	}
+	return 0
+}
+
 // Span is the part of a numbered list that is kept: the items above floor, up to last.
 type Span struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1246,7 +1390,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1258,7 +1402,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1271,7 +1415,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{7}
+	return file_journal_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Span) GetFloor() uint64 {
@@ -1312,7 +1456,7 @@ type JournalEntry struct {
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1468,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1481,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{8}
+	return file_journal_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *JournalEntry) GetSwitch() string {
@@ -1405,7 +1549,7 @@ type Before struct {
 
 func (x *Before) Reset() {
 	*x = Before{}
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1561,7 @@ func (x *Before) String() string {
 func (*Before) ProtoMessage() {}
 
 func (x *Before) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1574,7 @@ func (x *Before) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Before.ProtoReflect.Descriptor instead.
 func (*Before) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{9}
+	return file_journal_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Before) GetKind() isBefore_Kind {
@@ -1500,7 +1644,7 @@ type DeviceAgents struct {
 
 func (x *DeviceAgents) Reset() {
 	*x = DeviceAgents{}
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1656,7 @@ func (x *DeviceAgents) String() string {
 func (*DeviceAgents) ProtoMessage() {}
 
 func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1669,7 @@ func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAgents.ProtoReflect.Descriptor instead.
 func (*DeviceAgents) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{10}
+	return file_journal_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DeviceAgents) GetDevice() string {
@@ -1557,7 +1701,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1569,7 +1713,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1582,7 +1726,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{11}
+	return file_journal_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *EndedCall) GetSwitch() string {
@@ -1638,7 +1782,7 @@ type Subscriptions struct {
 
 func (x *Subscriptions) Reset() {
 	*x = Subscriptions{}
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1650,7 +1794,7 @@ func (x *Subscriptions) String() string {
 func (*Subscriptions) ProtoMessage() {}
 
 func (x *Subscriptions) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1663,7 +1807,7 @@ func (x *Subscriptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscriptions.ProtoReflect.Descriptor instead.
 func (*Subscriptions) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{12}
+	return file_journal_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Subscriptions) GetNode() string {
@@ -1695,7 +1839,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1707,7 +1851,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1720,7 +1864,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{13}
+	return file_journal_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Subscription) GetSwitch() string {
@@ -1776,7 +1920,7 @@ type EventFilter struct {
 
 func (x *EventFilter) Reset() {
 	*x = EventFilter{}
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1788,7 +1932,7 @@ func (x *EventFilter) String() string {
 func (*EventFilter) ProtoMessage() {}
 
 func (x *EventFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1801,7 +1945,7 @@ func (x *EventFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventFilter.ProtoReflect.Descriptor instead.
 func (*EventFilter) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{14}
+	return file_journal_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *EventFilter) GetTypes() []JournalEvent_Type {
@@ -1831,7 +1975,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_journal_proto_msgTypes[15]
+	mi := &file_journal_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1843,7 +1987,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[15]
+	mi := &file_journal_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1856,7 +2000,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{15}
+	return file_journal_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Backlog) GetKey() string {
@@ -1903,7 +2047,7 @@ type ArchiveProgress struct {
 
 func (x *ArchiveProgress) Reset() {
 	*x = ArchiveProgress{}
-	mi := &file_journal_proto_msgTypes[16]
+	mi := &file_journal_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1915,7 +2059,7 @@ func (x *ArchiveProgress) String() string {
 func (*ArchiveProgress) ProtoMessage() {}
 
 func (x *ArchiveProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[16]
+	mi := &file_journal_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1928,7 +2072,7 @@ func (x *ArchiveProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveProgress.ProtoReflect.Descriptor instead.
 func (*ArchiveProgress) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{16}
+	return file_journal_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ArchiveProgress) GetClient() string {
@@ -1997,7 +2141,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_journal_proto_msgTypes[17]
+	mi := &file_journal_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2153,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[17]
+	mi := &file_journal_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2166,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{17}
+	return file_journal_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Webhook) GetName() string {
@@ -2121,7 +2265,7 @@ type HeldLane struct {
 
 func (x *HeldLane) Reset() {
 	*x = HeldLane{}
-	mi := &file_journal_proto_msgTypes[18]
+	mi := &file_journal_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2133,7 +2277,7 @@ func (x *HeldLane) String() string {
 func (*HeldLane) ProtoMessage() {}
 
 func (x *HeldLane) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[18]
+	mi := &file_journal_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2146,7 +2290,7 @@ func (x *HeldLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldLane.ProtoReflect.Descriptor instead.
 func (*HeldLane) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{18}
+	return file_journal_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HeldLane) GetLane() uint64 {
@@ -2173,7 +2317,7 @@ type Voicemail struct {
 
 func (x *Voicemail) Reset() {
 	*x = Voicemail{}
-	mi := &file_journal_proto_msgTypes[19]
+	mi := &file_journal_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2185,7 +2329,7 @@ func (x *Voicemail) String() string {
 func (*Voicemail) ProtoMessage() {}
 
 func (x *Voicemail) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[19]
+	mi := &file_journal_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2342,7 @@ func (x *Voicemail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voicemail.ProtoReflect.Descriptor instead.
 func (*Voicemail) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{19}
+	return file_journal_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Voicemail) GetCall() uint64 {
@@ -2227,7 +2371,7 @@ type KeyedOutcome struct {
 
 func (x *KeyedOutcome) Reset() {
 	*x = KeyedOutcome{}
-	mi := &file_journal_proto_msgTypes[20]
+	mi := &file_journal_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2239,7 +2383,7 @@ func (x *KeyedOutcome) String() string {
 func (*KeyedOutcome) ProtoMessage() {}
 
 func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[20]
+	mi := &file_journal_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2252,7 +2396,7 @@ func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedOutcome.ProtoReflect.Descriptor instead.
 func (*KeyedOutcome) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{20}
+	return file_journal_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *KeyedOutcome) GetNumber() uint64 {
@@ -2480,10 +2624,25 @@ const file_journal_proto_rawDesc = "" +
 	"\rseen_until_ms\x18) \x01(\x03R\vseenUntilMs\x12\x1f\n" +
 	"\vended_epoch\x18  \x01(\x04R\n" +
 	"endedEpoch\x12\x1b\n" +
-	"\thas_trunk\x182 \x01(\bR\bhasTrunk\"6\n" +
+	"\thas_trunk\x182 \x01(\bR\bhasTrunk\"\x80\x02\n" +
 	"\x06Outage\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
-	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"F\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\x12\x18\n" +
+	"\adevices\x18\x05 \x01(\rR\adevices\x12\x1d\n" +
+	"\n" +
+	"first_term\x18\x06 \x01(\x04R\tfirstTerm\x12\x1b\n" +
+	"\tlast_term\x18\a \x01(\x04R\blastTerm\x12\"\n" +
+	"\rseen_until_ms\x18\b \x01(\x03R\vseenUntilMs\x12 \n" +
+	"\vprovisional\x18\t \x01(\bR\vprovisional\"\xcc\x01\n" +
+	"\aGapList\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12+\n" +
+	"\x04gaps\x18\x02 \x03(\v2\x17.holdline.fsm.v1.OutageR\x04gaps\x12\x16\n" +
+	"\x06opened\x18\x03 \x01(\x04R\x06opened\x12\x19\n" +
+	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12/\n" +
+	"\x06change\x18\x05 \x01(\v2\x17.holdline.fsm.v1.OutageR\x06change\x12\x18\n" +
+	"\aawaited\x18\x06 \x01(\rR\aawaited\"F\n" +
 	"\x04Span\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x14\n" +
@@ -2583,7 +2742,7 @@ func file_journal_proto_rawDescGZIP() []byte {
 }
 
 var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_journal_proto_goTypes = []any{
 	(CallRecord_Direction)(0), // 0: holdline.fsm.v1.CallRecord.Direction
 	(CallRecord_Outcome)(0),   // 1: holdline.fsm.v1.CallRecord.Outcome
@@ -2596,61 +2755,64 @@ var file_journal_proto_goTypes = []any{
 	(*JournalEvent)(nil),      // 8: holdline.fsm.v1.JournalEvent
 	(*Journal)(nil),           // 9: holdline.fsm.v1.Journal
 	(*Outage)(nil),            // 10: holdline.fsm.v1.Outage
-	(*Span)(nil),              // 11: holdline.fsm.v1.Span
-	(*JournalEntry)(nil),      // 12: holdline.fsm.v1.JournalEntry
-	(*Before)(nil),            // 13: holdline.fsm.v1.Before
-	(*DeviceAgents)(nil),      // 14: holdline.fsm.v1.DeviceAgents
-	(*EndedCall)(nil),         // 15: holdline.fsm.v1.EndedCall
-	(*Subscriptions)(nil),     // 16: holdline.fsm.v1.Subscriptions
-	(*Subscription)(nil),      // 17: holdline.fsm.v1.Subscription
-	(*EventFilter)(nil),       // 18: holdline.fsm.v1.EventFilter
-	(*Backlog)(nil),           // 19: holdline.fsm.v1.Backlog
-	(*ArchiveProgress)(nil),   // 20: holdline.fsm.v1.ArchiveProgress
-	(*Webhook)(nil),           // 21: holdline.fsm.v1.Webhook
-	(*HeldLane)(nil),          // 22: holdline.fsm.v1.HeldLane
-	(*Voicemail)(nil),         // 23: holdline.fsm.v1.Voicemail
-	(*KeyedOutcome)(nil),      // 24: holdline.fsm.v1.KeyedOutcome
-	(*CallData)(nil),          // 25: holdline.fsm.v1.CallData
-	(*SipDialog)(nil),         // 26: holdline.fsm.v1.SipDialog
-	(ConnectionState)(0),      // 27: holdline.fsm.v1.ConnectionState
-	(*Agent)(nil),             // 28: holdline.fsm.v1.Agent
-	(OutcomeResult)(0),        // 29: holdline.fsm.v1.OutcomeResult
+	(*GapList)(nil),           // 11: holdline.fsm.v1.GapList
+	(*Span)(nil),              // 12: holdline.fsm.v1.Span
+	(*JournalEntry)(nil),      // 13: holdline.fsm.v1.JournalEntry
+	(*Before)(nil),            // 14: holdline.fsm.v1.Before
+	(*DeviceAgents)(nil),      // 15: holdline.fsm.v1.DeviceAgents
+	(*EndedCall)(nil),         // 16: holdline.fsm.v1.EndedCall
+	(*Subscriptions)(nil),     // 17: holdline.fsm.v1.Subscriptions
+	(*Subscription)(nil),      // 18: holdline.fsm.v1.Subscription
+	(*EventFilter)(nil),       // 19: holdline.fsm.v1.EventFilter
+	(*Backlog)(nil),           // 20: holdline.fsm.v1.Backlog
+	(*ArchiveProgress)(nil),   // 21: holdline.fsm.v1.ArchiveProgress
+	(*Webhook)(nil),           // 22: holdline.fsm.v1.Webhook
+	(*HeldLane)(nil),          // 23: holdline.fsm.v1.HeldLane
+	(*Voicemail)(nil),         // 24: holdline.fsm.v1.Voicemail
+	(*KeyedOutcome)(nil),      // 25: holdline.fsm.v1.KeyedOutcome
+	(*CallData)(nil),          // 26: holdline.fsm.v1.CallData
+	(*SipDialog)(nil),         // 27: holdline.fsm.v1.SipDialog
+	(ConnectionState)(0),      // 28: holdline.fsm.v1.ConnectionState
+	(*Agent)(nil),             // 29: holdline.fsm.v1.Agent
+	(OutcomeResult)(0),        // 30: holdline.fsm.v1.OutcomeResult
 }
 var file_journal_proto_depIdxs = []int32{
 	0,  // 0: holdline.fsm.v1.CallRecord.direction:type_name -> holdline.fsm.v1.CallRecord.Direction
 	7,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
 	1,  // 2: holdline.fsm.v1.CallRecord.outcome:type_name -> holdline.fsm.v1.CallRecord.Outcome
-	25, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
+	26, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
 	4,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
 	6,  // 5: holdline.fsm.v1.CallRecord.visits:type_name -> holdline.fsm.v1.Visit
-	26, // 6: holdline.fsm.v1.CallRecord.dialogs:type_name -> holdline.fsm.v1.SipDialog
-	26, // 7: holdline.fsm.v1.CallRecord.legs:type_name -> holdline.fsm.v1.SipDialog
+	27, // 6: holdline.fsm.v1.CallRecord.dialogs:type_name -> holdline.fsm.v1.SipDialog
+	27, // 7: holdline.fsm.v1.CallRecord.legs:type_name -> holdline.fsm.v1.SipDialog
 	4,  // 8: holdline.fsm.v1.JoinedCall.record:type_name -> holdline.fsm.v1.CallRecord
 	4,  // 9: holdline.fsm.v1.JoinedCall.segments:type_name -> holdline.fsm.v1.CallRecord
 	2,  // 10: holdline.fsm.v1.Visit.result:type_name -> holdline.fsm.v1.Visit.Result
-	27, // 11: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	28, // 11: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
 	3,  // 12: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
 	4,  // 13: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
-	28, // 14: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
-	11, // 15: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
-	11, // 16: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
+	29, // 14: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
+	12, // 15: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
+	12, // 16: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
 	10, // 17: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
-	4,  // 18: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
-	14, // 19: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	28, // 20: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
-	17, // 21: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	18, // 22: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
-	3,  // 23: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
-	22, // 24: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
-	18, // 25: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
-	19, // 26: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
-	20, // 27: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
-	29, // 28: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	10, // 18: holdline.fsm.v1.GapList.gaps:type_name -> holdline.fsm.v1.Outage
+	10, // 19: holdline.fsm.v1.GapList.change:type_name -> holdline.fsm.v1.Outage
+	4,  // 20: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	15, // 21: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	29, // 22: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	18, // 23: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	19, // 24: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
+	3,  // 25: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
+	23, // 26: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	19, // 27: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
+	20, // 28: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
+	21, // 29: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
+	30, // 30: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	31, // [31:31] is the sub-list for method output_type
+	31, // [31:31] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }
@@ -2659,7 +2821,7 @@ func file_journal_proto_init() {
 		return
 	}
 	file_fact_proto_init()
-	file_journal_proto_msgTypes[9].OneofWrappers = []any{
+	file_journal_proto_msgTypes[10].OneofWrappers = []any{
 		(*Before_Call)(nil),
 		(*Before_Agents)(nil),
 		(*Before_SwitchUp)(nil),
@@ -2670,7 +2832,7 @@ func file_journal_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_journal_proto_rawDesc), len(file_journal_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

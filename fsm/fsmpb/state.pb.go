@@ -254,6 +254,7 @@ const (
 	DeadlineKind_WAITING_FACTS      DeadlineKind = 50
 	DeadlineKind_SERVER_LINGER      DeadlineKind = 60
 	DeadlineKind_TRUNK_JOIN         DeadlineKind = 61
+	DeadlineKind_GAP_RESYNC         DeadlineKind = 70
 )
 
 // Enum value maps for DeadlineKind.
@@ -284,6 +285,7 @@ var (
 		50: "WAITING_FACTS",
 		60: "SERVER_LINGER",
 		61: "TRUNK_JOIN",
+		70: "GAP_RESYNC",
 	}
 	DeadlineKind_value = map[string]int32{
 		"DEADLINE_NONE":      0,
@@ -311,6 +313,7 @@ var (
 		"WAITING_FACTS":      50,
 		"SERVER_LINGER":      60,
 		"TRUNK_JOIN":         61,
+		"GAP_RESYNC":         70,
 	}
 )
 
@@ -1538,6 +1541,7 @@ type Link struct {
 	// State.
 	Epoch         uint64 `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	LastOrdinal   uint64 `protobuf:"varint,11,opt,name=last_ordinal,json=lastOrdinal,proto3" json:"last_ordinal,omitempty"`
+	LastEventMs   int64  `protobuf:"varint,40,opt,name=last_event_ms,json=lastEventMs,proto3" json:"last_event_ms,omitempty"` // level 16: the wall time at which it received its last committed call event
 	Node          string `protobuf:"bytes,12,opt,name=node,proto3" json:"node,omitempty"`
 	Term          uint64 `protobuf:"varint,13,opt,name=term,proto3" json:"term,omitempty"`
 	Up            bool   `protobuf:"varint,14,opt,name=up,proto3" json:"up,omitempty"`
@@ -1631,6 +1635,13 @@ func (x *Link) GetEpoch() uint64 {
 func (x *Link) GetLastOrdinal() uint64 {
 	if x != nil {
 		return x.LastOrdinal
+	}
+	return 0
+}
+
+func (x *Link) GetLastEventMs() int64 {
+	if x != nil {
+		return x.LastEventMs
 	}
 	return 0
 }
@@ -2307,6 +2318,8 @@ type Device struct {
 	AgentRequests   []*Request     `protobuf:"bytes,111,rep,name=agent_requests,json=agentRequests,proto3" json:"agent_requests,omitempty"`         // level 14, with separate servers: those still in force, oldest first
 	PauseDiffersMs  int64          `protobuf:"varint,112,opt,name=pause_differs_ms,json=pauseDiffersMs,proto3" json:"pause_differs_ms,omitempty"`   // level 14: since when reachable servers disagree about a pause; 0: they agree
 	JournalAgents   []*Agent       `protobuf:"bytes,91,rep,name=journal_agents,json=journalAgents,proto3" json:"journal_agents,omitempty"`          // level 13: its agents as applications see them, sorted like agents
+	CountedGap      uint64         `protobuf:"varint,160,opt,name=counted_gap,json=countedGap,proto3" json:"counted_gap,omitempty"`                 // level 16: GapList.opened of the last gap that counts it
+	UnmonitoredMs   int64          `protobuf:"varint,161,opt,name=unmonitored_ms,json=unmonitoredMs,proto3" json:"unmonitored_ms,omitempty"`        // level 16: the wall time since which its clients lack its monitor; else 0
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2745,6 +2758,20 @@ func (x *Device) GetJournalAgents() []*Agent {
 		return x.JournalAgents
 	}
 	return nil
+}
+
+func (x *Device) GetCountedGap() uint64 {
+	if x != nil {
+		return x.CountedGap
+	}
+	return 0
+}
+
+func (x *Device) GetUnmonitoredMs() int64 {
+	if x != nil {
+		return x.UnmonitoredMs
+	}
+	return 0
 }
 
 // Doubt is a difference between a snapshot and events that had no gap.
@@ -5939,6 +5966,7 @@ type Alarm struct {
 	Told          uint32                 `protobuf:"varint,10,opt,name=told,proto3" json:"told,omitempty"`                           // outside of the cluster: 1: that it was raised; 2: that it is over, too
 	Node          string                 `protobuf:"bytes,11,opt,name=node,proto3" json:"node,omitempty"`                            // whose word it is; empty: the cluster's
 	Failover      *Failover              `protobuf:"bytes,12,opt,name=failover,proto3" json:"failover,omitempty"`                    // level 15: the entry records a failover, and was never raised
+	Attachment    uint64                 `protobuf:"varint,13,opt,name=attachment,proto3" json:"attachment,omitempty"`               // level 16: the entry records the loss of the client with this attachment
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6055,6 +6083,13 @@ func (x *Alarm) GetFailover() *Failover {
 		return x.Failover
 	}
 	return nil
+}
+
+func (x *Alarm) GetAttachment() uint64 {
+	if x != nil {
+		return x.Attachment
+	}
+	return 0
 }
 
 // Failover is one change of leader, as the new leader measured it. Level 15.
@@ -6891,6 +6926,7 @@ type Item struct {
 	//	*Item_ClientCallId
 	//	*Item_WaitingFact
 	//	*Item_JoinedCall
+	//	*Item_GapList
 	//	*Item_Subscriptions
 	//	*Item_Journal
 	//	*Item_JournalEntry
@@ -7201,6 +7237,15 @@ func (x *Item) GetJoinedCall() *JoinedCall {
 	return nil
 }
 
+func (x *Item) GetGapList() *GapList {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_GapList); ok {
+			return x.GapList
+		}
+	}
+	return nil
+}
+
 func (x *Item) GetSubscriptions() *Subscriptions {
 	if x != nil {
 		if x, ok := x.Kind.(*Item_Subscriptions); ok {
@@ -7384,6 +7429,10 @@ type Item_JoinedCall struct {
 	JoinedCall *JoinedCall `protobuf:"bytes,91,opt,name=joined_call,json=joinedCall,proto3,oneof"`
 }
 
+type Item_GapList struct {
+	GapList *GapList `protobuf:"bytes,92,opt,name=gap_list,json=gapList,proto3,oneof"`
+}
+
 type Item_Subscriptions struct {
 	Subscriptions *Subscriptions `protobuf:"bytes,60,opt,name=subscriptions,proto3,oneof"`
 }
@@ -7469,6 +7518,8 @@ func (*Item_ClientCallId) isItem_Kind() {}
 func (*Item_WaitingFact) isItem_Kind() {}
 
 func (*Item_JoinedCall) isItem_Kind() {}
+
+func (*Item_GapList) isItem_Kind() {}
 
 func (*Item_Subscriptions) isItem_Kind() {}
 
@@ -10366,7 +10417,7 @@ const file_state_proto_rawDesc = "" +
 	"\x11forgotten_clients\x18- \x01(\fR\x10forgottenClients\"2\n" +
 	"\x06Option\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\x9e\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xc2\x03\n" +
 	"\x04Link\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x18\n" +
@@ -10376,7 +10427,8 @@ const file_state_proto_rawDesc = "" +
 	"\bsettings\x18\x06 \x03(\v2\x17.holdline.fsm.v1.OptionR\bsettings\x12\x14\n" +
 	"\x05epoch\x18\n" +
 	" \x01(\x04R\x05epoch\x12!\n" +
-	"\flast_ordinal\x18\v \x01(\x04R\vlastOrdinal\x12\x12\n" +
+	"\flast_ordinal\x18\v \x01(\x04R\vlastOrdinal\x12\"\n" +
+	"\rlast_event_ms\x18( \x01(\x03R\vlastEventMs\x12\x12\n" +
 	"\x04node\x18\f \x01(\tR\x04node\x12\x12\n" +
 	"\x04term\x18\r \x01(\x04R\x04term\x12\x0e\n" +
 	"\x02up\x18\x0e \x01(\bR\x02up\x12\x19\n" +
@@ -10445,7 +10497,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
 	" \x03(\tR\bswitches\x12\x1a\n" +
-	"\boptional\x18\v \x01(\bR\boptional\"\xc3\x11\n" +
+	"\boptional\x18\v \x01(\bR\boptional\"\x8d\x12\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -10512,7 +10564,10 @@ const file_state_proto_rawDesc = "" +
 	"\x05views\x18n \x03(\v2\x1b.holdline.fsm.v1.ServerViewR\x05views\x12?\n" +
 	"\x0eagent_requests\x18o \x03(\v2\x18.holdline.fsm.v1.RequestR\ragentRequests\x12(\n" +
 	"\x10pause_differs_ms\x18p \x01(\x03R\x0epauseDiffersMs\x12=\n" +
-	"\x0ejournal_agents\x18[ \x03(\v2\x16.holdline.fsm.v1.AgentR\rjournalAgents\":\n" +
+	"\x0ejournal_agents\x18[ \x03(\v2\x16.holdline.fsm.v1.AgentR\rjournalAgents\x12 \n" +
+	"\vcounted_gap\x18\xa0\x01 \x01(\x04R\n" +
+	"countedGap\x12&\n" +
+	"\x0eunmonitored_ms\x18\xa1\x01 \x01(\x03R\runmonitoredMs\":\n" +
 	"\x05Doubt\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"^\n" +
@@ -10848,7 +10903,7 @@ const file_state_proto_rawDesc = "" +
 	"\bDeadline\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.holdline.fsm.v1.DeadlineKindR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x15\n" +
-	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\"\xb4\x02\n" +
+	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\"\xd4\x02\n" +
 	"\x05Alarm\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -10863,7 +10918,10 @@ const file_state_proto_rawDesc = "" +
 	"\x04told\x18\n" +
 	" \x01(\rR\x04told\x12\x12\n" +
 	"\x04node\x18\v \x01(\tR\x04node\x125\n" +
-	"\bfailover\x18\f \x01(\v2\x19.holdline.fsm.v1.FailoverR\bfailover\"\xa6\x02\n" +
+	"\bfailover\x18\f \x01(\v2\x19.holdline.fsm.v1.FailoverR\bfailover\x12\x1e\n" +
+	"\n" +
+	"attachment\x18\r \x01(\x04R\n" +
+	"attachment\"\xa6\x02\n" +
 	"\bFailover\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
@@ -10957,7 +11015,7 @@ const file_state_proto_rawDesc = "" +
 	"stepped_ms\x18\x03 \x01(\x12R\tsteppedMs\"7\n" +
 	"\vCallIDRange\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x12\n" +
-	"\x04base\x18\x02 \x01(\x04R\x04base\"\xf9\x0f\n" +
+	"\x04base\x18\x02 \x01(\x04R\x04base\"\xb0\x10\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
 	"\x04link\x18\x02 \x01(\v2\x15.holdline.fsm.v1.LinkH\x00R\x04link\x12+\n" +
@@ -10990,7 +11048,8 @@ const file_state_proto_rawDesc = "" +
 	"\x0eclient_call_id\x18P \x01(\v2\x1d.holdline.fsm.v1.ClientCallIDH\x00R\fclientCallId\x12A\n" +
 	"\fwaiting_fact\x18Z \x01(\v2\x1c.holdline.fsm.v1.WaitingFactH\x00R\vwaitingFact\x12>\n" +
 	"\vjoined_call\x18[ \x01(\v2\x1b.holdline.fsm.v1.JoinedCallH\x00R\n" +
-	"joinedCall\x12F\n" +
+	"joinedCall\x125\n" +
+	"\bgap_list\x18\\ \x01(\v2\x18.holdline.fsm.v1.GapListH\x00R\agapList\x12F\n" +
 	"\rsubscriptions\x18< \x01(\v2\x1e.holdline.fsm.v1.SubscriptionsH\x00R\rsubscriptions\x124\n" +
 	"\ajournal\x18= \x01(\v2\x18.holdline.fsm.v1.JournalH\x00R\ajournal\x12D\n" +
 	"\rjournal_entry\x18> \x01(\v2\x1d.holdline.fsm.v1.JournalEntryH\x00R\fjournalEntry\x12>\n" +
@@ -11284,7 +11343,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xa1\x03\n" +
+	"EVERYTHING\x10\x02*\xb1\x03\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -11317,7 +11376,9 @@ const file_state_proto_rawDesc = "" +
 	"\rWAITING_FACTS\x102\x12\x11\n" +
 	"\rSERVER_LINGER\x10<\x12\x0e\n" +
 	"\n" +
-	"TRUNK_JOIN\x10=*7\n" +
+	"TRUNK_JOIN\x10=\x12\x0e\n" +
+	"\n" +
+	"GAP_RESYNC\x10F*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
 	"\x06NOBODY\x10\x00\x12\n" +
@@ -11476,20 +11537,21 @@ var file_state_proto_goTypes = []any{
 	(EventType)(0),            // 97: holdline.fsm.v1.EventType
 	(*Verbatim)(nil),          // 98: holdline.fsm.v1.Verbatim
 	(*JoinedCall)(nil),        // 99: holdline.fsm.v1.JoinedCall
-	(*Subscriptions)(nil),     // 100: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 101: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 102: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 103: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 104: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 105: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 106: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 107: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 108: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 109: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 110: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 111: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 112: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 113: holdline.fsm.v1.OutcomeResult
+	(*GapList)(nil),           // 100: holdline.fsm.v1.GapList
+	(*Subscriptions)(nil),     // 101: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 102: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 103: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 104: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 105: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 106: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 107: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 108: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 109: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 110: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 111: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 112: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 113: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 114: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -11611,92 +11673,93 @@ var file_state_proto_depIdxs = []int32{
 	33,  // 116: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
 	32,  // 117: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
 	99,  // 118: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
-	100, // 119: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	101, // 120: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	102, // 121: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	86,  // 122: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	103, // 123: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	104, // 124: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	84,  // 125: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 126: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	62,  // 127: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	65,  // 128: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	66,  // 129: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	105, // 130: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	67,  // 131: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	69,  // 132: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	74,  // 133: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	75,  // 134: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	76,  // 135: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	77,  // 136: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	78,  // 137: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	80,  // 138: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	68,  // 139: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	60,  // 140: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	61,  // 141: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	106, // 142: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	62,  // 143: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	79,  // 144: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	97,  // 145: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	98,  // 146: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	62,  // 147: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	65,  // 148: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	107, // 149: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	98,  // 150: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	97,  // 151: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	96,  // 152: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	95,  // 153: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	92,  // 154: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	92,  // 155: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	92,  // 156: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	92,  // 157: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	92,  // 158: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	92,  // 159: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	64,  // 160: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	93,  // 161: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	92,  // 162: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	92,  // 163: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	92,  // 164: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	108, // 165: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	34,  // 166: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	109, // 167: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	110, // 168: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	63,  // 169: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	111, // 170: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	92,  // 171: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	92,  // 172: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	92,  // 173: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	96,  // 174: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	97,  // 175: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	112, // 176: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	97,  // 177: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	88,  // 178: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	70,  // 179: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	72,  // 180: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	73,  // 181: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	71,  // 182: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 183: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	40,  // 184: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	43,  // 185: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	113, // 186: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	42,  // 187: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	64,  // 188: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	98,  // 189: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 190: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	47,  // 191: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	92,  // 192: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	98,  // 193: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	96,  // 194: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	96,  // 195: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	2,   // 196: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
-	87,  // 197: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
-	90,  // 198: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
-	91,  // 199: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
-	200, // [200:200] is the sub-list for method output_type
-	200, // [200:200] is the sub-list for method input_type
-	200, // [200:200] is the sub-list for extension type_name
-	200, // [200:200] is the sub-list for extension extendee
-	0,   // [0:200] is the sub-list for field type_name
+	100, // 119: holdline.fsm.v1.Item.gap_list:type_name -> holdline.fsm.v1.GapList
+	101, // 120: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	102, // 121: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	103, // 122: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	86,  // 123: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	104, // 124: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	105, // 125: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	84,  // 126: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 127: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	62,  // 128: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	65,  // 129: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	66,  // 130: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	106, // 131: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	67,  // 132: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	69,  // 133: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	74,  // 134: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	75,  // 135: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	76,  // 136: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	77,  // 137: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	78,  // 138: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	80,  // 139: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	68,  // 140: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	60,  // 141: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	61,  // 142: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	107, // 143: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	62,  // 144: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	79,  // 145: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	97,  // 146: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	98,  // 147: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	62,  // 148: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	65,  // 149: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	108, // 150: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	98,  // 151: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	97,  // 152: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	96,  // 153: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	95,  // 154: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	92,  // 155: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	92,  // 156: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	92,  // 157: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	92,  // 158: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	92,  // 159: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	92,  // 160: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	64,  // 161: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	93,  // 162: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	92,  // 163: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	92,  // 164: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	92,  // 165: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	109, // 166: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	34,  // 167: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	110, // 168: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	111, // 169: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	63,  // 170: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	112, // 171: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	92,  // 172: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	92,  // 173: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	92,  // 174: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	96,  // 175: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	97,  // 176: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	113, // 177: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	97,  // 178: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	88,  // 179: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	70,  // 180: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	72,  // 181: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	73,  // 182: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	71,  // 183: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 184: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	40,  // 185: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	43,  // 186: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	114, // 187: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	42,  // 188: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	64,  // 189: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	98,  // 190: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 191: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	47,  // 192: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	92,  // 193: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	98,  // 194: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	96,  // 195: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	96,  // 196: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 197: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	87,  // 198: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	90,  // 199: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	91,  // 200: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	201, // [201:201] is the sub-list for method output_type
+	201, // [201:201] is the sub-list for method input_type
+	201, // [201:201] is the sub-list for extension type_name
+	201, // [201:201] is the sub-list for extension extendee
+	0,   // [0:201] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -11736,6 +11799,7 @@ func file_state_proto_init() {
 		(*Item_ClientCallId)(nil),
 		(*Item_WaitingFact)(nil),
 		(*Item_JoinedCall)(nil),
+		(*Item_GapList)(nil),
 		(*Item_Subscriptions)(nil),
 		(*Item_Journal)(nil),
 		(*Item_JournalEntry)(nil),

@@ -893,6 +893,13 @@ func (m *Link) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LastEventMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LastEventMs))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xc0
+	}
 	if m.RejectedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RejectedMs))
 		i--
@@ -1591,6 +1598,20 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.UnmonitoredMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.UnmonitoredMs))
+		i--
+		dAtA[i] = 0xa
+		i--
+		dAtA[i] = 0x88
+	}
+	if m.CountedGap != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CountedGap))
+		i--
+		dAtA[i] = 0xa
+		i--
+		dAtA[i] = 0x80
 	}
 	if m.PauseDiffersMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PauseDiffersMs))
@@ -5243,6 +5264,11 @@ func (m *Alarm) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Attachment != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Attachment))
+		i--
+		dAtA[i] = 0x68
+	}
 	if m.Failover != nil {
 		size, err := m.Failover.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -6820,6 +6846,27 @@ func (m *Item_JoinedCall) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x5
 		i--
 		dAtA[i] = 0xda
+	}
+	return len(dAtA) - i, nil
+}
+func (m *Item_GapList) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *Item_GapList) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	i := len(dAtA)
+	if m.GapList != nil {
+		size, err := m.GapList.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0xe2
 	}
 	return len(dAtA) - i, nil
 }
@@ -9946,6 +9993,9 @@ func (m *Link) SizeVT() (n int) {
 	if m.RejectedMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.RejectedMs))
 	}
+	if m.LastEventMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.LastEventMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -10452,6 +10502,12 @@ func (m *Device) SizeVT() (n int) {
 	}
 	if m.PauseDiffersMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.PauseDiffersMs))
+	}
+	if m.CountedGap != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.CountedGap))
+	}
+	if m.UnmonitoredMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.UnmonitoredMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -11776,6 +11832,9 @@ func (m *Alarm) SizeVT() (n int) {
 		l = m.Failover.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.Attachment != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Attachment))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -12532,6 +12591,18 @@ func (m *Item_JoinedCall) SizeVT() (n int) {
 	_ = l
 	if m.JoinedCall != nil {
 		l = m.JoinedCall.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	return n
+}
+func (m *Item_GapList) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	if m.GapList != nil {
+		l = m.GapList.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	return n

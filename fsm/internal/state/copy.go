@@ -36,13 +36,14 @@ func CopyDevice(d *fsmpb.Device) *fsmpb.Device {
 		EventsLost: d.EventsLost, Doubts: d.Doubts, WasOut: d.WasOut, Spellings: d.Spellings, MonitorDataAdds: d.MonitorDataAdds,
 		JournalStart: d.JournalStart, Queues: d.Queues, Members: d.Members, JournalAgents: d.JournalAgents,
 		Views: d.Views, AgentRequests: d.AgentRequests, PauseDiffersMs: d.PauseDiffersMs, Returned: d.Returned,
+		CountedGap: d.CountedGap, UnmonitoredMs: d.UnmonitoredMs,
 	}
 }
 
 // CopyLink returns a shallow copy of a link.
 func CopyLink(l *fsmpb.Link) *fsmpb.Link {
 	return &fsmpb.Link{
-		Name: l.Name, Switch: l.Switch, Address: l.Address, Priority: l.Priority, Disabled: l.Disabled,
+		Name: l.Name, Switch: l.Switch, Address: l.Address, Priority: l.Priority, Disabled: l.Disabled, LastEventMs: l.LastEventMs,
 		Settings: l.Settings, Epoch: l.Epoch, LastOrdinal: l.LastOrdinal, Node: l.Node, Term: l.Term,
 		Up: l.Up, SinceMs: l.SinceMs, Reason: l.Reason, Rejections: l.Rejections, RejectedMs: l.RejectedMs,
 	}
