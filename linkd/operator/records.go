@@ -100,7 +100,8 @@ func archiversOf(v *fsm.State) (archivers []*fsm.Client) {
 }
 
 // neverArchived is the finding for a switch that a client's archive has never read. It is only a notice
-// while no record is at risk.
+// while no record is at risk. It never changes the cluster's health, because a script may read the records
+// without storing a cursor.
 func neverArchived(client, sw string, readsOthers bool, risk string) *apipb.Finding {
 	text := fmt.Sprintf("the archive of client %s has never stored records of switch %s", client, sw)
 	todo := "start linkctl archive, and check its log and its database; if the archive is retired, remove its client"
@@ -111,7 +112,9 @@ func neverArchived(client, sw string, readsOthers bool, risk string) *apipb.Find
 	if risk == "" {
 		return archiveMissing.Finding(OK, client+"@"+sw, todo, "%s", text)
 	}
-	return archiveMissing.Finding(Degraded, client+"@"+sw, todo, "%s: %s", text, risk)
+	f := archiveMissing.Finding(Degraded, client+"@"+sw, todo, "%s: %s", text, risk)
+	f.Client = true
+	return f
 }
 
 // archiveRisk describes the danger to an archive's unread records, or returns "" if there is none.

@@ -115,6 +115,9 @@ func TestStatusNamesWhatNoArchiveReads(t *testing.T) {
 			if !slices.EqualFunc(found, findings, func(f *apipb.Finding, want string) bool { return strings.HasPrefix(f.Health+": "+f.Text, want) }) {
 				t.Errorf("findings %v, want %q", found, findings)
 			}
+			if slices.ContainsFunc(found, func(f *apipb.Finding) bool { return f.Health != OK && !f.Client }) {
+				t.Errorf("findings %v change the cluster's health", found)
+			}
 		}
 		putClient := func(name string, switches ...string) {
 			c := &fsm.Client{Name: name, Tokens: []string{name}, May: []string{"archive"}, Switches: switches}
