@@ -8,7 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +20,12 @@ import (
 
 // archivePage has linkctl archive store a page, and returns its output.
 func archivePage(t *testing.T, db *postgres, page report.ArchivePage) string {
+	out, _ := pageArchiver(t, db, page, "--once").CombinedOutput()
+	return string(out)
+}
+
+// pageArchiver returns a linkctl archive whose cluster has one page.
+func pageArchiver(t *testing.T, db *postgres, page report.ArchivePage, args ...string) *exec.Cmd {
 	page.Calls, page.Gaps = append([]*appevent.Call{}, page.Calls...), append([]report.Gap{}, page.Gaps...)
 	page.AgentChanges, page.Cursor = append([]*appevent.Event{}, page.AgentChanges...), rand.Text()
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -29,16 +35,15 @@ func archivePage(t *testing.T, db *postgres, page report.ArchivePage) string {
 			_, _ = io.WriteString(w, `{"switches": ["pbx"]}`)
 		}
 	}))
-	defer node.Close()
-	out, _ := archiver(t, db, api.NewToken(nil).String(), []string{node.URL}, "--once").CombinedOutput()
-	return string(out)
+	t.Cleanup(node.Close)
+	return archiver(t, db, api.NewToken(nil).String(), []string{node.URL}, args...)
 }
 
 func TestArchiveSchema(t *testing.T) {
 	db := startPostgres(t)
 	for _, test := range []func(*testing.T, *postgres){
 		oddTextStaysText, daysFollowTheClocks, missedCallsAndErasure, numbersCompareAsInTheCluster, erasureFindsWhatTheClusterErases,
-		viewsNeedNoRightsOnTables, release14Migrates, newerSchemaIsRejected,
+		viewsNeedNoRightsOnTables, release14Migrates, migrationYieldsToReaders, failedMigrationIsReportedAndContinues, newerSchemaIsRejected,
 	} {
 		test(t, db)
 		db.query(`DROP SCHEMA holdline CASCADE`)
@@ -127,33 +132,6 @@ func viewsNeedNoRightsOnTables(t *testing.T, db *postgres) {
 
 const dailyViews = `SET TIME ZONE 'America/New_York';
 	SELECT * FROM holdline.queues_by_day ORDER BY 1, 2, 3; SELECT * FROM holdline.agents_by_day ORDER BY 1, 2, 3; SELECT * FROM holdline.missed_calls ORDER BY 1;`
-
-// The released files of the schema never change, so they make a database of 0.14.
-func release14Migrates(t *testing.T, db *postgres) {
-	for _, name := range []string{"001_tables.sql", "002_views.sql"} {
-		sql, err := os.ReadFile("../../ctl/internal/archive/schema/" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		db.query(string(sql))
-	}
-	db.fill(64, 70, 200, 5) // the clocks change on the fourth day
-	db.query(`INSERT INTO holdline.migrations VALUES (1), (2);
-		DELETE FROM holdline.agent_changes WHERE dn = '1001' AND changed > '2025-03-07';
-		INSERT INTO holdline.gaps VALUES ('pbx', 'agent_overrun', '2025-03-10 12:00Z', '2025-03-10 13:00Z'), ('pbx', 'outage', '2025-03-08 12:00Z', '2025-03-08 13:00Z');
-		UPDATE holdline.calls SET called = '912125550101' WHERE id = 13000;
-		CREATE VIEW holdline.ours AS SELECT day, offered, holdline.covers(switch, day, ''), holdline.significant(queue) FROM holdline.queues_by_day;
-		CREATE MATERIALIZED VIEW holdline.our_agents AS TABLE holdline.agents_by_day;
-		CREATE VIEW holdline.our_calls AS SELECT m.* FROM holdline.missed_calls m JOIN holdline.calls_with('7001') c USING (id, switch);
-		CREATE ROLE reports; GRANT USAGE ON SCHEMA holdline TO reports; GRANT SELECT ON ALL TABLES IN SCHEMA holdline TO reports`)
-	const everything = `SET ROLE reports; ` + dailyViews + `SELECT * FROM holdline.ours ORDER BY 1, 2; SELECT count(*) FROM holdline.our_calls;
-		SELECT * FROM holdline.calls ORDER BY 1; SELECT * FROM holdline.visits ORDER BY 1; SELECT * FROM holdline.agent_changes ORDER BY 1`
-	before, until := db.query(everything), db.query(`SELECT until FROM holdline.progress`)
-	wantArchived(t, db, report.ArchivePage{Until: until}, "migrating the schema")
-	db.want(everything, before)
-	db.want(`SELECT max(version) FROM holdline.migrations`, "2") // an archive of 0.14 stops at any later one
-	db.want(`REFRESH MATERIALIZED VIEW holdline.our_agents; SELECT id FROM holdline.calls_with('+12125550101')`, "13000")
-}
 
 func newerSchemaIsRejected(t *testing.T, db *postgres) {
 	wantArchived(t, db, report.ArchivePage{}, "0 new calls")

@@ -15,6 +15,8 @@ import (
 const (
 	pause       = time.Second     // between two rounds that have nothing more to copy, or that fail
 	surveyPause = 5 * time.Second // between two searches for new switches and listeners
+
+	maxMigrationPause = 5 * time.Minute // after a failed migration, which may have cost the database minutes
 )
 
 // Options of an Archive.
@@ -79,12 +81,20 @@ func (a *Archive) Follow(ctx context.Context) error {
 	})
 	const working = "working"
 	var hasWorked bool
+	failedMigrations, migrationPause := 0, pause
 	for logged := ""; ctx.Err() == nil; {
 		err := a.round(ctx)
 		switch {
 		case ctx.Err() != nil:
 		case isSetupError(err) && !hasWorked:
 			return err
+		case isMigrationError(err):
+			failedMigrations++
+			migrationPause = min(2*migrationPause, maxMigrationPause)
+			a.log.Error("schema migration failed: no calls are archived until it succeeds", "attempts", failedMigrations, "retry_in", migrationPause, "error", err)
+			logged = err.Error()
+			sleep(ctx, migrationPause)
+			continue
 		case err == nil && logged != working:
 			a.log.Info("archive is up to date", "added_calls", a.Calls)
 			logged, hasWorked = working, true
@@ -134,6 +144,9 @@ func (a *Archive) CatchUp(ctx context.Context) error {
 func (a *Archive) copySwitches(ctx context.Context, pending []string) (failed error) {
 	for ; len(pending) > 0; pending = pending[1:] {
 		more, err := a.copyPage(ctx, pending[0])
+		if isMigrationError(err) {
+			return err // each further switch would repeat it
+		}
 		if err != nil {
 			failed = fmt.Errorf("switch %s: %w", pending[0], err)
 		} else if more {

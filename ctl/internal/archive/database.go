@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"embed"
 	"errors"
 	"fmt"
-	"io/fs"
 	"strings"
 	"time"
 
@@ -16,20 +14,9 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// migrations has one file for each version of the schema, in the order of their names. A released file
-// never changes.
-//
-//go:embed schema/*.sql
-var migrations embed.FS
-
-// lastBreaking is the last migration that an earlier archive could not work with. An archive stops at a
-// version that it does not know, so later migrations are recorded only as a revision of this one.
-const lastBreaking = 2
-
 const (
 	connectTime   = 10 * time.Second
 	statementTime = time.Minute
-	migrationLock = 0x686f6c646c696e65 // "holdline"
 )
 
 // errOvertaken means that another archive has moved the cursor.
@@ -130,56 +117,5 @@ func (d *database) connect(ctx context.Context) (err error) {
 	if encoding := d.conn.PgConn().ParameterStatus("server_encoding"); encoding != "UTF8" || major < 14 {
 		return setupError{fmt.Errorf("the database has version %d and encoding %s: use version 14 or later, and UTF8", major, encoding)}
 	}
-	return pgx.BeginTxFunc(ctx, d.conn, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error { return d.migrate(ctx, tx) })
-}
-
-// migrate applies the migrations that the database lacks.
-func (d *database) migrate(ctx context.Context, tx pgx.Tx) error {
-	version, applied, err := lockVersion(ctx, tx)
-	if err != nil {
-		return err
-	}
-	files, _ := fs.Glob(migrations, "schema/*.sql") // the pattern is valid
-	if version > len(files) {
-		return setupError{fmt.Errorf("the schema has version %d, and this release knows %d: upgrade linkctl", version, len(files))}
-	}
-	if 0 < applied && applied < len(files) {
-		d.log.Info("migrating the schema: this takes minutes in a large database", "from", applied, "to", len(files))
-	}
-	for ; applied < len(files); applied++ {
-		if err := applyMigration(ctx, tx, files[applied], applied+1); err != nil {
-			return fmt.Errorf("apply %s: %w", files[applied], err)
-		}
-	}
-	return nil
-}
-
-func applyMigration(ctx context.Context, tx pgx.Tx, file string, number int) error {
-	sql, _ := migrations.ReadFile(file) // it is embedded
-	if _, err := tx.Exec(ctx, string(sql)); err != nil {
-		return err
-	}
-	record := `INSERT INTO holdline.migrations (version) VALUES ($1)`
-	if number > lastBreaking {
-		record = `UPDATE holdline.migrations SET revision = $1 WHERE version = (SELECT max(version) FROM holdline.migrations)`
-	}
-	_, err := tx.Exec(ctx, record, number)
-	return err
-}
-
-// lockVersion waits for any other archive's migration. It returns the schema's version, and the number of
-// migrations that have been applied.
-func lockVersion(ctx context.Context, tx pgx.Tx) (version, applied int, err error) {
-	_, err = tx.Exec(ctx, `SELECT set_config('idle_in_transaction_session_timeout', '1min', true), pg_advisory_xact_lock($1)`, int64(migrationLock))
-	if err != nil {
-		return 0, 0, err
-	}
-	var exists bool
-	err = tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'holdline' AND tablename = 'migrations')`).Scan(&exists)
-	if exists {
-		// A database of 0.14 lacks the column revision.
-		const query = `SELECT max(version), max(greatest(version, (to_jsonb(m) ->> 'revision')::integer)) FROM holdline.migrations m`
-		err = tx.QueryRow(ctx, query).Scan(&version, &applied)
-	}
-	return version, applied, err
+	return d.migrate(ctx)
 }

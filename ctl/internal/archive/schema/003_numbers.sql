@@ -2,9 +2,7 @@
 -- result with each record: it never sees the argument of calls_with, and no longer has the older rows.
 -- TestArchiveSchema compares the two on generated numbers, so neither can change alone.
 
-SET LOCAL statement_timeout = 0; -- an index of a year's calls takes minutes
-
-CREATE FUNCTION holdline.unpunctuated(number text) RETURNS text LANGUAGE sql IMMUTABLE PARALLEL SAFE
+CREATE OR REPLACE FUNCTION holdline.unpunctuated(number text) RETURNS text LANGUAGE sql IMMUTABLE PARALLEL SAFE
   RETURN translate(replace(replace(number, 'tel:', ''), '(0)', ''), ' -./()', '');
 
 -- tail is the end that equal numbers share.
@@ -12,12 +10,12 @@ CREATE OR REPLACE FUNCTION holdline.tail(number text) RETURNS text LANGUAGE sql 
   RETURN right(holdline.unpunctuated(number), 7);
 
 -- prefix_of is what is dialled before a public number, or NULL if dialled is another number.
-CREATE FUNCTION holdline.prefix_of(dialled text, number text) RETURNS text LANGUAGE sql IMMUTABLE
+CREATE OR REPLACE FUNCTION holdline.prefix_of(dialled text, number text) RETURNS text LANGUAGE sql IMMUTABLE
   RETURN CASE WHEN length(number) >= 7 AND length(dialled) - length(number) <= 8 AND right(dialled, length(number)) = number
     THEN left(dialled, -length(number)) END;
 
 -- dials reports whether dialled is number behind a prefix. Both are digits, with an optional +.
-CREATE FUNCTION holdline.dials(dialled text, number text) RETURNS boolean LANGUAGE plpgsql IMMUTABLE AS $$
+CREATE OR REPLACE FUNCTION holdline.dials(dialled text, number text) RETURNS boolean LANGUAGE plpgsql IMMUTABLE AS $$
 DECLARE
   international text;
   country text;
@@ -35,7 +33,7 @@ BEGIN
   RETURN prefix IS NOT NULL AND (prefix LIKE '%' || country OR prefix !~ '^\+|^[2-7].+$|(00|011)[1-9].*$');
 END $$;
 
-CREATE FUNCTION holdline.same_digits(a text, b text) RETURNS boolean LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+CREATE OR REPLACE FUNCTION holdline.same_digits(a text, b text) RETURNS boolean LANGUAGE plpgsql IMMUTABLE STRICT AS $$
 BEGIN
   IF a !~ '^\+?[0-9]+$' OR b !~ '^\+?[0-9]+$' THEN
     RETURN false;
@@ -51,12 +49,12 @@ CREATE OR REPLACE FUNCTION holdline.same_number(a text, b text) RETURNS boolean 
     AND (a = b AND a <> '' OR holdline.same_digits(holdline.unpunctuated(a), holdline.unpunctuated(b)));
 
 -- identifies reports whether an external caller is a number or a SIP address of its own.
-CREATE FUNCTION holdline.identifies(caller text) RETURNS boolean LANGUAGE sql IMMUTABLE
+CREATE OR REPLACE FUNCTION holdline.identifies(caller text) RETURNS boolean LANGUAGE sql IMMUTABLE
   RETURN caller ~ '^([-+ ./()0]*[1-9][-+ ./()0-9]*|tel:.+|.+@.+)$' AND caller !~* '^(sips?:)?(anonymous|unknown|unavailable|restricted)@';
 
 -- numbers_in returns what may be a number in a call: each value, and each run of nine digits or more within one.
 -- It runs for every new row, and loops take a fraction of a query's time.
-CREATE FUNCTION holdline.numbers_in(calling text, called text, calling_name text, parties jsonb, data jsonb, user_data bytea)
+CREATE OR REPLACE FUNCTION holdline.numbers_in(calling text, called text, calling_name text, parties jsonb, data jsonb, user_data bytea)
 RETURNS text[] LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
 DECLARE
   texts jsonb := jsonb_build_array(calling, called, calling_name,
@@ -81,7 +79,7 @@ BEGIN
   RETURN numbers;
 END $$;
 
-CREATE FUNCTION holdline.tails(numbers text[]) RETURNS text[] LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
+CREATE OR REPLACE FUNCTION holdline.tails(numbers text[]) RETURNS text[] LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
 DECLARE
   tails text[] := '{}';
   number text;
@@ -92,20 +90,15 @@ BEGIN
   RETURN tails;
 END $$;
 
-CREATE INDEX calls_by_number ON holdline.calls USING gin (holdline.tails(holdline.numbers_in(calling, called, calling_name, parties, data, user_data)));
-CREATE INDEX calls_by_consulted_from ON holdline.calls (consulted_from) WHERE consulted_from IS NOT NULL;
+CREATE INDEX IF NOT EXISTS calls_by_number ON holdline.calls USING gin (holdline.tails(holdline.numbers_in(calling, called, calling_name, parties, data, user_data)));
+CREATE INDEX IF NOT EXISTS calls_by_consulted_from ON holdline.calls (consulted_from) WHERE consulted_from IS NOT NULL;
 
--- tail has changed, and the indexes on it have no fixed names.
-DO $$
-DECLARE
-  outdated regclass;
-BEGIN
-  FOR outdated IN SELECT indexrelid FROM pg_index JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = indexrelid
-    WHERE refclassid = 'pg_proc'::regclass AND refobjid = 'holdline.tail'::regproc AND indrelid = 'holdline.calls'::regclass
-  LOOP
-    EXECUTE 'REINDEX INDEX ' || outdated;
-  END LOOP;
-END $$;
+-- tail has changed for a few numbers. REINDEX would block every query of the table, so their rows are changed and
+-- changed back, which indexes them again. A space changes no tail.
+UPDATE holdline.calls SET calling = calling || ' ', called = called || ' '
+WHERE holdline.tail(calling) <> right(translate(calling, ' -./()', ''), 7) OR holdline.tail(called) <> right(translate(called, ' -./()', ''), 7);
+UPDATE holdline.calls SET calling = left(calling, -1), called = left(called, -1)
+WHERE holdline.tail(calling) <> right(translate(calling, ' -./()', ''), 7) OR holdline.tail(called) <> right(translate(called, ' -./()', ''), 7);
 
 -- calls_with returns the calls that linkctl calls erase would erase: those that have a number as a party, in a name
 -- or in attached data, and their consultations that have data. The planner overestimates a recursion, hence the settings.
@@ -124,6 +117,9 @@ SET jit = off SET enable_seqscan = off SET enable_hashjoin = off SET enable_merg
   SELECT c.* FROM found JOIN holdline.calls c USING (id, switch)
 $$;
 
+ANALYZE holdline.calls;
+
+-- Step that locks holdline.missed_calls
 CREATE OR REPLACE VIEW holdline.missed_calls AS
 SELECT id, switch, began, ended, calling, calling_name, calling_withheld, called, queue, outcome, wait_ms,
   CASE WHEN holdline.identifies(calling) THEN (
@@ -135,7 +131,6 @@ SELECT id, switch, began, ended, calling, calling_name, calling_withheld, called
 FROM holdline.calls missed
 WHERE direction = 'inbound' AND outcome IN ('abandoned', 'no_answer', 'busy', 'voicemail') AND into_id IS NULL;
 
-ANALYZE holdline.calls;
-
+-- Step that locks holdline.migrations
 -- The last migration that has been applied on top of a version, and that its archives can work with.
 ALTER TABLE holdline.migrations ADD COLUMN revision integer;

@@ -4,21 +4,22 @@
 -- They call no function that reads a table, because a function runs with the reader's rights, and a view with its
 -- owner's. The functions covers and significant remain only for a site's own views.
 
-SET LOCAL statement_timeout = 0;
-
 -- ROWS keeps a query's estimated cost below that at which the server would spend a second on compiling it.
-CREATE FUNCTION holdline.days_between(earliest timestamptz, latest timestamptz) RETURNS SETOF date LANGUAGE plpgsql STABLE ROWS 1 AS $$
+CREATE OR REPLACE FUNCTION holdline.days_between(earliest timestamptz, latest timestamptz) RETURNS SETOF date LANGUAGE plpgsql STABLE ROWS 1 AS $$
 BEGIN
   RETURN QUERY SELECT earliest::date + n FROM generate_series(0, latest::date - earliest::date) AS n;
 END $$;
 
 -- A seat is an agent at a DN in one group, and has one state at a time. It is a hash, because an index limits the
 -- length of its keys.
-CREATE FUNCTION holdline.seat(switch text, dn text, agent text, agent_group text) RETURNS bigint LANGUAGE sql IMMUTABLE PARALLEL SAFE
+CREATE OR REPLACE FUNCTION holdline.seat(switch text, dn text, agent text, agent_group text) RETURNS bigint LANGUAGE sql IMMUTABLE PARALLEL SAFE
   RETURN hashtextextended(quote_nullable(switch) || ',' || quote_nullable(dn) || ',' || quote_nullable(agent) || ',' || quote_nullable(agent_group), 0);
 
-CREATE INDEX agent_changes_by_seat ON holdline.agent_changes (holdline.seat(switch, dn, agent, agent_group), changed, number);
+CREATE INDEX IF NOT EXISTS agent_changes_by_seat ON holdline.agent_changes (holdline.seat(switch, dn, agent, agent_group), changed, number);
 
+ANALYZE holdline.agent_changes;
+
+-- Step that locks holdline.queues_by_day
 -- The figures are those of /v1/queues.
 CREATE OR REPLACE VIEW holdline.queues_by_day AS
 SELECT day, figures.*,
@@ -45,6 +46,7 @@ FROM holdline.days_between((SELECT min(entered) FROM holdline.visits), (SELECT m
   GROUP BY switch, queue
 ) AS figures;
 
+-- Step that locks holdline.agents_by_day
 -- An agent can have a state in each group. At any time, the most engaged one counts.
 CREATE OR REPLACE VIEW holdline.agents_by_day AS
 WITH RECURSIVE seats (seat) AS ( -- one step in the index for each
@@ -96,5 +98,3 @@ FROM holdline.days_between(
     logged_on AS logged_on_ms, ready - wrap_up AS ready_ms, busy AS busy_ms, wrap_up - busy AS wrap_up_ms, not_ready - ready AS not_ready_ms
   FROM times FULL JOIN answers USING (switch, agent)
 ) AS figures;
-
-ANALYZE holdline.agent_changes;
