@@ -34,8 +34,9 @@ func (g *Graph) Create(c *Channel, context, exten string, first bool) {
 	}
 }
 
-// EnterPhase takes the change to the phase with which a channel was just seen. See create for first.
-func (g *Graph) EnterPhase(c *Channel, exten string, first bool) {
+// EnterPhase takes the change to the phase with which a channel was just seen. peer is the number of its
+// connected line, if the PBX shows one. See Create for first.
+func (g *Graph) EnterPhase(c *Channel, exten, peer string, first bool) {
 	if !c.InCall() {
 		return
 	}
@@ -52,7 +53,7 @@ func (g *Graph) EnterPhase(c *Channel, exten string, first bool) {
 		if c.IsCaller() && !g.Wanted(c.Device) { // no application will be reported as its party
 			g.begin(c.Call)
 		}
-		g.maybeAnsweredByDialplan(c, exten)
+		g.maybeAnsweredByDialplan(c, exten, peer)
 	}
 }
 

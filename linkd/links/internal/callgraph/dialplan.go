@@ -2,8 +2,6 @@ package callgraph
 
 import (
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
@@ -16,7 +14,7 @@ const dialplanDevice = "dialplan"
 
 // maybeAnsweredByDialplan handles a channel that went Up. Pickups and queues answer first, too,
 // so the application counts only if the caller is still alone after answerWait.
-func (g *Graph) maybeAnsweredByDialplan(c *Channel, exten string) {
+func (g *Graph) maybeAnsweredByDialplan(c *Channel, exten, peer string) {
 	if !g.inDialplan(c) && !g.presumesMailbox(c, "") {
 		return
 	}
@@ -31,34 +29,7 @@ func (g *Graph) maybeAnsweredByDialplan(c *Channel, exten string) {
 	case dn != "":
 		device = dn
 	}
-	g.later(g.answerWait(c), timer{kind: answerTimer, subject: c.ID, device: device})
-}
-
-// maxPickupWait bounds the wait for a pickup. A code that only looks like one sends no event.
-const maxPickupWait = 10 * time.Second
-
-// groupPickupCode is the default of both Asterisk and FreeSWITCH.
-const groupPickupCode = "*8"
-
-func (g *Graph) answerWait(c *Channel) time.Duration {
-	if g.at(levelDecidingEvents) && g.isPickupCode(c.exten) {
-		return maxPickupWait
-	}
-	return meetingWait
-}
-
-// isPickupCode reports whether a number is the group pickup, or a star code that ends in a ringing DN.
-func (g *Graph) isPickupCode(number string) bool {
-	if !strings.HasPrefix(number, "*") {
-		return false
-	}
-	for i := range number {
-		dn := number[i:]
-		if slices.ContainsFunc(g.byParty[dn], func(c *Call) bool { return c.state(dn) == fsmpb.ConnectionState_ALERTING }) {
-			return true
-		}
-	}
-	return number == groupPickupCode
+	g.later(g.answerWait(c, peer), timer{kind: answerTimer, subject: c.ID, device: device})
 }
 
 func (g *Graph) answeredByDialplan(c *Channel, device string) {
