@@ -8,7 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 )
 
-func TestScenariosAtTheHighestLevel(t *testing.T) { fsmtest.RunAtHighestLevel(t) }
+func TestScenariosAtTheFirstLevel(t *testing.T) { fsmtest.RunAtFirstLevel(t) }
 
 func TestClientWithApplicationRightsNeedsTheirLevel(t *testing.T) {
 	for c, want := range map[*fsm.Client]uint32{

@@ -33,6 +33,7 @@ func TestDispatcherWakesOnlyTheConcerned(t *testing.T) {
 			return r[0].ID
 		}
 		claim := &fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "pbx", Link: "l", Node: "n", Term: 1}}}
+		apply(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: fsm.MaxLevel}}})
 		apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsm.Switch{Name: "pbx"}}}})
 		apply(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsm.Link{Name: "l", Switch: "pbx"}}}})
 		epoch, ordinal := apply(claim), uint64(0)

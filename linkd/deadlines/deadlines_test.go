@@ -33,7 +33,7 @@ type oneNode struct {
 func newNode(t *testing.T) *oneNode {
 	n := &oneNode{t: t, Log: instant.New(clock.Monotonic())}
 	n.replica = n.Join(func(err error) { t.Error(err) }).Replica
-	n.must(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c"}}})
+	n.must(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: fsm.MaxLevel}}})
 	n.must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx"}}}})
 	return n
 }
@@ -131,7 +131,7 @@ func TestDeadlineThatMoves(t *testing.T) {
 		defer n.watch()()
 		time.Sleep(9 * time.Second)
 		synctest.Wait()
-		n.session("s", 10*time.Second)
+		n.must(&fsmpb.Command{Kind: &fsmpb.Command_AttachSession{AttachSession: &fsmpb.AttachSession{Session: id, Node: "n1", Nonce: "x"}}})
 		soon := n.session("soon", time.Second)
 		time.Sleep(2 * time.Second)
 		synctest.Wait()

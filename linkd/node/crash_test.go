@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/store"
@@ -40,12 +41,17 @@ type virtual struct {
 	keeps   atomic.Bool            // nodes don't do that
 	edges   map[string]bool
 	known   []string // addresses
+	level   uint32   // the highest that nodes support
 }
 
 func newVirtual(t *testing.T, size int) *virtual { return newVirtualTLS(t, size, nil) }
 
 func newVirtualTLS(t *testing.T, size int, files map[string]*raftnet.TLSFiles) *virtual {
-	v := &virtual{t: t, net: pipenet.New(), stores: map[string]*store.Store{}, nodes: map[string]*Node{}, tls: files, refuses: map[string]bool{}, unfit: map[string]string{}, ceded: map[string]chan string{}}
+	return newVirtualAt(t, fsm.MaxLevel, size, files)
+}
+
+func newVirtualAt(t *testing.T, level uint32, size int, files map[string]*raftnet.TLSFiles) *virtual {
+	v := &virtual{t: t, level: level, net: pipenet.New(), stores: map[string]*store.Store{}, nodes: map[string]*Node{}, tls: files, refuses: map[string]bool{}, unfit: map[string]string{}, ceded: map[string]chan string{}}
 	for i := range size {
 		id := fmt.Sprintf("n%d", i+1)
 		v.peers = append(v.peers, Peer{ID: id, Address: id})
@@ -95,7 +101,7 @@ func (v *virtual) openAt(id, address string) *Node {
 			return dial(ctx, to)
 		},
 		Logger: hclog.New(&hclog.LoggerOptions{Name: id, Output: v.t.Output(), Level: hclog.Off}),
-		Self:   &fsmpb.Node{Id: id, Level: 1, RaftAddress: address, Edge: v.edges[id]}, Settings: &fsmpb.Settings{}, Seed: v.seed,
+		Self:   &fsmpb.Node{Id: id, Level: v.level, RaftAddress: address, Edge: v.edges[id]}, Settings: &fsmpb.Settings{}, Seed: v.seed,
 		Failover: recorder(v.t),
 		Fatal:    func(err error) { v.t.Errorf("node %s: %v", id, err) },
 	})

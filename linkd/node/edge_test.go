@@ -33,7 +33,7 @@ func (v *virtual) upgrade() {
 
 func TestEdgeJoinsFromItsLevelAndIsNeverPromoted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		v := newVirtualTLS(t, 3, certificates(t, "", 0))
+		v := newVirtualAt(t, 1, 3, certificates(t, "", 0))
 		defer v.close()
 		lead := v.settle()
 		v.register("n1", "n2", "n3")

@@ -68,7 +68,7 @@ func (c *cluster) open(i int) *Node {
 	n, err := New(Options{
 		ID: id, Peers: c.peers, Listener: c.listeners[i], Store: c.stores[i], Clock: clock.System(), Timing: metro,
 		Logger: hclog.New(&hclog.LoggerOptions{Name: id, Output: c.out, Level: c.level}),
-		Self:   &fsmpb.Node{Id: id, Level: 1}, Settings: &fsmpb.Settings{},
+		Self:   &fsmpb.Node{Id: id, Level: fsm.MaxLevel}, Settings: &fsmpb.Settings{},
 		Seed:     []*fsmpb.Command{{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Seed: true, Switch: &fsmpb.Switch{Name: "pbx", Protocol: "csta"}}}}},
 		Failover: recorder(c.t),
 		Fatal:    func(err error) { c.t.Errorf("node %s: %v", id, err) },
@@ -153,7 +153,7 @@ func TestCluster_FormsSeedsAndHandsOver(t *testing.T) {
 		v, err := n.Replica().WaitFor(t.Context(), func(s *fsm.State) bool {
 			_, seeded := s.Switch("pbx")
 			_, known := s.Node("n3")
-			return seeded && known && s.ClusterID() != "" && s.Level() == 1
+			return seeded && known && s.ClusterID() != "" && s.Level() == fsm.MaxLevel
 		})
 		if err != nil {
 			t.Fatal(err)

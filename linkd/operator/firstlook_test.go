@@ -16,7 +16,7 @@ import (
 // provisioned has switch pbx with the station 1000 and the queue 7000.
 func provisioned(t *testing.T) (*fsm.Machine, func(*fsmpb.Command)) {
 	m, apply := newMachine(t, 1)
-	apply(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c"}}})
+	apply(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: fsm.MaxLevel}}})
 	apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx"}}}})
 	apply(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "pbx", Devices: []*fsmpb.DeviceSetup{{Id: "1000"}, {Id: "7000", Kind: fsmpb.DeviceKind_ACD}}}}})
 	return m, apply

@@ -271,7 +271,7 @@ func TestLimitsThatAreReached(t *testing.T) {
 	m, apply := newMachine(t, 1)
 	settings := fsm.DefaultSettings()
 	settings.Sessions, settings.MonitorsPerSession = 2, 1
-	apply(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Settings: settings}}})
+	apply(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: fsm.MaxLevel, Settings: settings}}})
 	apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx"}}}})
 	found := func() (all []string) {
 		s := &snapshot{state: m.View()}

@@ -11,8 +11,8 @@ import (
 	"github.com/holdline/holdline/fsm/internal/machine"
 )
 
-// envHighest makes scenarios start at the highest feature level instead of the first.
-const envHighest = "HOLDLINE_TEST_HIGHEST_LEVEL"
+// envFirst makes scenarios start at the first feature level instead of the highest.
+const envFirst = "HOLDLINE_TEST_FIRST_LEVEL"
 
 // newMachine is the machine of a scenario. A scenario about one level sets that itself.
 func newMachine() *fsm.Machine {
@@ -23,13 +23,15 @@ func newMachine() *fsm.Machine {
 	return m
 }
 
-func AtHighest() bool { return os.Getenv(envHighest) != "" }
+func AtHighest() bool { return os.Getenv(envFirst) == "" }
 
-// SingleRun marks a scenario that depends on starting at the first level.
+// SingleRun makes a scenario start at the first level, and leaves it out of the second run. It must
+// precede the scenario's rig.
 func SingleRun(t *testing.T, why string) {
-	if AtHighest() {
+	if !AtHighest() {
 		t.Skip(why)
 	}
+	t.Setenv(envFirst, "1")
 }
 
 // SinceLevel returns records that a scenario expects only from a feature level on.
@@ -53,15 +55,15 @@ func (r *Stand) skipComparison() {
 	})
 }
 
-// RunAtHighestLevel runs the package's tests again at the highest feature level. Scenarios must
+// RunAtFirstLevel runs the package's tests again at the first feature level. Scenarios must
 // hold at the first level, whose logs still replay, and at the highest, which clusters run.
-func RunAtHighestLevel(t *testing.T) {
-	if AtHighest() {
+func RunAtFirstLevel(t *testing.T) {
+	if !AtHighest() {
 		t.Skip("this is the second run")
 	}
 	again := exec.Command(os.Args[0], "-test.short="+flag.Lookup("test.short").Value.String(), "-test.skip=^Fuzz|^Example|Golden|RandomHistories|EqualLogs")
-	again.Env = append(os.Environ(), envHighest+"=1")
+	again.Env = append(os.Environ(), envFirst+"=1")
 	if out, err := again.CombinedOutput(); err != nil {
-		t.Errorf("with %s=1: %v\n%s", envHighest, err, out)
+		t.Errorf("with %s=1: %v\n%s", envFirst, err, out)
 	}
 }

@@ -6,4 +6,4 @@ import (
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 )
 
-func TestScenariosAtTheHighestLevel(t *testing.T) { fsmtest.RunAtHighestLevel(t) }
+func TestScenariosAtTheFirstLevel(t *testing.T) { fsmtest.RunAtFirstLevel(t) }

@@ -18,7 +18,7 @@ packages=$(cd "$1" && go list ./linkd/...)
 sim=$(echo "$packages" | grep '/sim$')
 capture_scenarios fsm
 # Logs around a gap differ in their data more than in the statements that they reach, so they get a selection of their own.
-(export HOLDLINE_TEST_HIGHEST_LEVEL=1 && capture gaps ./fsm/internal/tracks ./fsm/internal/streams)
+capture gaps -short -skip AtTheFirstLevel ./fsm/internal/tracks ./fsm/internal/streams
 capture applications -short $(echo "$packages" | grep -E '/(appserver|subscriber)$')
 capture links -short -skip "$SKIP" ./linkd/links
 for protocol in xml ber asterisk broadworks freeswitch; do

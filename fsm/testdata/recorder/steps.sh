@@ -23,8 +23,7 @@ capture() (
 
 # capture_scenarios SOURCE captures the state machine's own tests.
 capture_scenarios() (
-	export HOLDLINE_TEST_HIGHEST_LEVEL=1
-	capture "$1" -short -skip '^Fuzz|Golden|EqualLogs|Pure' ./fsm/...
+	capture "$1" -short -skip '^Fuzz|Golden|EqualLogs|Pure|AtTheFirstLevel' ./fsm/...
 )
 
 # recording RELEASE copies a release to $work/recording, with this tree's recorder and its own fsm.

@@ -1,6 +1,7 @@
 package ciscoserver
 
 import (
+	"crypto/tls"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -8,7 +9,9 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/testkit/fixture"
 	"github.com/holdline/holdline/transport/ged188"
+	"github.com/holdline/holdline/transport/tlsfiles"
 )
 
 // Only an orderly close shows that a client has read its events.
@@ -42,6 +45,32 @@ func TestLossIsReportedUnlessTheClientClosedInOrder(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A client ends its TLS stream in the same way whether or not it has read its events.
+func TestEndOfATLSStreamConfirmsNoEvent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cert, key := fixture.Certificate(t, "n1")
+		roots, err := tlsfiles.Authorities(cert)
+		if err != nil {
+			t.Fatal(err)
+		}
+		cl := newCluster(t, "1000", "1001")
+		n := follower(t, cl, clients.Options{TLS: &clients.TLS{Cert: cert, Key: key}})
+		open := func() *application {
+			a := n.applicationOn(tls.Client(n.ln.Dial("192.0.2.1"), &tls.Config{RootCAs: roots, ServerName: "n1"}), 20)
+			a.open(control)
+			return a
+		}
+		a := open()
+		cl.ring("a")
+		time.Sleep(time.Second)
+		a.close()
+		synctest.Wait()
+		if got := open().hear(); !slices.Contains(got, "SYSTEM 5 0 events were lost: take snapshots") {
+			t.Errorf("the returning client received %q, want a report of lost events", got)
+		}
+	})
 }
 
 func TestResumedDesktopLearnsThatItsCallWasMerged(t *testing.T) {

@@ -175,7 +175,10 @@ type application struct {
 
 func (n *node) dial(v ged188.Version) *application {
 	n.t.Helper()
-	near := n.ln.Dial("192.0.2.1")
+	return n.applicationOn(n.ln.Dial("192.0.2.1"), v)
+}
+
+func (n *node) applicationOn(near net.Conn, v ged188.Version) *application {
 	a := &application{t: n.t, nc: near, version: v, heard: make(chan *ged188.Message, 1024)}
 	a.read.Go(func() {
 		defer close(a.heard)

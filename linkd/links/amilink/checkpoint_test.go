@@ -63,7 +63,7 @@ type leader struct {
 	start lists
 }
 
-func newLeader(t *testing.T) *leader { return newLeaderAt(t, fsm.LevelNotes) }
+func newLeader(t *testing.T) *leader { return newLeaderAt(t, fsm.MaxLevel) }
 
 func newLeaderAt(t *testing.T, level uint32) *leader {
 	l := &leader{state: &notebook{level: level, notes: make(map[string]string), calls: draw(lists{}, everybody, nobody)}, start: before(t)}
@@ -160,11 +160,11 @@ func differing(a, b []string) string {
 // produces the same facts from there on. That holds if it leads at once, and if it first stands by
 // while the leader commits some more events.
 func TestRestartChangesNothing(t *testing.T) {
-	restartsChangeNothing(t, fsm.LevelNotes, slices.Concat(slices.Sorted(maps.Keys(expected)), slices.Sorted(maps.Keys(multiStep))), 3000)
+	restartsChangeNothing(t, fsm.MaxLevel, slices.Concat(slices.Sorted(maps.Keys(expected)), slices.Sorted(maps.Keys(multiStep))), 3000)
 }
 
 func TestRestartChangesNoFollowedCall(t *testing.T) {
-	restartsChangeNothing(t, fsm.LevelFollowedCalls, slices.Sorted(maps.Keys(flows)), 1000)
+	restartsChangeNothing(t, fsm.MaxLevel, slices.Sorted(maps.Keys(flows)), 1000)
 }
 
 func restartsChangeNothing(t *testing.T, level uint32, recordings []string, atLeast int) {

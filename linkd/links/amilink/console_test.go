@@ -173,3 +173,4 @@ func (recordedState) Aliases(string) []string             { return nil }
 func (recordedState) Parts(string) []driver.Part          { return nil }
 func (recordedState) Led() (uint64, bool)                 { return 1, false }
 func (recordedState) Compared(uint64) bool                { return false }
+func (recordedState) Level() uint32                       { return newestLevel() }

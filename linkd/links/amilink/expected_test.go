@@ -56,8 +56,6 @@ var expected = map[string]string{
 	"call-pickup": `
 		delivered a/1001
 		originated b/1003
-		established b/*81001
-		connection_cleared b/*81001
 		connection_cleared b/1003
 		established a/1003
 		connection_cleared a/1001

@@ -57,7 +57,7 @@ func officeScene(t *testing.T) *scene {
 // followingScene is an officeScene whose driver follows calls.
 func followingScene(t *testing.T, own scope) *scene {
 	s := officeScene(t)
-	s.p.Level, s.p.Scope = newestLevel, own
+	s.p.Scope = own
 	return s
 }
 
@@ -213,7 +213,9 @@ func TestClientsReceiveTheSameEventsOfFollowedCalls(t *testing.T) {
 	}
 	for _, name := range everyRecording() {
 		events := eventsOf(t, name)
-		s, old := followingScene(t, scope{}).play(events), officeScene(t).play(events)
+		s, old := followingScene(t, scope{}).play(events), officeScene(t)
+		old.p.Level = func() uint32 { return fsm.LevelFollowedCalls - 1 }
+		old.play(events)
 		if got, want := s.forClients(), old.forClients(); slices.Equal(got, want) == slices.Contains(corrected, name) {
 			t.Errorf("%s:\n%s", name, differing(got, want))
 		}
@@ -406,8 +408,6 @@ type followingState struct {
 	scope
 }
 
-func (followingState) Level() uint32 { return newestLevel() }
-
 func TestWithheldCallerWhoReachesNoPhoneStaysWithheld(t *testing.T) {
 	for _, since := range []string{"Newchannel", "Newstate"} { // the carrier withholds it, or the dialplan
 		synctest.Test(t, func(t *testing.T) {
@@ -440,13 +440,13 @@ func TestCallThatPredatesTheJournalIsNoMissedCall(t *testing.T) {
 	events, s := eventsOf(t, "flows/forwarded-to-a-mobile"), officeScene(t)
 	hangup := indexOf(t, events, "HangupRequest", "")
 	s.play(events[:hangup])
-	s.p.Level, s.p.Scope = newestLevel, scope{}
+	s.p.Scope = scope{}
 	s.play(events[hangup:]).expectRecords("followed from its hang-up", `inbound 5551100>5559100 answered by 95551200 "Pat Caller" gap`)
 
 	events, s = eventsOf(t, "flows/closed-announcement"), officeScene(t)
 	hangup = indexOf(t, events, "SoftHangupRequest", "")
 	s.play(events[:hangup])
-	s.p.Level, s.p.Scope = newestLevel, scope{}
+	s.p.Scope = scope{}
 	s.play(events[hangup:]).expectRecords("with an unknown presentation", "")
 }
 

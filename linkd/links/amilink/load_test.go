@@ -21,7 +21,7 @@ var aliases = map[string][]string{"1002": {"991002"}, "1051": {"acme-desk-7"}, "
 // watching is a directory whose DNs are the monitored devices. Those that start with 7 are queues.
 func watching(wanted func(string) bool) callgraph.Directory {
 	return callgraph.Directory{
-		Dialect: asterisk(), Wanted: wanted, Context: "from-internal", Aliases: func(dn string) []string { return aliases[dn] },
+		Dialect: asterisk(), Level: newestLevel, Wanted: wanted, Context: "from-internal", Aliases: func(dn string) []string { return aliases[dn] },
 		DN: func(name string) string {
 			for dn, names := range aliases {
 				if slices.Contains(names, name) {

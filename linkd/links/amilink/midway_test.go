@@ -87,6 +87,11 @@ func (j joined) now(name string) string {
 
 // talks writes down who talks to whom; not ok: somebody is on the way to somebody else.
 func (j joined) talks(p *picture) (list string, ok bool) {
+	for _, c := range p.Channels {
+		if c.IsHangingUp() { // a connection that began during a consultation keeps the transferer until its Hangup
+			return "", false
+		}
+	}
 	var all []string
 	for _, c := range p.Calls {
 		for _, x := range c.Channels {
@@ -99,7 +104,7 @@ func (j joined) talks(p *picture) (list string, ok bool) {
 		}
 	}
 	slices.Sort(all)
-	return strings.Join(all, ", "), private(p.Graph, "due").Len()+private(p.Graph, "stale").Len() == 0
+	return strings.Join(all, ", "), private(p.Graph, "due").Len()+private(p.Graph, "stale").Len()+private(p.Graph, "arrivals").Len() == 0
 }
 
 // stateOf is a state that has the calls of a picture.
@@ -120,7 +125,7 @@ func stateOf(p *picture) callgraph.Known {
 
 // atOnce is how many events tell of one moment: Asterisk's lists can't say that a call is just being
 // transferred, parked or picked up.
-const atOnce = 5
+const atOnce = 7
 
 // Whenever a connection begins, it soon has the calls that those have that were there before, under
 // names that the state knows: also if the node begins, too, and its own state is of long ago.

@@ -166,7 +166,7 @@ func leakIn(flow string, facts any) string {
 func TestNeighbourIsOneExternalParty(t *testing.T) {
 	for flow, want := range neighbourFlows {
 		all, names := neighbourFlow(t, flow, fsm.MaxLevel)
-		state, writer, s := &notebook{notes: make(map[string]string)}, new(callgraph.Writer), &scene{names: make(map[string]string)}
+		state, writer, s := &notebook{level: fsm.MaxLevel, notes: make(map[string]string)}, new(callgraph.Writer), &scene{names: make(map[string]string)}
 		leader := draw(lists{}, names, nobody)
 		playWithLists(all, func(m *ami.Message) {
 			p := newPicture(names)
@@ -245,7 +245,7 @@ func TestAnyPartyCanBeForeign(t *testing.T) {
 			t.Run(name+"/"+foreign, func(t *testing.T) {
 				s := newScene(t)
 				s.put(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: "pbx"}}}}})
-				s.p.Level, s.p.Scope = newestLevel, scope{}
+				s.p.Scope = scope{}
 				s.p.Owner = func(name string) callgraph.Side {
 					switch {
 					case slices.Contains(strings.Fields(foreign), name):

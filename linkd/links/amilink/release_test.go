@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/transport/ami"
 	"google.golang.org/protobuf/proto"
@@ -42,7 +43,7 @@ func digest(t *testing.T, name string, level uint32) string {
 // During a rolling upgrade, nodes of both releases must derive the same facts and read each other's
 // checkpoints. The checksums were made by each release's own driver, and never change.
 func TestClosedLevelsHaveTheFactsAndNotesOfTheirReleases(t *testing.T) {
-	for _, level := range []uint32{12, 13, 14} {
+	for level := uint32(12); level < fsm.MaxLevel; level++ {
 		text, err := os.ReadFile(fmt.Sprintf("testdata/level%d.sums", level))
 		if err != nil {
 			t.Fatal(err)

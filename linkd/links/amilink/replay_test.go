@@ -140,7 +140,9 @@ func newScene(t *testing.T) *scene {
 		s.fact(driver.SnapshotFact(s.p.Snapshot(d.Id)))
 	}
 	s.p.Emit = func(f *fsmpb.Fact) {
-		s.told = append(s.told, s.line(f))
+		if e := f.GetAgent(); e == nil || e.Type != fsmpb.EventType_EVENT_UNKNOWN { // which only lists an agent's queues
+			s.told = append(s.told, s.line(f))
+		}
 		s.fact(f)
 	}
 	return s

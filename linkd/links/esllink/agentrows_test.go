@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
@@ -78,7 +79,7 @@ func TestServerFollowsTheRowsThatAnotherChanges(t *testing.T) {
 }
 
 func TestServerWithItsOwnDatabaseKeepsItsAgents(t *testing.T) {
-	onPair(t, levelSharedAgents, func(p pair) {
+	onPair(t, fsm.MaxLevel, func(p pair) {
 		p.east.advanceTo("break")
 		if east, west := p.east.reports(), p.west.reports(); east != "not_ready" || west != "" {
 			t.Errorf("the servers report %q and %q, want a break only on the first", east, west)
@@ -87,7 +88,7 @@ func TestServerWithItsOwnDatabaseKeepsItsAgents(t *testing.T) {
 }
 
 func TestRowsAreReadWhenAPeerIsLost(t *testing.T) {
-	onPair(t, levelSharedAgents, func(p pair) {
+	onPair(t, fsm.MaxLevel, func(p pair) {
 		p.west.editLists(available, onBreak)
 		p.east.c.Close()
 		time.Sleep(2 * peersEvery)

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
@@ -95,7 +96,7 @@ func snapshotOfAgent(c *Conn) (text string) {
 // A node without a checkpoint must find each state in the lists.
 func TestAgentsFollowTheirQueues(t *testing.T) {
 	for name, want := range agentFlows {
-		onShift(t, load(t, "agents/"+name), 14, func(s *shift) {
+		onShift(t, load(t, "agents/"+name), fsm.MaxLevel, func(s *shift) {
 			for len(s.rest.Stream) > 0 {
 				mark := s.step()
 				if mark == "" {
@@ -118,7 +119,7 @@ func TestFailoverChangesNoAgentEvent(t *testing.T) {
 	for name, want := range agentFlows {
 		r := load(t, "agents/"+name)
 		for mark := range r.Answers {
-			onShift(t, r, 14, func(s *shift) {
+			onShift(t, r, fsm.MaxLevel, func(s *shift) {
 				if mark != "start" {
 					s.advanceTo(mark)
 				}
@@ -170,7 +171,7 @@ func TestAgentRequestTakesEffectOrIsRefused(t *testing.T) {
 		{"wrap-up-request", "pending", "notReady", "status 'On Break'; ready_time 0; status 'On Break'"},
 		{"wrap-up-request", "wrapping", "ready", "state Waiting"},
 	} {
-		onShift(t, load(t, "agents/"+test.name), 14, func(s *shift) {
+		onShift(t, load(t, "agents/"+test.name), fsm.MaxLevel, func(s *shift) {
 			s.advanceTo(test.mark)
 			commands := s.start(&driver.Order{Request: &fsmpb.Request{Service: fsmpb.Service_SET_AGENT_STATE, Device: "101", Option: test.option}})
 			if got := agentChanges(commands) + s.outcome().GetValue(); got != test.want {
@@ -181,7 +182,7 @@ func TestAgentRequestTakesEffectOrIsRefused(t *testing.T) {
 }
 
 func TestOnlyALeaderStartsAPendingWrapUp(t *testing.T) {
-	onShift(t, load(t, "agents/wrap-up-request"), 14, func(s *shift) {
+	onShift(t, load(t, "agents/wrap-up-request"), fsm.MaxLevel, func(s *shift) {
 		s.advanceTo("pending")
 		s.c.Close()
 		const list = "callcenter_config agent list"

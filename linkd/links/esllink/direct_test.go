@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
@@ -54,28 +55,28 @@ func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 		answers answers
 		want    string // precedes the number
 	}{
-		"phone with a mailbox":    {15, "102", nil, "transfer:"},
-		"phone without one":       {15, "103", nil, "execute_extension:"},
-		"queue":                   {15, "600", nil, "transfer:"},
-		"mailbox":                 {15, "*99102", nil, "transfer:"},
-		"extension that hangs up": {15, "111", nil, "loopback/"},
-		"group":                   {15, "700", nil, "loopback/"},
-		"external number":         {15, "5559002", nil, "loopback/"},
-		"forwarded user":          {15, "102", forwarded, "loopback/"},
-		"untrusted script":        {15, "600", answers{locateContext: "can't find anything"}, "loopback/"},
-		"a script's user":         {15, "102", script, "execute_extension:"},
-		"a script's queue":        {15, "600", script, "execute_extension:"},
-		"a script's mailbox":      {15, "*99102", script, "execute_extension:"},
-		"a script's other DN":     {15, "103", script, "loopback/"},
-		"user below its limit":    {15, "102", limited("5", "3"), "execute_extension:"},
-		"user near its limit":     {15, "102", limited("5", "4"), "loopback/"},
-		"user with a rate limit":  {15, "102", limited("5/60", "0"), "loopback/"},
-		"unknown usage":           {15, "102", limited("5", "-ERR"), "loopback/"},
-		"DN with keys":            {15, "600", keys, "transfer:"},
-		"other queue with keys":   {15, "609", keys, "loopback/"},
-		"rule for other callers":  {15, "600", hangsUpIf("paid", "no"), "transfer:"},
-		"rule for this caller":    {15, "600", hangsUpIf("paid", "^$"), "loopback/"},
-		"rule for transfers":      {15, "600", hangsUpIf("rdnis", "101"), "loopback/"},
+		"phone with a mailbox":    {fsm.MaxLevel, "102", nil, "transfer:"},
+		"phone without one":       {fsm.MaxLevel, "103", nil, "execute_extension:"},
+		"queue":                   {fsm.MaxLevel, "600", nil, "transfer:"},
+		"mailbox":                 {fsm.MaxLevel, "*99102", nil, "transfer:"},
+		"extension that hangs up": {fsm.MaxLevel, "111", nil, "loopback/"},
+		"group":                   {fsm.MaxLevel, "700", nil, "loopback/"},
+		"external number":         {fsm.MaxLevel, "5559002", nil, "loopback/"},
+		"forwarded user":          {fsm.MaxLevel, "102", forwarded, "loopback/"},
+		"untrusted script":        {fsm.MaxLevel, "600", answers{locateContext: "can't find anything"}, "loopback/"},
+		"a script's user":         {fsm.MaxLevel, "102", script, "execute_extension:"},
+		"a script's queue":        {fsm.MaxLevel, "600", script, "execute_extension:"},
+		"a script's mailbox":      {fsm.MaxLevel, "*99102", script, "execute_extension:"},
+		"a script's other DN":     {fsm.MaxLevel, "103", script, "loopback/"},
+		"user below its limit":    {fsm.MaxLevel, "102", limited("5", "3"), "execute_extension:"},
+		"user near its limit":     {fsm.MaxLevel, "102", limited("5", "4"), "loopback/"},
+		"user with a rate limit":  {fsm.MaxLevel, "102", limited("5/60", "0"), "loopback/"},
+		"unknown usage":           {fsm.MaxLevel, "102", limited("5", "-ERR"), "loopback/"},
+		"DN with keys":            {fsm.MaxLevel, "600", keys, "transfer:"},
+		"other queue with keys":   {fsm.MaxLevel, "609", keys, "loopback/"},
+		"rule for other callers":  {fsm.MaxLevel, "600", hangsUpIf("paid", "no"), "transfer:"},
+		"rule for this caller":    {fsm.MaxLevel, "600", hangsUpIf("paid", "^$"), "loopback/"},
+		"rule for transfers":      {fsm.MaxLevel, "600", hangsUpIf("rdnis", "101"), "loopback/"},
 		"level 14":                {14, "102", nil, "loopback/"},
 	} {
 		atLevelAndMark(t, x.level, "direct/to-phone", "talking", func(d *desk) {
@@ -84,7 +85,7 @@ func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 			if !strings.Contains(steps, x.want+x.to) {
 				t.Errorf("%s: no %s%s in %s", name, x.want, x.to, steps)
 			}
-			if strings.Contains(steps, bowOutHook) != (x.want == "loopback/" && x.level == 15) {
+			if strings.Contains(steps, bowOutHook) != (x.want == "loopback/" && x.level >= 15) {
 				t.Errorf("%s: only a loopback of level 15 may leave: %s", name, steps)
 			}
 		})

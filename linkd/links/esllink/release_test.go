@@ -29,9 +29,15 @@ func pictureOf(k *cluster, domain string) *picture {
 }
 
 // During a rolling upgrade, nodes of both releases must derive the same facts and read each other's
-// checkpoints. The checksums were made by the driver of release 0.13, and never change.
-func TestLevel13HasTheFactsAndNotesOfItsRelease(t *testing.T) {
-	text, err := os.ReadFile("testdata/level13.sums")
+// checkpoints. The checksums were made by each release's own driver, and never change.
+func TestClosedLevelsHaveTheFactsAndNotesOfTheirReleases(t *testing.T) {
+	for _, level := range []uint32{13, 15} {
+		compareWithRelease(t, level)
+	}
+}
+
+func compareWithRelease(t *testing.T, level uint32) {
+	text, err := os.ReadFile(fmt.Sprintf("testdata/level%d.sums", level))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +45,7 @@ func TestLevel13HasTheFactsAndNotesOfItsRelease(t *testing.T) {
 		flow, want, _ := strings.Cut(strings.TrimSpace(line), " ")
 		name, domain, _ := strings.Cut(flow, "@")
 		k := newCluster()
-		k.level = 13
+		k.level = level
 		p, sum := pictureOf(k, domain), sha256.New()
 		p.Emit = func(f *fsmpb.Fact) {
 			b, err := proto.MarshalOptions{Deterministic: true}.Marshal(f)
@@ -53,7 +59,7 @@ func TestLevel13HasTheFactsAndNotesOfItsRelease(t *testing.T) {
 			fmt.Fprintln(sum, p.Notes())
 		}
 		if got := fmt.Sprintf("%.8x", sum.Sum(nil)); got != want {
-			t.Errorf("%s: checksum %s, want %s", flow, got, want)
+			t.Errorf("level %d, %s: checksum %s, want %s", level, flow, got, want)
 		}
 	}
 }

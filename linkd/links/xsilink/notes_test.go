@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
@@ -23,7 +22,6 @@ type notebook struct {
 	notes map[string]string
 }
 
-func (notebook) Level() uint32              { return fsm.LevelUserViews }
 func (notebook) KeepsNotes() bool           { return true }
 func (n notebook) Note(key string) string   { return n.notes[key] }
 func (n notebook) Notes() map[string]string { return maps.Clone(n.notes) }

@@ -23,7 +23,7 @@ func (r *rig) numbered(n int, id string) arrival {
 func (r *rig) numbers() (list []uint32) {
 	r.c.InTurn(func() {
 		for _, f := range r.facts {
-			if f.Part == 1 {
+			if f.Part == 1 && f.Sequence != 0 { // a dropped event leaves only its ID
 				list = append(list, f.Sequence)
 			}
 		}

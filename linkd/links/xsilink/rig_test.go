@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
@@ -50,6 +51,7 @@ func (k known) Kind(device string) fsmpb.DeviceKind {
 	return map[byte]fsmpb.DeviceKind{'7': fsmpb.DeviceKind_ACD, '6': fsmpb.DeviceKind_ROUTE_POINT}[device[0]]
 }
 func (k known) Wanted(device string) bool           { return device[0] != '+' }
+func (k known) Level() uint32                       { return fsm.MaxLevel }
 func (k known) Known() string                       { return "" }
 func (k known) Led() (claim uint64, others bool)    { return 1, false }
 func (k known) Aliases(string) []string             { return nil }

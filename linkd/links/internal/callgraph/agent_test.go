@@ -39,7 +39,7 @@ func TestMembershipsAreReportedOnceFromLevel13(t *testing.T) {
 }
 
 func TestLogOffCancelsTheWrapUpTimer(t *testing.T) {
-	g := New(Directory{Wanted: func(string) bool { return true }})
+	g, _ := memberGraph()
 	member := Member{MemberKey: MemberKey{"7000", "PJSIP/1001"}, WrapUp: 10 * time.Second}
 	logOnAndComplete := func() {
 		g.PutMember("1001", member)

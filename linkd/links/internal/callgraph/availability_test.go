@@ -5,14 +5,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// memberGraph returns a graph at level 14, and the agent events that it has emitted.
+// memberGraph returns a graph, and the agent events that it has emitted.
 func memberGraph() (*Graph, *[]string) {
 	g := New(Directory{
 		Wanted: func(string) bool { return true }, DN: func(name string) string { return name },
-		Aliases: func(string) []string { return nil }, Level: func() uint32 { return levelQueueMembers },
+		Aliases: func(string) []string { return nil }, Level: newestLevel,
 	})
 	events := new([]string)
 	g.Emit = func(f *fsmpb.Fact) {
@@ -132,3 +133,5 @@ func TestMemberCanBeReleasedInTheSecondOfTheAnswer(t *testing.T) {
 		}
 	}
 }
+
+func newestLevel() uint32 { return fsm.MaxLevel }

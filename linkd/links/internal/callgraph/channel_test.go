@@ -110,7 +110,7 @@ func TestSavedPrivacyOutlastsThePresentation(t *testing.T) {
 }
 
 func TestEachStateHasTheNoteOfRelease013(t *testing.T) {
-	names := Directory{Dialect: Dialect{Parse: func(string) NameParts { return NameParts{} }}}
+	names := Directory{Level: newestLevel, Dialect: Dialect{Parse: func(string) NameParts { return NameParts{} }}}
 	for flags, c := range map[string]Channel{
 		"": {
 			identity: identity{naming: namedByNumber, rights: transfersAllowed}, callerID: callerID{firstNumber: numberMissing},

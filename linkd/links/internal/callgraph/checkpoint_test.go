@@ -11,7 +11,7 @@ import (
 
 func TestNoteOfAStandingConferenceStaysWithinItsLimit(t *testing.T) {
 	c := &Call{Calling: "1001"}
-	g := New(Directory{})
+	g := New(Directory{Level: newestLevel})
 	g.end(c, "1001")
 	for i := range 3000 {
 		g.end(c, fmt.Sprint("+4930555", 10000+i))
@@ -22,7 +22,7 @@ func TestNoteOfAStandingConferenceStaysWithinItsLimit(t *testing.T) {
 }
 
 func TestGraphAheadOfACheckpointKeepsItsOwnTimers(t *testing.T) {
-	own, stored := New(Directory{}), New(Directory{})
+	own, stored := New(Directory{Level: newestLevel}), New(Directory{Level: newestLevel})
 	running := timer{at: time.Unix(3600, 0), kind: wrapUpTimer, device: "1004"}
 	own.schedule(running)
 	stored.schedule(timer{at: running.at, kind: wrapUpTimer, device: "1003"})

@@ -9,7 +9,7 @@ import (
 
 func TestOtherTenantsEndedChannelsShareNotes(t *testing.T) {
 	const channels = 200
-	g, written := New(Directory{}), make(map[string]string)
+	g, written := New(Directory{Level: newestLevel}), make(map[string]string)
 	checkpoint := func() {
 		maps.Copy(written, g.takeNotes(written))
 		maps.DeleteFunc(written, func(_, note string) bool { return note == "" })
@@ -23,7 +23,7 @@ func TestOtherTenantsEndedChannelsShareNotes(t *testing.T) {
 		}
 	}
 	checkpoint()
-	restored, complete := Restore(written, Directory{})
+	restored, complete := Restore(written, Directory{Level: newestLevel})
 	if !complete || len(restored.over) != channels || !maps.Equal(restored.over, g.over) || len(written) != 4 {
 		t.Errorf("%d notes restore %d of %d channels, want 4 notes for all", len(written), len(restored.over), channels)
 	}

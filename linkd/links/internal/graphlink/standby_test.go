@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
@@ -17,6 +18,8 @@ type log struct {
 	heard    []string
 	compared bool
 }
+
+func (l *log) Level() uint32 { return fsm.MaxLevel }
 
 func (l *log) Led() (uint64, bool) { return l.claim, true }
 
