@@ -12,11 +12,12 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
-var _ driver.Conn = (*Conn)(nil)
+var _ contract.Conn = (*Conn)(nil)
 
 type link = graphlink.Conn[*ami.Message, lists, *picture]
 
@@ -146,6 +147,11 @@ func (c *Conn) ask(a ami.Action, answered func(ami.Answer, error)) error {
 		c.Took(time.Since(began))
 		answered(answer, err)
 	})
+}
+
+// Abilities names the optional interfaces of the connection, for package links.
+func (c *Conn) Abilities() contract.Abilities {
+	return contract.Abilities{Conn: c, Adviser: c, Keeper: c, Server: c}
 }
 
 // Close implements driver.Conn.

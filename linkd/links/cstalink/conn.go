@@ -11,10 +11,11 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/cstamap"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/transport/csta"
 )
 
-var _ driver.Conn = (*Conn)(nil)
+var _ contract.Conn = (*Conn)(nil)
 
 // Conn is an associated connection to a switch. Until Lead it stands by: it
 // keeps the association alive and knows the switch's status.
@@ -62,6 +63,11 @@ func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 		c.Go(c.keepSession)
 	}
 	return c, nil
+}
+
+// Abilities names the optional interfaces of the connection, for package links.
+func (c *Conn) Abilities() contract.Abilities {
+	return contract.Abilities{Conn: c, Querier: c, TickReader: c}
 }
 
 // Close ends the connection and waits for its goroutines. An explicit

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/esl"
@@ -32,7 +33,7 @@ const (
 
 type link = graphlink.Conn[esl.Event, lists, *picture]
 
-var _ driver.Conn = (*Conn)(nil)
+var _ contract.Conn = (*Conn)(nil)
 
 // Conn is a link to one tenant of a FreeSWITCH.
 type Conn struct {
@@ -172,6 +173,11 @@ func (c *Conn) compareServers() {
 		}
 	}
 	c.otherServer.Store(report)
+}
+
+// Abilities names the optional interfaces of the connection, for package links.
+func (c *Conn) Abilities() contract.Abilities {
+	return contract.Abilities{Conn: c, Adviser: c, Keeper: c, Server: c}
 }
 
 // Close implements driver.Conn.

@@ -14,10 +14,11 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-var _ driver.Conn = (*Conn)(nil)
+var _ contract.Conn = (*Conn)(nil)
 
 // Conn is a link to one XSP. Until Lead it stands by: it holds a channel that gets
 // nothing as long as another node leads.
@@ -163,6 +164,11 @@ func (c *Conn) Ready(done func(error)) {
 
 // goodbye bounds what is still said on a connection that is closed.
 const goodbye = time.Second
+
+// Abilities names the optional interfaces of the connection, for package links.
+func (c *Conn) Abilities() contract.Abilities {
+	return contract.Abilities{Conn: c, Readier: c}
+}
 
 // Close ends the connection. BroadWorks is told that the channels end, so that it
 // delivers elsewhere what was not answered here.

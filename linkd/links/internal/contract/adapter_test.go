@@ -1,0 +1,65 @@
+package contract
+
+import (
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// bareConn has only the methods of driver.Conn.
+type bareConn struct {
+	driver.Conn
+	sink driver.Sink
+}
+
+func (c *bareConn) Lead(sink driver.Sink) { c.sink = sink }
+
+type blockedSink struct {
+	Sink
+	release chan struct{}
+}
+
+func (s blockedSink) Fact(*fsmpb.Fact) { <-s.release }
+
+func TestAdapterGivesAConnectionTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		bare, sink := new(bareConn), blockedSink{release: make(chan struct{})}
+		conn := ConnOf(bare)
+		conn.Lead(sink)
+		go bare.sink.Fact(new(fsmpb.Fact))
+		synctest.Wait()
+		var ran atomic.Bool
+		go conn.InTurn(func() { ran.Store(true) })
+		synctest.Wait()
+		if ran.Load() {
+			t.Error("the function ran during a fact")
+		}
+		close(sink.release)
+		synctest.Wait()
+		if !ran.Load() {
+			t.Error("the function never ran")
+		}
+	})
+}
+
+type ownConn struct{ Conn }
+
+func (c *ownConn) Abilities() Abilities { return Abilities{Conn: c} }
+
+type extendedConn struct{ *ownConn }
+
+func (extendedConn) Ready(func(error)) {}
+
+func TestAdapterFindsTheMethodsThatAWrapperAdds(t *testing.T) {
+	own := new(ownConn)
+	if ConnOf(own) != own {
+		t.Error("a complete connection was adapted")
+	}
+	extended := extendedConn{own}
+	if got, want := ConnOf(extended).Abilities(), (Abilities{Conn: extended, Readier: extended}); got != want {
+		t.Errorf("abilities %+v, want %+v", got, want)
+	}
+}

@@ -1,0 +1,57 @@
+package contract
+
+import "github.com/holdline/holdline/linkd/links/driver"
+
+// Conn is all that package links uses of a connection.
+type Conn interface {
+	driver.Conn
+	// End ends the connection at once, without a message to the switch.
+	End(error)
+	// InTurn runs a function between two of the connection's facts.
+	InTurn(func())
+	// WatchProgress is driver.Line.WatchProgress.
+	WatchProgress(progress func() uint64)
+	// Abilities returns the same value throughout the connection's life.
+	Abilities() Abilities
+}
+
+// Abilities are the parts of a connection that depend on its protocol. A part that it lacks is nil.
+type Abilities struct {
+	// Conn is the value that the driver's Open returned. It is never nil.
+	Conn driver.Conn
+
+	Adviser    driver.Adviser
+	Keeper     driver.Keeper
+	Querier    driver.Querier
+	Readier    driver.Readier
+	Server     Server
+	TickReader TickReader
+
+	// ReportsGaps is true for a Keeper that reports its own gaps, for less than the whole switch.
+	ReportsGaps bool
+}
+
+// Server is a connection that can lead to one of a switch's separate servers.
+type Server interface {
+	driver.Conn
+	driver.Keeper
+	// End ends the connection without waiting for its goroutines.
+	End(error)
+	WatchProgress(func() uint64)
+	// SameServer reports whether another connection leads to the same process. It may wait for both.
+	SameServer(driver.Conn) (same, known bool)
+	// Registered reports whether a device's phone is registered at the server.
+	Registered(device string) bool
+}
+
+// TickReader is a connection that can save CPU time by reading at intervals.
+type TickReader interface {
+	// ReadOnTicks allows or forbids that. Only events that the sink buffers may be delayed.
+	ReadOnTicks(on bool)
+}
+
+// Sink is all that a driver uses of the receiver of its facts.
+type Sink interface {
+	driver.Sink
+	driver.UnreadSink
+}
