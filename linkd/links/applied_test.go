@@ -1,6 +1,7 @@
 package links
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"testing"
@@ -8,8 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/links/internal/factsink"
 )
 
 // Who waits for facts hears that they took effect once they did, and that they never
@@ -44,12 +44,14 @@ func TestSettled(t *testing.T) {
 			}
 			told = nil
 		}
-		open := func() *factSink {
-			o := newFactSink(n.links, "l1", n.idleProof(1), setting.Of[Settings](nil))
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		open := func() *factsink.Sink {
+			o, _ := n.links.IdleSink(ctx, "l1", 100)
 			o.Fact(fact()) // kept until the claim
 			o.Settled(tell)
 			want("before the claim")
-			o.open(claim(), n.View(), standbyproof.Claim{}, fact(), 10)
+			o.Open(factsink.Epoch{Number: claim(), Before: n.View(), Status: "normal"})
 			want("at once")
 			time.Sleep(11 * time.Millisecond)
 			want("once it is committed", true)
@@ -70,14 +72,14 @@ func TestSettled(t *testing.T) {
 		o.Fact(fact())
 		o.Settled(tell)
 		want("nothing can be sent any more", false)
-		o.close()
+		o.Close()
 
 		o = open()
-		o.cancel() // it is being closed
+		cancel() // it is being closed
 		o.Fact(fact())
 		o.Settled(tell)
 		want("it was not even sent", false)
-		o.close()
+		o.Close()
 		o.Settled(tell)
 		want("it is closed", false)
 	})

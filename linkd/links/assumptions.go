@@ -1,7 +1,5 @@
 package links
 
-import "github.com/holdline/holdline/linkd/links/driver"
-
 // BrokenAssumption is a recent measurement on a link that contradicts an assumption of the guarantees
 // about the switch, or a driver's advice.
 type BrokenAssumption struct {
@@ -16,17 +14,14 @@ func (m *Manager) BrokenAssumptions(link string) (all []BrokenAssumption) {
 	if l == nil {
 		return nil
 	}
-	l = l.shown()
-	l.mu.Lock()
-	v, open := l.vitals, l.conn != nil
-	adviser, advises := l.conn.(driver.Adviser)
-	l.mu.Unlock()
-	if open {
-		for _, x := range v.proof.Violations(m.o.Replica.View()) {
-			all = append(all, BrokenAssumption(x))
-		}
+	c := l.shown().current.Load()
+	if c == nil {
+		return nil
 	}
-	if advises {
+	for _, x := range c.proof.Violations(m.o.Replica.View()) {
+		all = append(all, BrokenAssumption(x))
+	}
+	if adviser := c.conn.Abilities().Adviser; adviser != nil {
 		for _, x := range adviser.Advice() {
 			all = append(all, BrokenAssumption(x))
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/linkd/links/internal/selection"
 )
 
@@ -21,33 +22,30 @@ var (
 	// errChangeover has the link read until the next one is claimed.
 	errChangeover = errors.New("another link is becoming active")
 	errRestarted  = errors.New("restarted by an operator")
-	errDisabled   = errors.New("the link was disabled")
-	errMoved      = errors.New("the link's address has changed")
-	errNewTLS     = errors.New("the link's TLS settings have changed")
 )
 
 // watchSpares carries out selection.Active.Review until the active link is to be left, and returns why.
-func (s *switchLeader) watchSpares(ctx context.Context, active *link) error {
+func (s *switchLeader) watchSpares(ctx context.Context, c *connection) error {
 	claimed := time.Now()
 	var r selection.Review
 	for ctx.Err() == nil {
 		changed := s.m.change()
-		a := s.describeActive(active, claimed)
-		barren := active.examiner().barren()
-		a.LeaveAt, a.Barren = r.LeaveAt, len(barren) > 0
-		r = a.Review(s.describeSpares(active, barren), time.Now())
+		status := c.health.Status(health.Brief)
+		a := s.describeActive(c, status, claimed)
+		a.LeaveAt = r.LeaveAt
+		r = a.Review(s.describeSpares(c.link, a), time.Now())
 		s.keepOpen(r.Open)
 		for _, name := range r.Try {
-			if l := s.m.link(name); l != nil {
-				l.examiner().request(barren)
+			if spare := s.m.connection(name); spare != nil {
+				spare.health.Examiner.RequestTrial(status.Unmonitorable)
 			}
 		}
 		switch {
 		case r.To != "":
-			s.m.log.Info("changing the active link", "switch", s.sw, "from", active.name, "to", r.To, "reason", r.Reason)
+			s.m.log.Info("changing the active link", "switch", s.sw, "from", a.Name, "to", r.To, "reason", r.Reason)
 			s.target.Store(s.m.link(r.To))
-			if a.Barren {
-				active.distrust()
+			if a.LacksMonitors {
+				c.link.history.Distrust()
 			}
 			return errChangeover
 		case !r.LeaveAt.IsZero() && !time.Now().Before(r.LeaveAt):
@@ -63,13 +61,14 @@ func (s *switchLeader) watchSpares(ctx context.Context, active *link) error {
 	return context.Cause(ctx)
 }
 
-func (s *switchLeader) describeActive(l *link, claimed time.Time) selection.Active {
-	c := l.config.Load()
+func (s *switchLeader) describeActive(inUse *connection, status health.Status, claimed time.Time) selection.Active {
+	c := inUse.link.config.Load()
 	a := selection.Active{
-		Link:              selection.Link{Name: l.name, Priority: c.Priority, Since: claimed},
-		Unwanted:          l.unwanted(),
+		Link:              selection.Link{Name: c.Name, Priority: c.Priority, Since: claimed},
+		Unwanted:          status.Unwanted,
+		LacksMonitors:     len(status.Unmonitorable) > 0,
 		Grace:             c.settings.ConnectTimeout,
-		PartiallyDisabled: l.status().SystemStatus == fsm.StatusPartiallyDisabled,
+		PartiallyDisabled: inUse.conn.Status() == fsm.StatusPartiallyDisabled,
 		Requested:         nameOf(s.requested.Load()),
 		Spares:            c.settings.Spares,
 		AutoFailback:      c.settings.Failback == "auto",
@@ -83,43 +82,28 @@ func (s *switchLeader) describeActive(l *link, claimed time.Time) selection.Acti
 }
 
 // describeSpares returns none for a switch that allows only one association, or whose links have changed their meaning.
-// barren has the devices that the active link cannot monitor, if it has no monitor at all.
-func (s *switchLeader) describeSpares(active *link, barren []string) (spares []selection.Spare) {
-	if active.cold() || errors.Is(active.unwanted(), errServersChanged) {
+func (s *switchLeader) describeSpares(inUse *link, a selection.Active) (spares []selection.Spare) {
+	if inUse.cold() || errors.Is(a.Unwanted, errServersChanged) {
 		return nil
 	}
 	for _, l := range s.ranked() {
-		if l == active {
+		if l == inUse {
 			continue
 		}
-		spare := selection.Spare{Link: l.describe(), OtherServer: strings.HasPrefix(l.status().LastError, driver.DifferentServers)}
-		spare.Ready = spare.Availability == selection.Operational && l.unwanted() == nil && l.aligned()
-		if spare.Ready {
-			spare.Proof = l.examiner().proofFor(barren)
+		status := l.status(health.Brief)
+		spare := selection.Spare{
+			Link:        l.describe(status),
+			Ready:       status.May(health.ChangeOver),
+			NoFailback:  status.Obstacle(health.FailBack),
+			Proof:       status.Trial,
+			OtherServer: strings.HasPrefix(l.info().LastError, driver.DifferentServers),
+		}
+		if a.LacksMonitors {
+			spare.Proof = status.TrialOfUnmonitorable
 		}
 		spares = append(spares, spare)
 	}
 	return spares
-}
-
-// unwanted returns why a link must not be active although it may work, or nil.
-func (l *link) unwanted() error {
-	c := l.config.Load()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch {
-	case c.Disabled:
-		return errDisabled
-	case l.composite() != nil: // its servers' links follow their own addresses
-		return l.astray(c)
-	case l.opened != nil && l.opened.Address != c.Address:
-		return errMoved
-	case l.opened != nil && !l.opened.sameTLS(c):
-		return errNewTLS
-	case l.conn != nil:
-		return l.astray(c)
-	}
-	return nil
 }
 
 // Switch asks the leader to make a link the active one as soon as it is ready. It stays active until it fails.
@@ -143,7 +127,7 @@ func (m *Manager) Switch(name string) error {
 		return fmt.Errorf("switch %s permits only one association: disable the active link instead", s.sw)
 	}
 	s.requested.Store(l)
-	l.retryNow()
+	l.hurry(soon)
 	m.wake()
 	return nil
 }
@@ -157,11 +141,8 @@ func (m *Manager) Restart(name string) error {
 	}
 	m.log.Info("link restart requested by an operator", "link", name)
 	l = l.shown()
-	l.mu.Lock()
-	conn := l.conn
-	l.mu.Unlock()
-	if conn != nil {
-		l.close(conn, errRestarted)
+	if c := l.current.Load(); c != nil {
+		c.close(errRestarted)
 	} else {
 		l.hurry(despiteLogins)
 	}

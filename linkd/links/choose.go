@@ -9,6 +9,8 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/links/internal/active"
+	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
 	"github.com/holdline/holdline/linkd/links/internal/selection"
 )
@@ -23,7 +25,7 @@ func (s *switchLeader) choose(ctx context.Context) *tenure {
 	s.keepOpen(nil)
 	for _, l := range s.candidates() {
 		if l != s.last {
-			l.retryNow()
+			l.hurry(soon)
 		}
 	}
 	for {
@@ -36,7 +38,7 @@ func (s *switchLeader) choose(ctx context.Context) *tenure {
 		}
 		if wait <= 0 {
 			s.reportNoLink(ctx)
-			wait = verifyWait / 4
+			wait = active.RequestWait / 4
 		}
 		select {
 		case <-changed:
@@ -59,22 +61,27 @@ func connectTimeout(links []*link) (longest time.Duration) {
 func (s *switchLeader) trySelect(links []*link, timedOut bool) *tenure {
 	var candidates []selection.Candidate
 	for _, l := range links {
-		candidates = append(candidates, selection.Candidate{Link: l.describe(), Continues: l.continuesWithoutGap(), Unresponsive: l.unresponsive()})
+		status := l.status(health.WithCover)
+		candidates = append(candidates, selection.Candidate{Link: l.describe(status), Continues: status.Covers, Unresponsive: status.Probe >= health.Late})
 	}
 	l := s.m.link(selection.Choose(candidates, nameOf(s.target.Load()), timedOut))
 	if l == nil {
 		return nil
 	}
-	t := l.startTenure(s)
+	c := l.current.Load()
+	if c == nil {
+		return nil
+	}
+	t := c.startTenure(s)
 	if t == nil {
 		return nil
 	}
 	s.m.log.Info(fmt.Sprintf("STANDARD CTI link %s with priority %d is selected", l.name, l.priority()),
-		"number", logSelected, "switch", s.sw, "link", l.name, "priority", l.priority(), "via", cmp.Or(l.status().Via, "direct"))
+		"number", logSelected, "switch", s.sw, "link", l.name, "priority", l.priority(), "via", cmp.Or(c.via, "direct"))
 	s.m.o.Mark(failover.Chosen, s.sw)
 	target := s.target.Swap(nil)
 	if target != nil {
-		target.poke()
+		target.wake.Raise()
 	}
 	return t
 }
@@ -96,15 +103,7 @@ func (s *switchLeader) reportNoLink(ctx context.Context) {
 			s.m.report(ctx, &fsmpb.LinkReport{Link: old.Name, Epoch: old.Epoch, Reason: "no link of the switch can be used"})
 		}
 	}
-	for i := range v.Intents() {
-		if !s.isToSend(i) {
-			continue
-		}
-		d := s.delivery(i.Id)
-		if d.attempt == nil && time.Since(d.seen) >= verifyWait {
-			s.refuse(ctx, i.Id, d, errNoLink)
-		}
-	}
+	s.requests.RefuseWaiting(ctx, v)
 }
 
 // candidates returns ranked. Among links with cold standby, it opens the next once the last has failed.
@@ -114,7 +113,7 @@ func (s *switchLeader) candidates() []*link {
 	if len(cold) == 0 {
 		return all
 	}
-	if i := slices.Index(cold, s.cold); i < 0 || cold[i].failedNow() {
+	if i := slices.Index(cold, s.cold); i < 0 || cold[i].dialler.isFailing() {
 		s.openCold(cold[(i+1)%len(cold)])
 	}
 	return all
@@ -130,33 +129,6 @@ func (s *switchLeader) ranked() []*link {
 }
 
 // describe returns the link as package selection sees it.
-func (l *link) describe() selection.Link {
-	c := l.config.Load()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	d := selection.Link{Name: l.name, Priority: c.Priority, Since: l.normal}
-	switch {
-	case l.conn != nil && l.refusals.failed:
-		d.Availability = selection.Unavailable
-	case l.conn != nil && l.normal.IsZero():
-		d.Availability = selection.Pending
-	case l.selectable():
-		d.Availability = selection.Operational
-	case l.conn != nil || l.dial.failure != noFailure:
-		d.Availability = selection.Unavailable
-	case c.settings.Standby != Cold || l.use != keepClosed:
-		d.Availability = selection.Pending
-	}
-	return d
-}
-
-// continuesWithoutGap reports whether the link is proved to continue the active one, or is draining.
-func (l *link) continuesWithoutGap() bool {
-	if _, works := l.path(false); !works {
-		return false
-	}
-	l.mu.Lock()
-	proof, draining := l.vitals.proof, l.phase == phase.Draining
-	l.mu.Unlock()
-	return draining || proof.Continues(l.m.o.Replica.View())
+func (l *link) describe(s health.Status) selection.Link {
+	return selection.Link{Name: l.name, Priority: l.priority(), Availability: s.Availability(), Since: s.WorkingSince}
 }

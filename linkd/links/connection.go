@@ -2,223 +2,196 @@ package links
 
 import (
 	"context"
+	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/crash"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
+	"github.com/holdline/holdline/linkd/links/internal/factsink"
+	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
 	"github.com/holdline/holdline/linkd/links/internal/servers"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/trace"
 )
 
-// hold keeps a new connection until it ends. It returns nil unless the end is a failure of the link.
-func (l *link) hold(ctx context.Context, conn driver.Conn, opened *config) error {
-	l.connected(conn, opened)
-	defer l.disconnect(conn)
-	var reopen <-chan time.Time // runs while the connection is outdated
-	for {
-		statusChanged := conn.StatusChanged()
-		var leadership <-chan struct{}
-		if l.status().Via != "" {
-			leadership = l.m.change()
-		}
-		l.startHotStandby(ctx)
-		l.noteStatus(conn)
-		switch {
-		case l.superfluous():
-			return nil
-		case !l.outdated():
-			reopen = nil
-		case reopen == nil:
-			reopen = time.After(l.reopenDelay())
-		}
-		select {
-		case <-reopen:
-			if l.outdated() {
-				return nil
-			}
-			reopen = nil
-		case <-conn.Done():
-			return l.failureOf(conn)
-		case <-statusChanged:
-		case <-leadership:
-		case <-l.turn:
-		case <-ctx.Done():
-			return nil
-		}
+// connection is one association with a switch, from its start to its close. It owns the driver's
+// connection, the proof, the sink and the health. Either a hot standby or a tenure may be using it.
+type connection struct {
+	link   *link
+	conn   contract.Conn
+	proof  standbyproof.Continuity
+	health *health.Health
+	// config is the configuration with which it was opened.
+	config *config
+	// via is the node that tunnels it; empty: none does.
+	via   string
+	trace *trace.Source
+
+	// duty is never nil. Drivers read it during their turn, so it needs no lock.
+	duty atomic.Pointer[duty]
+	// fault is why this node has closed it, if that counts as a failure of the link.
+	fault atomic.Pointer[error]
+
+	// mu makes each change of the connection's user atomic. Only this file takes it.
+	mu sync.Mutex
+	// At most one of tenure and standby is set. phase is the tenure's, or else phase.Standby.
+	tenure  *tenure
+	standby *hotStandby
+	phase   phase.Phase
+}
+
+// duty is what operators see of an open connection.
+type duty struct {
+	state State // StandingBy, Active or Draining
+	since time.Time
+	epoch uint64 // 0 while it stands by
+}
+
+func newConnection(l *link, opened driver.Conn, cfg *config, via string, source *trace.Source) *connection {
+	c := &connection{link: l, conn: contract.ConnOf(opened), config: cfg, via: via, trace: source, phase: phase.Standby}
+	c.duty.Store(&duty{state: StandingBy, since: time.Now()})
+	c.proof = standbyproof.New(standbyproof.Link{
+		Name: l.name, Switch: cfg.Switch, Conn: c.conn, Limit: cfg.settings.HandoverEvents, MonitorLag: cfg.settings.MonitorLag,
+		Surveys: l.m.o.Survey != nil, Node: proofNode{l, c},
+	})
+	c.health = health.New(health.Options{Switch: cfg.Switch, Conn: c.conn, Proof: c.proof, History: &l.history, Owner: healthOwner{c}})
+	return c
+}
+
+func (c *connection) setDuty(state State, epoch uint64) {
+	if was := c.duty.Load(); was.state != state || was.epoch != epoch {
+		c.duty.Store(&duty{state, time.Now(), epoch})
+		c.trace.Drive(true)
+		c.link.m.wake()
 	}
 }
 
-// connected starts a connection in phase.Standby.
-func (l *link) connected(conn driver.Conn, opened *config) {
-	proof := l.newProof(conn, opened)
-	exam := newExaminer(l, conn, proof.Traits().OwnMonitors)
-	l.set(StandingBy, 0) // before the leader can select it
-	l.mu.Lock()
-	l.exam = exam
-	if l.mustProveItself(l.config.Load()) {
-		exam.presume()
-	}
-	l.conn, l.opened, l.phase = conn, opened, phase.Standby
-	l.vitals = &vitals{proof: proof, answered: time.Now()}
-	l.dial.connected()
-	isCarrier, retried := l.composite() != nil, l.refusals.failed
-	l.mu.Unlock()
-	if exam.enabled {
-		l.m.wg.Go(exam.run)
-	}
-	log := l.m.log.Info
-	if retried {
-		log = l.m.log.Debug
-	}
-	if !isCarrier {
-		log("link associated", "link", l.name, "status", conn.Status())
+// newSink returns a sink for the connection's next epoch.
+func (c *connection) newSink(ctx context.Context, s Settings) *factsink.Sink {
+	m, name := c.link.m, c.link.name
+	sink := factsink.New(ctx, factsink.Options{
+		Link: name, Limit: s.HandoverEvents, Proof: c.proof, Examiner: c.health.Examiner,
+		Log: m.o.Log, Replica: m.o.Replica, SteadyMS: m.o.SteadyMS, Tasks: &m.wg, Logger: m.log,
+		Proposed: func() { m.metrics.facts.WithLabelValues(name).Inc() },
+	})
+	c.health.Probes.Watch(sink)
+	return sink
+}
+
+// listen delivers the connection's facts to a sink, unless it has a user.
+func (c *connection) listen(sink driver.Sink) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.tenure == nil && c.standby == nil {
+		c.conn.Lead(sink)
 	}
 }
 
-// disconnect closes the connection and ends its hot standby. A tenure notices the end by itself.
-func (l *link) disconnect(conn driver.Conn) {
-	conn.Close()
-	l.mu.Lock()
-	h := l.standby
-	l.conn, l.opened, l.fault = nil, nil, nil
-	l.phase, l.tenure, l.standby = "", nil, nil
-	l.normal = time.Time{}
-	l.info.Via = ""
-	l.mu.Unlock()
+// startHotStandby starts one, unless the connection has a user.
+func (c *connection) startHotStandby(ctx context.Context, s Settings) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.health.Role() != health.Standby {
+		return
+	}
+	c.standby = newHotStandby(c, c.newSink(ctx, s))
+	c.health.SetRole(health.HotStandby)
+	c.standby.start(ctx)
+}
+
+// startTenure moves the connection to phase.Selected. It returns nil if the connection may not take over.
+func (c *connection) startTenure(s *switchLeader) *tenure {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.health.Status(health.Brief).May(health.TakeOver) {
+		return nil
+	}
+	c.tenure = newTenure(s, c, c.standby, c.tenure)
+	c.standby, c.phase = nil, phase.Selected
+	c.health.SetRole(health.Selected)
+	return c.tenure
+}
+
+// enter publishes a tenure's next phase. It fails if a later tenure has taken the connection, which the
+// earlier one must then leave alone.
+func (c *connection) enter(t *tenure, p phase.Phase) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.tenure != t {
+		return !work.IsClosed(t.reselected)
+	}
+	c.phase = p
+	if p == phase.Draining {
+		c.health.SetRole(health.Draining)
+	} else {
+		c.health.SetRole(health.Selected)
+	}
+	return true
+}
+
+// restoreStandby ends a tenure without a claim, and restarts its hot standby. It fails if the connection has ended.
+func (c *connection) restoreStandby(h *hotStandby) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.conn.Err() != nil {
+		return false
+	}
+	c.conn.Resume() // phase.Deselect has halted it
+	c.standby, c.tenure, c.phase = h, nil, phase.Standby
+	c.health.SetRole(health.HotStandby)
+	h.start(c.link.m.run)
+	c.link.wake.Raise()
+	return true
+}
+
+// claimedTenure returns the tenure of a connection that is active or draining, or nil.
+func (c *connection) claimedTenure() *tenure {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.duty.Load().epoch == 0 {
+		return nil
+	}
+	return c.tenure
+}
+
+// close closes the connection. A fault makes that a failure of the link.
+func (c *connection) close(fault error) {
+	if fault != nil {
+		c.fault.Store(&fault)
+	}
+	c.conn.Close()
+}
+
+// abort is close for a dead path, on which an orderly close would wait for the switch's response.
+func (c *connection) abort(fault error) {
+	c.fault.Store(&fault)
+	c.conn.End(driver.ErrClosed)
+	c.conn.Close()
+}
+
+// failure returns why the connection has ended, or nil if this node closed it without a fault.
+func (c *connection) failure() error {
+	switch err, fault := c.conn.Err(), c.fault.Load(); {
+	case err == servers.ErrNoServer: // their links have counted the failures
+	case err != driver.ErrClosed:
+		return err
+	case fault != nil:
+		return *fault
+	}
+	return nil
+}
+
+// release ends the hot standby of a closed connection. A tenure notices the close by itself.
+func (c *connection) release() {
+	c.mu.Lock()
+	h := c.standby
+	c.standby = nil
+	c.mu.Unlock()
 	if h != nil {
 		h.end()
 	}
-	l.m.wake()
-}
-
-// superfluous reports whether the connection is to be closed now.
-func (l *link) superfluous() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch {
-	case l.use == removed:
-		return true
-	case l.selected():
-		return false
-	case l.info.Via != "" && !l.m.leads(): // a follower's standby needs a path of its own
-		return true
-	}
-	return l.use == keepClosed || l.astray(l.config.Load()) != nil
-}
-
-// outdated reports whether the connection is a standby that must be reopened with new settings.
-func (l *link) outdated() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return !l.selected() && !l.m.isTarget(l) && !l.config.Load().sameConnection(l.opened)
-}
-
-// failureOf returns why a connection has ended, or nil if this node closed it without a fault.
-func (l *link) failureOf(conn driver.Conn) error {
-	if conn.Err() == servers.ErrNoServer { // their links have counted the failures
-		return nil
-	}
-	if conn.Err() != driver.ErrClosed {
-		return conn.Err()
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.fault
-}
-
-// close closes a connection. A fault makes that a failure of the link.
-func (l *link) close(conn driver.Conn, fault error) {
-	l.mu.Lock()
-	if l.conn == conn && fault != nil {
-		l.fault = fault
-	}
-	l.mu.Unlock()
-	conn.Close()
-}
-
-// noteStatus updates normal.
-func (l *link) noteStatus(conn driver.Conn) {
-	works := operational(conn) && l.examiner().condition().Usable()
-	if works == l.works() {
-		return
-	}
-	var since time.Time
-	if works {
-		since = time.Now()
-	}
-	l.mu.Lock()
-	l.normal = since
-	l.mu.Unlock()
-	l.m.wake()
-}
-
-// operational reports whether the switch's status on a connection is normal, possibly under load.
-func operational(c driver.Conn) bool {
-	switch c.Status() {
-	case fsm.StatusNormal, fsm.StatusMessagesLost, fsm.StatusOverloadImminent, fsm.StatusOverloadReached, fsm.StatusOverloadRelieved:
-		return c.Usable()
-	}
-	return false
-}
-
-// selected reports whether a tenure has the connection, itself or through its carrier. The caller holds the lock.
-func (l *link) selected() bool { return l.tenure != nil || l.isServer && l.info.Epoch != 0 }
-
-// dispensable reports whether there is a connection that the leader does not depend on. The caller holds the lock.
-func (l *link) dispensable() bool { return l.phase == phase.Standby || l.phase == phase.Draining }
-
-// selectable reports whether a tenure could start. The caller holds the lock.
-func (l *link) selectable() bool {
-	return l.dispensable() && operational(l.conn) && l.exam.condition().Usable()
-}
-
-// examiner returns that of the latest connection; nil: there has been none.
-func (l *link) examiner() *examiner {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.exam
-}
-
-// startTenure moves the connection to phase.Selected. It returns nil if that is not possible.
-func (l *link) startTenure(s *switchLeader) *tenure {
-	settings := l.config.Load().settings
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !l.selectable() {
-		return nil
-	}
-	setup := phase.Setup{Origin: l.phase, Exclusive: settings.Standby == Cold, ConnectTimeout: settings.ConnectTimeout, MonitorLag: settings.MonitorLag}
-	t := &tenure{
-		activeLink: newActiveLink(s, l, l.conn, l.vitals.proof, settings),
-		state:      phase.State{Phase: phase.Selected, Setup: setup, Handover: s.lastEnd, Since: time.Now()},
-		previous:   previousLink{m: l.m, term: s.term, claimed: lastActive(l.m.o.Replica.View(), s.sw), vital: crash.Alive},
-		reselected: make(chan struct{}),
-	}
-	t.exam = l.exam
-	if l.phase == phase.Draining {
-		t.earlier = l.tenure.sink
-		close(l.tenure.reselected)
-	}
-	if h := l.standby; h != nil {
-		h.stop() // its responses wait in its mailbox, in case it is restored
-		t.standby, t.sink, t.attached = h, h.sink, true
-	} else {
-		t.sink = newFactSink(l.m, l.name, t.proof, settings)
-		t.sink.exam = l.exam
-	}
-	l.phase, l.tenure, l.standby = phase.Selected, t, nil
-	l.vitals.sink = t.sink
-	return t
-}
-
-// publish shows a tenure's next phase to other goroutines. It fails if a later tenure has taken the
-// connection, which the earlier one must then leave alone.
-func (l *link) publish(t *tenure, p phase.Phase) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.tenure == t {
-		l.phase = p
-	}
-	return !isClosed(t.reselected)
+	c.trace.Drive(false)
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -19,17 +18,6 @@ func deliveredAt(device string, epoch uint64) *fsmpb.Fact {
 		Type: fsmpb.EventType_DELIVERED, Via: device, Subject: &fsmpb.SwitchConn{Call: "7", Device: device},
 	}}}
 }
-
-// idleProof is the proof of a connection of link l1 that no test uses. It keeps limit events.
-func (n *rigNode) idleProof(limit int) standbyproof.Continuity {
-	l := n.links.link("l1")
-	return l.newProof(idleConn{}, &config{Link: l.config.Load().Link, settings: Settings{HandoverEvents: limit}})
-}
-
-type idleConn struct{ driver.Conn }
-
-func (idleConn) Redelivers() bool { return false }
-func (idleConn) AskStatus(func()) {}
 
 // A claim is followed by messagesLost exactly if events may be missing, with anchors and with the mirror.
 func TestGapsAreReported(t *testing.T) {
@@ -47,12 +35,9 @@ func TestGapsAreReported(t *testing.T) {
 			crash(r)
 		}, true},
 		"crash long after a copy went missing": {Hot, func(r *rig) {
-			l := r.nodes["b"].links.link("l1")
-			l.mu.Lock()
-			h := l.standby
-			l.mu.Unlock()
+			_, sink, _ := r.nodes["b"].links.StandbyOf("l1")
 			applied(deliveredAt("1905", r.epoch()))
-			h.sink.Fact(driver.LostFact("", "the copy is dropped"))
+			sink.Fact(driver.LostFact("", "the copy is dropped"))
 			time.Sleep(3 * mirror.Quiet)
 			crash(r)
 		}, false},
@@ -92,13 +77,9 @@ func TestGapsAreReported(t *testing.T) {
 
 // dropStandbyMonitor stops a monitor of the node's hot standby for good.
 func (n *rigNode) dropStandbyMonitor(device string) {
-	l := n.links.link("l1")
-	l.mu.Lock()
-	h := l.standby
-	l.mu.Unlock()
-	h.cancel() // or it would restart the monitor
-	h.work.Wait()
-	h.conn.Unwatch(device, func() {})
+	conn, _, stop := n.links.StandbyOf("l1")
+	stop() // or it would restart the monitor
+	conn.Unwatch(device, func() {})
 	synctest.Wait()
 }
 

@@ -37,7 +37,7 @@ func (m *Manager) LoginError(name string) error {
 			return err
 		}
 	}
-	if l.shown().lastFailure() == denied || l.rejectedLogin.Load() != nil {
+	if l.shown().dialler.lastFailure() == denied || l.rejectedLogin.Load() != nil {
 		return driver.ErrDenied
 	}
 	return nil
@@ -97,10 +97,10 @@ func (l *link) testLogin(ctx context.Context) {
 	shown := l.shown()
 	c := shown.config.Load()
 	discover := l.m.o.Drivers.Named(c.sw.Protocol).Discover
-	if discover == nil || c.Disabled || shown.failedNow() {
+	if discover == nil || c.Disabled || shown.dialler.isFailing() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, retestLimit)
 	defer cancel()
-	_, _ = discover(ctx, l.m.sideLink(c, shown.status().Via), nil) // the driver reports the login's result
+	_, _ = discover(ctx, l.m.sideLink(c, shown.info().Via), nil) // the driver reports the login's result
 }

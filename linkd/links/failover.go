@@ -7,7 +7,13 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd/crash"
+	"github.com/holdline/holdline/linkd/links/internal/active"
+	"github.com/holdline/holdline/linkd/links/internal/factsink"
+	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
+	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
 // tenure takes a connection from its selection to its end. It observes, asks phase.State.Next for the
@@ -16,21 +22,65 @@ import (
 //
 // One goroutine at a time owns a tenure: the switchLeader's, and from phase.Draining on one of its own.
 type tenure struct {
-	*activeLink
+	m      *Manager
+	leader *switchLeader
+	c      *connection
+	sink   *factsink.Sink
+	active *active.Link
+	// mailbox brings the callbacks of the connection, and of the probes of the previous link's node.
+	mailbox  *work.Mailbox
+	settings Settings // as of the selection
+	log      hclog.Logger
+
+	// epoch is 0 until the claim is committed.
+	epoch uint64
 	state phase.State
 	// err is the result of the last action that can fail.
 	err error
 
+	// standby is the stopped hot standby that had the connection before; nil: there was none.
+	standby *hotStandby
 	// earlier is the sink of the connection's earlier epoch, if it was selected while draining.
-	earlier *factSink
+	earlier *factsink.Sink
 	// previous is the switch's last active link, as of the selection.
 	previous previousLink
 	// attached is true once the connection delivers its facts to sink.
 	attached bool
 	// monitorsUp is the result of the last phase.StartMonitors.
 	monitorsUp bool
-	// reselected is closed, under the link's lock, when a later tenure takes the draining connection.
+	// reselected is closed, under the connection's lock, when a later tenure takes the draining connection.
 	reselected chan struct{}
+}
+
+// newTenure takes a connection from its hot standby, from its draining tenure, or from neither.
+func newTenure(s *switchLeader, c *connection, standby *hotStandby, draining *tenure) *tenure {
+	settings := c.link.config.Load().settings
+	setup := phase.Setup{Origin: phase.Standby, Exclusive: settings.Standby == Cold, ConnectTimeout: settings.ConnectTimeout, MonitorLag: settings.MonitorLag}
+	t := &tenure{
+		m: s.m, leader: s, c: c, standby: standby, settings: settings,
+		mailbox:    work.NewMailbox(),
+		log:        s.m.log.With("switch", s.sw, "link", c.link.name),
+		state:      phase.State{Phase: phase.Selected, Setup: setup, Handover: s.lastEnd, Since: time.Now()},
+		previous:   previousLink{m: s.m, term: s.term, claimed: lastActive(s.m.o.Replica.View(), s.sw), vital: crash.Alive},
+		reselected: make(chan struct{}),
+	}
+	if draining != nil {
+		t.state.Setup.Origin = phase.Draining
+		t.earlier = draining.sink
+		close(draining.reselected)
+	}
+	if standby != nil {
+		standby.stop() // its responses wait in its mailbox, in case it is restored
+		t.sink, t.attached = standby.sink, true
+	} else {
+		t.sink = c.newSink(s.m.run, settings)
+	}
+	t.active = s.requests.NewLink(active.Connection{
+		Name: c.link.name, Conn: c.conn, Proof: c.proof, Examiner: c.health.Examiner, Sink: t.sink, Mailbox: t.mailbox,
+		StoodBy: standby != nil, Hot: settings.Standby == Hot, MaxOutstanding: settings.MaxOutstanding,
+		Settings: func() active.Settings { return c.link.config.Load().settings.ofActiveLink() },
+	})
+	return t
 }
 
 // run returns once the leader may select its next link. A draining connection goes on in the background.
@@ -61,7 +111,7 @@ func (t *tenure) advance(ctx context.Context) {
 	applied := t.m.o.Replica.Changed()
 	from := t.state.Phase
 	step := t.state.Next(t.observe(ctx), time.Now())
-	if step.Phase != phase.Selected && !t.link.publish(t, step.Phase) {
+	if step.Phase != phase.Selected && !t.c.enter(t, step.Phase) {
 		return // it was reselected since the observation, which the next one will show
 	}
 	t.state = step.State
@@ -76,28 +126,28 @@ func (t *tenure) advance(ctx context.Context) {
 // observe collects what the present phase reads.
 func (t *tenure) observe(ctx context.Context) phase.Observation {
 	v := t.m.o.Replica.View()
-	o := phase.Observation{Result: resultOf(t.err), Deposed: ctx.Err() != nil, Broken: t.conn.Err() != nil}
+	o := phase.Observation{Result: resultOf(t.err), Deposed: ctx.Err() != nil, Broken: t.c.conn.Err() != nil}
 	switch t.state.Phase {
 	case phase.Selected:
 		o.Previous = t.previous.observe(v)
 	case phase.Confirming:
 		o.Previous = t.previous.observe(v)
-		o.NeedsOverlap = t.proof.NeedsOverlap()
-		o.Doubted = t.link.doubted()
+		o.NeedsOverlap = t.c.proof.NeedsOverlap()
+		o.Doubted = t.c.health.Status(health.Brief).Probe != health.Answered
 		o.Young = t.young()
 	case phase.AwaitingOffer, phase.Overlapping, phase.Settling:
-		t.runPosted()
+		t.mailbox.Run()
 		o.Previous = t.previous.observe(v)
 		o.MonitorsUp = t.monitorsUp
-		o.BufferFull = isClosed(t.sink.overflow)
-		o.Unsettled = t.state.Phase == phase.Settling && t.proof.Unsettled()
+		o.BufferFull = work.IsClosed(t.sink.Full())
+		o.Unsettled = t.state.Phase == phase.Settling && t.c.proof.Unsettled()
 	case phase.Assessing:
 		o.MayLose = t.mayLose(v)
 	case phase.Active:
-		o.Superseded = t.superseded(v)
+		o.Superseded = t.active.Superseded(v)
 	case phase.Draining:
-		o.Superseded = t.superseded(v) || t.sink.stream.Err() != nil || ctx.Err() != nil
-		o.Reselected = isClosed(t.reselected) // last, because the next tenure closes the stream
+		o.Superseded = t.active.Superseded(v) || t.sink.Err() != nil || ctx.Err() != nil
+		o.Reselected = work.IsClosed(t.reselected) // last, because the next tenure closes the stream
 	}
 	return o
 }
@@ -119,14 +169,14 @@ func (t *tenure) perform(ctx context.Context, action phase.Action) {
 	case phase.BufferEvents:
 		t.bufferEvents()
 	case phase.ProbePath:
-		t.link.probeIfQuiet()
+		t.probeIfQuiet()
 	case phase.WatchPrevious:
 		t.previous.watch(ctx, t.mailbox)
 	case phase.StartMonitors:
 		t.startMonitors()
 	case phase.Prepare:
 		t.previous.stopWatching()
-		t.proof.Prepare(t.handover(t.m.o.Replica.View()))
+		t.c.proof.Prepare(t.handover(t.m.o.Replica.View()))
 	case phase.Consult:
 		t.err = t.consult(ctx)
 	case phase.Claim:
@@ -138,7 +188,7 @@ func (t *tenure) perform(ctx context.Context, action phase.Action) {
 	case phase.AwaitResponses:
 		t.awaitResponses(ctx)
 	case phase.AbandonRequests:
-		t.requests.abandon(ctx)
+		t.active.AbandonRequests(ctx)
 	case phase.Offer:
 		t.offer()
 	case phase.Release:
@@ -148,7 +198,7 @@ func (t *tenure) perform(ctx context.Context, action phase.Action) {
 	case phase.RestoreStandby:
 		t.err = t.restoreStandby()
 	case phase.Discard:
-		t.discard(ctx, cmp.Or(t.err, t.conn.Err()))
+		t.discard(ctx, cmp.Or(t.err, t.c.conn.Err()))
 	default:
 		panic(fmt.Sprintf("links: unknown action %s", action))
 	}
@@ -159,26 +209,17 @@ func (t *tenure) wait(ctx context.Context, applied <-chan struct{}, until time.T
 	var sinkEnded <-chan struct{}
 	switch t.state.Phase {
 	case phase.AwaitingOffer, phase.Overlapping, phase.Settling:
-		sinkEnded = t.sink.overflow
+		sinkEnded = t.sink.Full()
 	case phase.Draining:
-		sinkEnded = t.sink.stream.Dead()
+		sinkEnded = t.sink.Dead()
 	}
 	select {
 	case <-applied:
-	case <-t.wake:
+	case <-t.mailbox.Posted:
 	case <-sinkEnded:
 	case <-t.reselected:
-	case <-t.conn.Done():
+	case <-t.c.conn.Done():
 	case <-time.After(time.Until(until)):
 	case <-ctx.Done():
-	}
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
 	}
 }

@@ -6,10 +6,10 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+	"github.com/holdline/holdline/linkd/links/internal/health"
 )
 
-// A follower stands by on the links that the leader has planned for it (planner.go). It keeps an
+// A follower stands by on the links that the leader has planned for it (internal/placer). It keeps an
 // earlier standby until a planned one could replace the active link. While the planned ones fail, it
 // also tries the link in use and the best links, which a new leader would choose.
 
@@ -18,8 +18,6 @@ const (
 	followCheck = time.Second
 	// planWait is how long a restarted follower waits for a plan before it starts monitors without one.
 	planWait = time.Second
-	// anchoringTime is how long a busy system may take to anchor a standby. A second one would slow it further.
-	anchoringTime = time.Minute
 )
 
 // notePlans takes this node's standby links from a survey.
@@ -48,16 +46,17 @@ func (l *link) followerUse() use {
 			useOfChosen = keepOpen
 		}
 	}
-	switch {
-	case slices.Contains(chosen, l):
+	if slices.Contains(chosen, l) {
 		return useOfChosen
-	case slices.ContainsFunc(chosen, (*link).established):
+	}
+	switch outlook, metLimit := l.m.assess(chosen); {
+	case outlook == health.Reliable:
 		return keepClosed
-	case plan.Relieved && slices.ContainsFunc(chosen, (*link).metLimit): // it needs this link's monitors
+	case plan.Relieved && metLimit: // it needs this link's monitors
 		return keepClosed
-	case l.standsBy():
+	case l.dialler.wanted() == standBy && l.status(health.Brief).Stage == health.Working:
 		return standBy
-	case slices.ContainsFunc(chosen, (*link).promising):
+	case outlook == health.Expected:
 		return keepClosed
 	case l.name == c.sw.Link || c.isBest(c.Link):
 		return standBy
@@ -65,17 +64,23 @@ func (l *link) followerUse() use {
 	return keepClosed
 }
 
+// assess returns the best outlook among some links, and whether any has met a limit on monitors.
+func (m *Manager) assess(links []*link) (best health.Outlook, metLimit bool) {
+	for _, l := range links {
+		if c := l.current.Load(); c != nil {
+			c.health.Establish()
+		}
+		s := l.status(health.Brief)
+		best = max(best, s.Outlook(m.current.Load() == nil))
+		metLimit = metLimit || s.MetLimit
+	}
+	return best, metLimit
+}
+
 func (m *Manager) planFor(sw string) placement.Standby {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.plans[sw]
-}
-
-// metLimit reports whether the link's hot standby has ever lacked a monitor for a limit.
-func (l *link) metLimit() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.standby != nil && l.standby.metLimit
 }
 
 // usualLinks returns the standby links without a plan: the link in use if it is not one of the best,
@@ -107,51 +112,4 @@ func (c *config) isBest(p *fsm.Link) bool {
 func (m *Manager) expectsPlan(c *config) bool {
 	since := m.current.Load()
 	return m.o.Survey != nil && len(c.siblings) > 1 && (since == nil || time.Since(*since) < planWait)
-}
-
-// standsBy reports whether the link is kept as a standby, and works.
-func (l *link) standsBy() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.use == standBy && !l.normal.IsZero()
-}
-
-// promising reports whether a link that is not established may soon be: it has not failed, and is
-// still connecting, starting its monitors or anchoring them.
-func (l *link) promising() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch {
-	case l.refusals.failed:
-		return false
-	case l.conn == nil:
-		return l.dial.failure == noFailure
-	case l.selected() || time.Since(l.info.Since) < standbyproof.Trusted:
-		return true
-	case l.normal.IsZero():
-		return false
-	case l.standby == nil:
-		return l.m.current.Load() == nil
-	}
-	return l.standby.complete.IsZero() || time.Since(l.standby.complete) < anchoringTime
-}
-
-// wasEstablished is the last result of established, which is too slow for a failover.
-func (l *link) wasEstablished() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.vitals.established.Load()
-}
-
-// established reports whether the link works as a standby, and has once been able to replace the
-// active link. Later lapses do not count, because each new monitor lacks its anchor for a moment.
-func (l *link) established() bool {
-	l.mu.Lock()
-	v, standing := l.vitals, !l.normal.IsZero() && !l.selected()
-	l.mu.Unlock()
-	if standing && !v.established.Load() && l.aligned() {
-		p, works := l.path(true)
-		v.established.Store(works && !p.Gap)
-	}
-	return standing && v.established.Load()
 }

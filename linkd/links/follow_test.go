@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
 // continuing lists the links on which a node could take over without a gap.
 func (n *rigNode) continuing() (names []string) {
 	for _, name := range []string{"l1", "l2"} {
-		if p, works := n.links.link(name).path(true); works && !p.Gap && n.link(name).Covered == n.View().Census("sw").Monitored {
+		if s := n.links.HealthOf(name); s.May(health.StandBy) && !s.Path.Gap && n.link(name).Covered == n.View().Census("sw").Monitored {
 			names = append(names, name)
 		}
 	}

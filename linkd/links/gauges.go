@@ -21,12 +21,12 @@ func (g gauges) Collect(to chan<- prometheus.Metric) {
 		tell := func(d *prometheus.Desc, v float64, labels ...string) {
 			to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, append([]string{l.Name, l.Switch}, labels...)...)
 		}
-		failed, relayed := 0.0, 0.0
+		failed, tunnelled := 0.0, 0.0
 		if !l.Failed.IsZero() {
 			failed = float64(l.Failed.UnixMilli()) / 1000
 		}
 		if l.Via != "" {
-			relayed = 1
+			tunnelled = 1
 		}
 		tell(desc("state", "1 for the link's current state on this node.", "state"), 1, string(l.State))
 		tell(desc("priority", "Configured priority of the link."), float64(l.Priority))
@@ -38,7 +38,7 @@ func (g gauges) Collect(to chan<- prometheus.Metric) {
 		tell(desc("round_trip_seconds", "Smoothed time from a request to its response."), l.RoundTrip.Seconds())
 		tell(desc("monitors", "Monitors that this connection holds on the switch."), float64(l.Monitors))
 		tell(desc("covered_devices", "Devices that would lose no events in a failover to this hot standby."), float64(l.Covered))
-		tell(desc("relayed", "1 if the link is tunnelled through another node."), relayed)
+		tell(desc("relayed", "1 if the link is tunnelled through another node."), tunnelled)
 		tell(desc("silent_seconds", "Time since the switch stopped responding to requests; 0 if it responds."), l.Silent.Seconds())
 	}
 }

@@ -172,7 +172,7 @@ func TestMonitorsOfAnUnclaimedLinkAreReleased(t *testing.T) {
 		a, b := r.nodes["a"], r.nodes["b"]
 		r.begin("a")
 		time.Sleep(time.Second)
-		b.links.released.add(&placement.Release{Switch: "sw", All: true})
+		b.respond(placement.Survey{Release: &placement.Release{Switch: "sw", All: true}})
 		time.Sleep(time.Second)
 		a.Mute(true) // its end is not known, so the next leader starts its monitors first
 		a.net.Kill("node:a")

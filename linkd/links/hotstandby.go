@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/fitness"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+	"github.com/holdline/holdline/linkd/links/internal/factsink"
+	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
 const (
@@ -20,54 +20,32 @@ const (
 // hotStandby runs a connection in phase.Standby with the monitors of the active link. Its proof buffers
 // their events until the active link's copies are committed, or this connection is claimed.
 type hotStandby struct {
-	*mailbox
-	l    *link
-	conn driver.Conn
-	sink *factSink
+	c    *connection
+	sink *factsink.Sink
 
-	cancel context.CancelFunc
-	work   sync.WaitGroup
+	cancel  context.CancelFunc
+	running sync.WaitGroup
 
-	// The link's lock guards the next two fields, and the goroutine of run owns the rest.
-
-	// complete is when the switch had first responded for every wanted monitor; zero: not yet.
-	complete time.Time
-	// metLimit is true once a monitor has been refused or released.
-	metLimit bool
+	// The goroutine of run owns the rest.
 
 	monitors standbyMonitors
 	unheard  unheardEvents
 }
 
-// startHotStandby starts one if the link wants it and has none. A node that is still reading the Raft log
-// starts none, because it would compare old entries with the switch's present events.
-func (l *link) startHotStandby(ctx context.Context) {
-	s := l.config.Load().settings
-	if s.Standby != Hot || l.m.current.Load() == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	proof := l.vitals.proof
-	if l.use != standBy || l.selected() || l.standby != nil || !proof.Traits().OwnMonitors {
-		return
-	}
-	if l.exam.condition() == fitness.Presumed { // the trial needs a few requests, and a standby one for each device
-		return
-	}
-	h := &hotStandby{mailbox: newMailbox(), l: l, conn: l.conn, sink: newFactSink(l.m, l.name, proof, s)}
-	h.monitors = standbyMonitors{results: h.mailbox, conn: l.conn, released: &l.m.released, jobs: make(jobs), lagging: l.m.catchingUp}
-	h.sink.exam = l.exam
-	proof.Start(h.sink.ctx, true)
-	l.conn.Lead(h.sink)
-	h.start(ctx)
-	l.standby, l.vitals.sink = h, h.sink
+// newHotStandby has a connection deliver its facts to a sink. No monitor is requested before start.
+func newHotStandby(c *connection, sink *factsink.Sink) *hotStandby {
+	m := c.link.m
+	c.proof.Start(sink.Context(), true)
+	c.conn.Lead(sink)
+	return &hotStandby{c: c, sink: sink, monitors: standbyMonitors{
+		conn: c.conn, results: work.NewMailbox(), released: &m.released, lagging: m.catchingUp, jobs: make(map[string]*standbyMonitor),
+	}}
 }
 
 func (h *hotStandby) start(ctx context.Context) {
 	ctx, h.cancel = context.WithCancel(ctx)
 	h.readOnTicks(true)
-	h.work.Go(func() { h.run(ctx) })
+	h.running.Go(func() { h.run(ctx) })
 }
 
 // stop ends run, and has the connection read without delay again.
@@ -77,43 +55,43 @@ func (h *hotStandby) stop() {
 }
 
 func (h *hotStandby) readOnTicks(on bool) {
-	if conn, ok := h.conn.(interface{ ReadOnTicks(bool) }); ok {
-		conn.ReadOnTicks(on)
+	if reader := h.c.conn.Abilities().TickReader; reader != nil {
+		reader.ReadOnTicks(on)
 	}
 }
 
 // end stops the standby and discards its buffer.
 func (h *hotStandby) end() {
 	h.stop()
-	h.work.Wait()
-	h.conn.Lead(nil)
-	h.sink.close()
+	h.running.Wait()
+	h.c.conn.Lead(nil)
+	h.sink.Close()
 }
 
 // run starts and stops monitors until ctx ends. It leaves them running.
 func (h *hotStandby) run(ctx context.Context) {
-	replica := h.l.m.o.Replica
+	replica := h.c.link.m.o.Replica
 	sweep := time.NewTicker(standbySweep)
 	defer sweep.Stop()
 	for {
 		changed := replica.Changed()
-		h.runPosted()
-		v, sw := replica.View(), h.l.config.Load().Switch
+		h.monitors.results.Run()
+		v, sw := replica.View(), h.c.link.config.Load().Switch
 		postponed := h.monitors.step(v, sw)
-		h.publish(h.monitors.complete(v, sw))
+		h.c.health.NoteMonitors(health.Monitors{Count: len(h.monitors.jobs), Complete: h.monitors.complete(v, sw), Limited: h.monitors.limited})
 		select {
 		case <-time.After(standbyPause):
 			if postponed {
 				continue
 			}
-		case <-h.wake:
+		case <-h.monitors.results.Posted:
 			continue
 		case <-ctx.Done():
 			return
 		}
 		select {
 		case <-changed:
-		case <-h.wake:
+		case <-h.monitors.results.Posted:
 		case <-h.monitors.nextRelease:
 		case <-sweep.C:
 			h.sweep()
@@ -123,78 +101,16 @@ func (h *hotStandby) run(ctx context.Context) {
 	}
 }
 
-// publish shows the monitors' progress to other goroutines.
-func (h *hotStandby) publish(complete bool) {
-	l, monitors := h.l, len(h.monitors.jobs)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.standby != h {
-		return
-	}
-	l.vitals.limited = h.monitors.limited
-	h.metLimit = h.metLimit || h.monitors.limited
-	if !complete {
-		return
-	}
-	if monitors > 0 && l.vitals.standing.IsZero() {
-		l.vitals.standing = time.Now()
-	}
-	switch {
-	case !h.complete.IsZero():
-	case monitors == 0: // there are no events to wait for
-		h.complete = time.Now().Add(-standbyproof.Trusted)
-	default:
-		h.complete = time.Now()
-	}
-}
-
 // sweep reports the differences between this connection's events and the active link's.
 func (h *hotStandby) sweep() {
-	l, v := h.l, h.l.m.o.Replica.View()
+	l, v := h.c.link, h.c.link.m.o.Replica.View()
 	h.watchActive(v)
-	mismatches := h.sink.proof.Sweep(v)
-	l.established() // Standing reads the result
+	mismatches := h.c.proof.Sweep(v)
+	h.c.health.Establish() // Standing reads the result
 	if mismatches == 0 {
 		return
 	}
-	l.mu.Lock()
-	l.info.Mismatches += mismatches
-	l.mu.Unlock()
+	l.mismatches.Add(mismatches)
 	l.m.metrics.mismatches.WithLabelValues(l.name).Add(float64(mismatches))
 	l.m.log.Warn("hot standby differs from the active link: a failover could lose events of the affected devices until they match again", "link", l.name, "events", mismatches)
-}
-
-// aligned reports whether the link works and, if it needs monitors as a standby, has had them for
-// standbyproof.Trusted.
-func (l *link) aligned() bool {
-	c := l.config.Load()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch {
-	case l.normal.IsZero():
-		return false
-	case c.settings.Standby != Hot || !l.vitals.proof.Traits().OwnMonitors:
-		return true
-	}
-	return l.standby != nil && !l.standby.complete.IsZero() && time.Since(l.standby.complete) >= standbyproof.Trusted
-}
-
-// reopenDelay is how long an outdated standby stays open. The followers take turns, so that one of them
-// always covers a failover.
-func (l *link) reopenDelay() (delay time.Duration) {
-	if l.m.leads() || !l.aligned() {
-		return 0
-	}
-	v := l.m.o.Replica.View()
-	sw, _ := v.Switch(l.config.Load().Switch)
-	active, _ := v.Link(sw.GetLink())
-	for n := range v.CoreNodes() {
-		if n.Id == l.m.o.NodeID {
-			break
-		}
-		if n.Id != active.GetNode() {
-			delay += 2 * standbyproof.Trusted
-		}
-	}
-	return delay
 }

@@ -89,13 +89,9 @@ func TestTakeoverStartsWhatTheStandbyLacks(t *testing.T) {
 		r.begin("a")
 		time.Sleep(2 * mirror.Quiet)
 		_, monitors := r.takeoverWork("a", "b", func() {
-			l := r.nodes["b"].links.link("l1")
-			l.mu.Lock()
-			h := l.standby
-			l.mu.Unlock()
-			h.cancel() // or it would restart the monitor
-			h.work.Wait()
-			h.conn.Unwatch("1905", func() {})
+			conn, _, stop := r.nodes["b"].links.StandbyOf("l1")
+			stop() // or it would restart the monitor
+			conn.Unwatch("1905", func() {})
 		})
 		if got, want := r.nodes["b"].link("l1").Monitors, len(r.sim.Truth().Devices); got != want || monitors != 1 {
 			t.Errorf("%d of %d monitors are up, after %d monitor facts; want all, after 1", got, want, monitors)

@@ -30,7 +30,7 @@ func (m *Manager) Discover(ctx context.Context, name string, contexts []string) 
 			continue
 		}
 		l = l.shown()
-		if l.failedNow() && m.otherWorks(l) { // a dead host would use up the request's time
+		if l.dialler.isFailing() && m.otherWorks(l) { // a dead host would use up the request's time
 			all.Warnings = append(all.Warnings, fmt.Sprintf("link %s is down, and was not queried", info.Name))
 			continue
 		}
@@ -71,7 +71,7 @@ func (m *Manager) sideLink(c *config, via string) *driver.Link {
 			ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)
 			defer cancel()
 			if via != "" {
-				return m.o.Relay(ctx, via, c.Name+" "+address)
+				return m.dialThrough(ctx, via, c.Name, address)
 			}
 			return m.o.Dial(ctx, address)
 		},

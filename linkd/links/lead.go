@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/internal/active"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
 )
 
@@ -24,13 +24,8 @@ func (m *Manager) Lead(ctx context.Context, term uint64) error {
 	defer m.setLeaders(nil)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	if (m.o.Survey != nil || m.o.Reach != nil) && m.o.Replica.View().Island() == nil {
-		p := newPlacer(m, term)
-		p.leading = ctx
-		m.placer.Store(p)
-		defer m.placer.Store(nil)
-		wg.Go(func() { p.run(ctx) })
-	}
+	awaitPlacer := m.placer.Lead(ctx, term)
+	defer awaitPlacer()
 	for {
 		changed := m.o.Replica.Changed()
 		m.updateLeaders(ctx, term, &wg)
@@ -52,11 +47,8 @@ func (m *Manager) updateLeaders(ctx context.Context, term uint64, wg *sync.WaitG
 			continue
 		}
 		own, cancel := context.WithCancel(ctx)
-		s := &switchLeader{m: m, sw: sw.Name, term: term, began: time.Now(), cancel: cancel, requests: make(map[uint64]*delivery)}
+		s := &switchLeader{m: m, sw: sw.Name, term: term, began: time.Now(), cancel: cancel, requests: active.NewTerm(ctx, m.active, v, sw, term)}
 		m.leaders[sw.Name] = s
-		if claimed, ok := v.Link(sw.Link); ok && claimed.Term == term {
-			s.assumeSent(ctx, v)
-		}
 		wg.Go(func() { s.run(own) })
 		wg.Go(func() { s.reportLinkedSites(own) })
 	}
@@ -82,12 +74,10 @@ type switchLeader struct {
 	term   uint64
 	began  time.Time
 	cancel context.CancelFunc
-	wg     sync.WaitGroup
 
 	// The goroutine of run owns the next three fields.
 
-	// requests has the intents of this term. Each is written at most once, to one link.
-	requests map[uint64]*delivery
+	requests *active.Term
 	// last is the link of the last tenure; nil: there was none.
 	last *link
 	// lastEnd is phase.Complete from the complete release of an active link until the next claim.
@@ -114,26 +104,7 @@ func (s *switchLeader) run(ctx context.Context) {
 			t.run(ctx)
 		}
 	}
-	s.wg.Wait()
-	s.m.wg.Go(func() { s.handOnRequests(s.m.run) })
-}
-
-// assumeSent marks the term's pending requests as sent, because an earlier call of Lead in the same
-// term may have written them.
-func (s *switchLeader) assumeSent(ctx context.Context, v *fsm.State) {
-	for i := range v.Intents() {
-		if s.isToSend(i) {
-			d := s.delivery(i.Id)
-			d.attempt = new(attempt)
-			d.attempt.at.Store(over)
-			s.wg.Go(func() { s.m.sent(ctx, i.Id, i.Epoch) })
-		}
-	}
-}
-
-// isToSend reports whether sending a request is this leader's job.
-func (s *switchLeader) isToSend(i *fsm.Intent) bool {
-	return i.Switch == s.sw && i.Term == s.term && !i.Waiting
+	s.requests.End(s.m.run)
 }
 
 // keepOpen sets open.

@@ -13,14 +13,14 @@ type config struct {
 	sw       *fsm.Switch
 	settings Settings
 	siblings []*fsm.Link // all links of the switch, including this one
-	way      string      // see Manager.wayTo
+	island   islandNode
 }
 
 // configure sets the link's configuration. A standby is reopened for a new address or new settings. The
 // active link keeps its settings, and is replaced only for a new address or new encryption.
 func (l *link) configure(sw *fsm.Switch, stored *fsm.Link, siblings []*fsm.Link) {
 	before := l.config.Load()
-	c := &config{Link: stored, sw: sw, siblings: siblings, way: l.m.wayTo(sw)}
+	c := &config{Link: stored, sw: sw, siblings: siblings, island: l.m.islandNodeOf(sw)}
 	sameSettings := before != nil && sameOptions(before.sw.Settings, sw.Settings) && sameOptions(before.Settings, stored.Settings)
 	if sameSettings {
 		c.settings = before.settings
@@ -33,11 +33,11 @@ func (l *link) configure(sw *fsm.Switch, stored *fsm.Link, siblings []*fsm.Link)
 	}
 	l.config.Store(c)
 	switch {
-	case before != nil && before.way != c.way:
-		l.retryNow()
-		l.poke()
+	case before != nil && before.island != c.island:
+		l.hurry(soon)
+		l.wake.Raise()
 	case !sameSettings || before.Address != c.Address || before.Disabled != c.Disabled:
-		l.poke()
+		l.wake.Raise()
 	}
 }
 

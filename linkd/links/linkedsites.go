@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/links/internal/health"
 )
 
 // A site whose nodes are lost may still have its PBX and its phones. The leader therefore commits the
@@ -66,8 +67,7 @@ func (l *link) countsAsWorking(v *fsm.State, sw *fsm.Switch) bool {
 	case !l.cold() && l.site() != "" && !v.CutOff(l.site()):
 		return true
 	}
-	_, works := l.path(false)
-	return works
+	return l.status(health.Brief).May(health.StandBy)
 }
 
 // vouchesForSite reports whether only the link can show that its site is alive: the site has nodes, and

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,139 +12,27 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/crash"
-	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/internal/vault"
-	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/proposer"
-	"github.com/holdline/holdline/linkd/trace"
-	"github.com/prometheus/client_golang/prometheus"
+	"github.com/holdline/holdline/linkd/links/internal/active"
+	"github.com/holdline/holdline/linkd/links/internal/placer"
+	"github.com/holdline/holdline/linkd/links/internal/work"
 )
-
-// Replica is this node's copy of the state.
-type Replica interface {
-	View() *fsm.State
-	// Changed is closed when the state next changes.
-	Changed() <-chan struct{}
-	// WaitFor waits until ok says yes to a view.
-	WaitFor(ctx context.Context, ok func(*fsm.State) bool) (*fsm.State, error)
-}
-
-// LogTime carries the leader's log time, in ms since the Unix epoch, to the followers with each survey.
-type LogTime interface {
-	NowMS() int64
-	LeaderTime(logMS int64)
-}
-
-// Clock is the time since some fixed moment, suspends of the machine included.
-type Clock interface{ Boottime() time.Duration }
-
-// Options of a Manager. All but those that say otherwise must be set.
-type Options struct {
-	NodeID  string
-	Log     proposer.Log
-	Secrets proposer.Secrets
-	Replica Replica
-	Dial    func(ctx context.Context, address string) (net.Conn, error)
-	Clock   Clock
-	Drivers driver.Protocols
-	Logger  hclog.Logger
-
-	// Applied calls fn with each fact that takes effect from now on, in the order
-	// of the log, until stop is called; fn must not wait.
-	Applied func(fn func(*fsmpb.Fact)) (stop func())
-	// Late is called by such a fn, and returns how far behind the leader the fact is applied; nil: never.
-	Late func() time.Duration
-	// LogTime gives Late its reference. May be nil.
-	LogTime LogTime
-	// SteadyMS is the time by which facts are dated: see driver.Date. May be nil.
-	SteadyMS func() (ms int64, ok bool)
-	// Ended tells at once whether another node's process is known to have ended, so that
-	// its connections are closed.
-	Ended func(node string) bool
-	// Vital asks a node for a sign of life, for a moment.
-	Vital func(ctx context.Context, node string) crash.Vital
-	// Follows tells whether this node hears a leader: only then it can say what the driven
-	// link doesn't bring.
-	Follows func() bool
-	// Busy reports whether events or returning clients are waiting on this node. May be nil.
-	Busy func() bool
-	// SlowDisk reports whether this node's disk is slow, or was a moment ago. May be nil.
-	SlowDisk func() bool
-	// TokenFile gives the path of this node's Bearer token for a switch, or an empty string. May be nil.
-	TokenFile func(sw string) string
-	// Password is that of a switch's user, where its protocol has one. It is never in the
-	// log.
-	Password func(sw string) (string, error)
-	// Files gives the paths that this node's own configuration has for a switch, by setting.
-	// May be nil.
-	Files func(sw string) map[string]string
-	// MayOverhear is checked for as long as a client listens or records. May be nil: then it may.
-	MayOverhear MayOverhear
-	// Vault keeps the secret values of relayed messages. May be nil: then clients get none.
-	Vault *vault.Vault
-	// Mark notes a step of a takeover of a switch.
-	Mark func(step failover.Step, sw string)
-	// Gaps notes how many devices a claim of a switch has left with a gap. May be nil.
-	Gaps func(sw string, devices int)
-
-	// Edge keeps the node from opening and tunnelling links.
-	Edge bool
-	// Metrics may be nil.
-	Metrics prometheus.Registerer
-	// Trace keeps what is said on the links; may be nil.
-	Trace *trace.Ring
-	// Boot is this process's boot ID. Until the state knows it, the state is still
-	// being read from the log, and a hot standby waits. May be empty: then it
-	// doesn't.
-	Boot string
-	// Relay connects to a link's switch through another node, which can reach it when
-	// this one can't. May be nil: then links are not relayed.
-	Relay func(ctx context.Context, node, link string) (net.Conn, error)
-	// Reach asks another node which switches it has a working link to, HandOver gives
-	// leadership to it. Both may be nil: then leadership stays where it is.
-	Reach    func(ctx context.Context, node string) ([]string, error)
-	HandOver func(ctx context.Context, node string) error
-	// Survey passes a request to another node's Manager.Surveyed, and returns the response. May be
-	// nil: then only Reach is used, a dead link is found by its keepalive, and standbys do not anchor.
-	Survey func(ctx context.Context, node string, request []byte) ([]byte, error)
-	// Advancing reports whether a node has lately stored this leader's entries, so that a failed HandOver
-	// to it is worth repeating. May be nil: it never is.
-	Advancing func(node string) bool
-	// Detoured reports whether this node reaches another only through a third. May be nil.
-	Detoured func(node string) bool
-	// Votes reports whether a node is a voter. May be nil: all are.
-	Votes func(node string) bool
-	// Unheard reports whether the last leader has been silent for as long as its followers allow. May be nil.
-	Unheard func(node string) bool
-	// Nearest moves leadership to the node that is nearest to the switches, and PreferredSite,
-	// which comes first, to a node of that site.
-	Nearest       bool
-	PreferredSite string
-	// SkipResync plants a fault: snapshots are never asked for, so that what
-	// changed while nobody listened stays wrong. A drill must find it.
-	SkipResync bool
-}
 
 // Manager keeps this node's links.
 type Manager struct {
-	o        Options
-	log      hclog.Logger
-	metrics  *metrics
-	relays   relays
-	released released
-	quiet    quietParties
-	policy   placement.Policy       // the placer's
-	placer   atomic.Pointer[placer] // nil: this node does not lead
-	draining atomic.Int32           // connections that are read on after leadership was lost
-	shared   sync.Map               // driver.Link.Shared
+	o          Options
+	log        hclog.Logger
+	metrics    *metrics
+	tunnelEnds tunnelEnds
+	released   released
+	placer     *placer.Placer
+	active     *active.Node
+	draining   atomic.Int32 // connections that are read on after leadership was lost
+	shared     sync.Map     // driver.Link.Shared
 
 	// current is when the state first became up to date; nil: it is still being read from the Raft log.
-	current    atomic.Pointer[time.Time]
-	busyReport atomic.Pointer[time.Time] // when a member last reported Busy; may be nil
+	current atomic.Pointer[time.Time]
 
-	// A link's lock comes before this one.
 	mu      sync.Mutex
 	links   map[string]*link
 	leaders map[string]*switchLeader     // by switch; nil: this node doesn't lead
@@ -153,21 +40,29 @@ type Manager struct {
 	changed chan struct{}                // closed when a link or the leadership changes
 	run     context.Context
 	looked  chan struct{} // closed once the state's links are there
-	wg      tasks
+	wg      work.Tasks
 }
 
 // New makes a Manager; it does nothing until Run.
 func New(o Options) *Manager {
 	none, cancel := context.WithCancel(context.Background())
 	cancel() // a leader may come and go before Run
-	if o.Late == nil {
-		o.Late = func() time.Duration { return 0 }
-	}
+	o = o.withDefaults()
 	m := &Manager{
 		run: none, looked: make(chan struct{}),
 		o: o, log: o.Logger, metrics: newMetrics(o.Metrics, o.Logger),
-		policy: placement.Policy{Nearest: o.Nearest, Site: o.PreferredSite},
-		links:  make(map[string]*link), plans: make(map[string]placement.Standby), changed: make(chan struct{}),
+		links: make(map[string]*link), plans: make(map[string]placement.Standby), changed: make(chan struct{}),
+	}
+	m.placer = placer.New(placer.Options{
+		NodeID: o.NodeID, Local: localLinks{m}, Tunnels: o.Relay != nil, Tasks: &m.wg, Logger: m.log,
+		Policy: placement.Policy{Nearest: o.Nearest, Site: o.PreferredSite},
+		Survey: o.Survey, Reach: o.Reach, HandOver: o.HandOver, Busy: o.Busy, SlowDisk: o.SlowDisk,
+		Advancing: o.Advancing, Detoured: o.Detoured, Ended: o.Ended, Unheard: o.Unheard, Votes: o.Votes,
+	})
+	m.active = &active.Node{
+		Replica: o.Replica, Propose: m.propose, HandOn: m.handOn, Secrets: o.Secrets, Clock: o.Clock,
+		Overloaded: m.placer.Overloaded, Release: m.releaseMonitors,
+		Tasks: &m.wg, Logger: m.log, Metrics: m.metrics, Mark: o.Mark, SkipResync: o.SkipResync,
 	}
 	if o.Metrics != nil {
 		if err := o.Metrics.Register(gauges{m}); err != nil {
@@ -178,11 +73,11 @@ func New(o Options) *Manager {
 }
 
 // Run keeps the standby connections that provisioning asks for, until ctx ends.
-// It returns when every connection is closed, relayed ones too, and every goroutine done.
+// It returns when every connection is closed, tunnels too, and every goroutine done.
 func (m *Manager) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer m.relays.end()
+	defer m.tunnelEnds.closeAll()
 	if m.o.Edge {
 		<-ctx.Done()
 		return nil
@@ -240,7 +135,7 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 		if m.current.Load() == nil {
 			m.current.Store(new(time.Now()))
 			for _, l := range m.all() {
-				l.poke()
+				l.wake.Raise()
 			}
 		}
 	}
@@ -269,7 +164,7 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 	}
 	for sw := range v.Switches() {
 		if endedInRefusal(sw) {
-			m.doubtLinks(sw.Name, sw.Epoch)
+			m.requireTrials(sw.Name, sw.Epoch)
 		}
 	}
 	for _, l := range m.all() {
@@ -293,7 +188,7 @@ func (l *link) wantedUse() use {
 		return keepClosed
 	case l.m.leads():
 		return l.leaderUse()
-	case l.cold() || !l.m.reaches(c.sw):
+	case l.cold() || l.m.requiredTunnel(c.sw) != "":
 		return keepClosed
 	case c.settings.SeparateServers:
 		return standBy
@@ -318,6 +213,28 @@ func (m *Manager) all() []*link {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Collect(maps.Values(m.links))
+}
+
+func (m *Manager) linksTo(sw string) []*link {
+	return slices.DeleteFunc(m.all(), func(l *link) bool { return l.config.Load().Switch != sw })
+}
+
+// connection returns a link's open connection, or nil.
+func (m *Manager) connection(link string) *connection {
+	if l := m.link(link); l != nil {
+		return l.current.Load()
+	}
+	return nil
+}
+
+// connections returns the open connections of all links.
+func (m *Manager) connections() (open []*connection) {
+	for _, l := range m.all() {
+		if c := l.current.Load(); c != nil {
+			open = append(open, c)
+		}
+	}
+	return open
 }
 
 // change is closed when a link's connection or the leadership next changes.
@@ -352,12 +269,17 @@ func (m *Manager) report(ctx context.Context, r *fsmpb.LinkReport) {
 	_, _ = m.propose(ctx, "link report", &fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: r}})
 }
 
-// sent tells the log that a request may have reached the switch.
-func (m *Manager) sent(ctx context.Context, intent, epoch uint64) {
-	_, _ = m.propose(ctx, "intent sent", &fsmpb.Command{Kind: &fsmpb.Command_IntentSent{IntentSent: &fsmpb.IntentSent{Intent: intent, Epoch: epoch}}})
-}
-
-// resolve tells the log what became of a request.
-func (m *Manager) resolve(ctx context.Context, what string, r *fsmpb.IntentResolved) {
-	_, _ = m.propose(ctx, what, &fsmpb.Command{Kind: &fsmpb.Command_IntentResolved{IntentResolved: r}})
+// handOn is active.Node.HandOn. A log that cannot carry secrets gets the command alone.
+func (m *Manager) handOn(ctx context.Context, c *fsmpb.Command, secret *fsmpb.Secret) {
+	const what = "pass a request to the next leader"
+	log, ok := m.o.Log.(interface {
+		HandOn(context.Context, *fsmpb.Command, *fsmpb.Secret) error
+	})
+	if !ok || secret == nil {
+		_, _ = m.propose(ctx, what, c)
+		return
+	}
+	if err := log.HandOn(ctx, c, secret); err != nil && ctx.Err() == nil {
+		m.log.Warn("command not committed", "command", what, "error", err)
+	}
 }

@@ -72,7 +72,7 @@ func (l *link) loginDue() time.Time {
 func (m *Manager) RetryFailed() {
 	m.retestNow(func(string) bool { return true })
 	for _, l := range m.all() {
-		if l.failedNow() {
+		if l.dialler.isFailing() {
 			l.hurry(despiteLogins)
 		}
 	}

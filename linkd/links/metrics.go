@@ -35,7 +35,11 @@ func newMetrics(to prometheus.Registerer, log hclog.Logger) *metrics {
 	}
 }
 
-func (m *metrics) snapshot(link string, ok bool) {
+// StuckCallCheck implements active.Metrics.
+func (m *metrics) StuckCallCheck(link string) { m.audits.WithLabelValues(link).Inc() }
+
+// Snapshot implements active.Metrics.
+func (m *metrics) Snapshot(link string, ok bool) {
 	outcome := "answered"
 	if !ok {
 		outcome = "failed"
@@ -43,7 +47,8 @@ func (m *metrics) snapshot(link string, ok bool) {
 	m.snapshots.WithLabelValues(link, outcome).Inc()
 }
 
-func (m *metrics) request(link string, err error) {
+// Request implements active.Metrics.
+func (m *metrics) Request(link string, err error) {
 	outcome := "answered"
 	switch {
 	case errors.Is(err, driver.ErrTimeout):

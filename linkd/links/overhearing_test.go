@@ -16,7 +16,7 @@ func TestBroadWorksTapsFollowTheClientsRights(t *testing.T) {
 	onSwitch(t, "broadworks", func(t *testing.T, r *router) {
 		var forbidden atomic.Bool
 		for _, n := range r.nodes {
-			n.links.o.MayOverhear = func(_ *fsm.State, _, client string, _ bool, devices []string) bool {
+			n.mayOverhear = func(_ *fsm.State, _, client string, _ bool, devices []string) bool {
 				return client == "ts" && !(forbidden.Load() && slices.Contains(devices, "1900"))
 			}
 		}

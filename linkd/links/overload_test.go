@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/factsink"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -26,7 +27,7 @@ func TestResyncYieldsToABusyNode(t *testing.T) {
 				}
 			})
 			busy.Store(true)
-			time.Sleep(2 * surveyEvery)
+			time.Sleep(2 * placement.SurveyEvery)
 			r.apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "sw", By: "op"}}})
 			all := r.state().Census("sw").Monitored
 			time.Sleep(4500 * time.Millisecond)
@@ -69,7 +70,7 @@ func TestMoveToAPreferredSiteWaitsForTheEndOfAnOverload(t *testing.T) {
 func (r *rig) exceedUnappliedFacts() {
 	call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
 	r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
-	for range unappliedFacts/4 + 1 { // four events each
+	for range factsink.MaxUnapplied/4 + 1 { // four events each
 		r.do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
 		r.do(switchsim.Move{Action: "retrieve", Device: "1900", Call: call})
 	}
@@ -95,7 +96,7 @@ func TestLinkOutlastsABacklogButNotAStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil, "a")
 		defer r.close()
-		r.configure("handover_events", "100") // no reserve beyond unappliedFacts
+		r.configure("handover_events", "100") // no reserve beyond factsink.MaxUnapplied
 		r.begin("a")
 		epoch := r.epoch()
 		r.nodes["a"].Lag(time.Minute)
@@ -220,15 +221,13 @@ func TestBusyNodeKeepsASilentStandbyForMoreSurveys(t *testing.T) {
 			b.adjust = func(o *Options) { o.Busy = func() bool { return busy } }
 			b.start()
 			time.Sleep(time.Second)
-			l := b.links.link("l1")
-			l.mu.Lock()
-			conn := l.conn
-			l.vitals.asked, l.vitals.probing = time.Now(), true // a probe whose response is never read
-			l.mu.Unlock()
+			_, conn := b.links.PhaseOf("l1")
+			r.fault(switchsim.Fault{Kind: "hang", Seconds: 60})
+			b.respond(placement.Survey{Probe: []string{"sw"}})
 			surveys := 0
 			for ; conn.Err() == nil && surveys < 100; surveys++ {
-				time.Sleep(surveyEvery)
-				l.compare(placement.Activity{})
+				time.Sleep(placement.SurveyEvery)
+				b.respond(placement.Survey{Switches: map[string]placement.Activity{"sw": {}}})
 				synctest.Wait()
 			}
 			if surveys != want {

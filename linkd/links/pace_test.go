@@ -30,8 +30,8 @@ func TestRequestsKeepTheirDistance(t *testing.T) {
 	}{
 		"no gap":             {gap: 0},
 		"of a device":        {options: []string{"device_gap", "400ms"}, gap: 400 * time.Millisecond},
-		"of overload":        {status: "overloadReached", gap: overloadGap},
-		"of an imminent one": {status: "overloadImminent", gap: overloadGap},
+		"of overload":        {status: "overloadReached", gap: 250 * time.Millisecond},
+		"of an imminent one": {status: "overloadImminent", gap: 250 * time.Millisecond},
 		"the longer":         {options: []string{"device_gap", "400ms"}, status: "overloadReached", gap: 400 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {

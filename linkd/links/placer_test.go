@@ -11,7 +11,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/placer"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -111,7 +113,7 @@ func TestRejectedOptionalMoveDoesNotDelayAnUrgentOne(t *testing.T) {
 			}
 		})
 		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "b", Site: "east"}}}})
-		time.Sleep(time.Minute + surveyEvery/2)
+		time.Sleep(time.Minute + placement.SurveyEvery/2)
 		reset := func() {
 			for _, x := range r.sim.CSTA.Associations() {
 				if x.Peer == "node:a" {
@@ -185,13 +187,14 @@ func TestPlannedSwitchoverWithAGapDoesNotReturnToTheOldLeader(t *testing.T) {
 
 // c has the missing events, but a transfer to it fails for a time.
 func TestClaimWaitsForASuccessorOnlyWhileItAdvances(t *testing.T) {
+	const quorumWait = 2 * time.Second
 	for name, test := range map[string]struct {
 		advancing     bool
 		behindFor     time.Duration
 		claimant      string
 		missesSurveys bool
 	}{
-		"it catches up":          {true, successorWait - 3*time.Second, "c", false},
+		"it catches up":          {true, placer.SuccessorWait - 3*time.Second, "c", false},
 		"it misses some surveys": {true, 8 * time.Second, "c", true},
 		"it never catches up":    {true, time.Hour, "b", false},
 		"it has stalled":         {false, 2 * quorumWait, "b", false},
@@ -222,7 +225,7 @@ func TestClaimWaitsForASuccessorOnlyWhileItAdvances(t *testing.T) {
 				defer time.AfterFunc(4*time.Second, func() { silent.Store(test.missesSurveys) }).Stop()
 				defer time.AfterFunc(5*time.Second, func() { silent.Store(false) }).Stop()
 				r.crashToIncompleteStandby()
-				r.await(successorWait+quorumWait, "the claim", func(*fsm.State) bool { return r.epoch() > epoch })
+				r.await(placer.SuccessorWait+quorumWait, "the claim", func(*fsm.State) bool { return r.epoch() > epoch })
 				sw, _ := r.state().Switch("sw")
 				if l, _ := r.state().Link(sw.Link); l.Node != test.claimant {
 					t.Errorf("%s has claimed the link, want %s", l.Node, test.claimant)

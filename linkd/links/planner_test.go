@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -106,7 +107,7 @@ func TestStandbyMovesDespiteAMonitorLimit(t *testing.T) {
 			t.Errorf("the followers stand by on %s, want one on each link", got)
 		}
 		for _, id := range []string{"b", "c"} {
-			if r.nodes[id].links.paths(nil)["sw"].Limited {
+			if r.nodes[id].respond(placement.Survey{})["sw"].Limited {
 				t.Errorf("%s still reports a limit", id)
 			}
 		}
@@ -120,8 +121,7 @@ func TestSlowSwitchMovesNoStandby(t *testing.T) {
 		r.leadWithSurveys(func(*rigNode, *Options) {})
 		r.fault(switchsim.Fault{Kind: "hang", Seconds: 15})
 		for _, id := range []string{"c", "a"} {
-			r.nodes[id].links.link("l1").probe()
-			r.nodes[id].links.link("l2").probe()
+			r.nodes[id].respond(placement.Survey{Probe: []string{"sw"}})
 		}
 		for range 14 {
 			time.Sleep(time.Second)
@@ -139,7 +139,7 @@ func TestRestartedFollowerMonitorsOnlyItsPlannedLink(t *testing.T) {
 		defer r.close()
 		r.leadWithSurveys(func(*rigNode, *Options) {})
 		r.nodes["c"].kill()
-		time.Sleep(10*time.Second + surveyEvery/5)
+		time.Sleep(10*time.Second + placement.SurveyEvery/5)
 		r.revive("c")
 		for range 700 {
 			r.settle()

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/crash"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
+	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
 // HandingOver is the reason of the LinkReport by which a former leader offers to read its link until the
@@ -48,7 +49,7 @@ func (p *previousLink) observe(v *fsm.State) phase.Previous {
 	}
 	o := phase.Previous{
 		Reading:  p.reading(v),
-		Unheard:  p.m.o.Unheard != nil && p.m.o.Unheard(p.claimed.Node),
+		Unheard:  p.m.o.Unheard(p.claimed.Node),
 		Silent:   p.vital == crash.Silent,
 		ProbedAt: p.probedAt,
 		Outdated: p.term > p.claimed.Term+1,
@@ -76,7 +77,7 @@ func (p *previousLink) reading(v *fsm.State) phase.Reading {
 func (p *previousLink) local() bool { return p.claimed.Node == p.m.o.NodeID }
 
 // watch probes the link's node until stopWatching, and posts each result.
-func (p *previousLink) watch(ctx context.Context, results *mailbox) {
+func (p *previousLink) watch(ctx context.Context, results *work.Mailbox) {
 	if p.local() {
 		return
 	}
@@ -85,7 +86,7 @@ func (p *previousLink) watch(ctx context.Context, results *mailbox) {
 		for ctx.Err() == nil {
 			began := time.Now()
 			vital := p.m.o.Vital(ctx, p.claimed.Node)
-			results.post(func() { p.vital, p.probedAt = vital, began })
+			results.Post(func() { p.vital, p.probedAt = vital, began })
 			clock.Sleep(ctx, vitalEvery)
 		}
 	})
@@ -104,11 +105,6 @@ func (m *Manager) mayRead(claimed *fsm.Link) bool {
 	if claimed.Node != m.o.NodeID {
 		return !m.o.Ended(claimed.Node)
 	}
-	l := m.link(claimed.Name)
-	if l == nil {
-		return false
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.selected() && l.info.Epoch == claimed.Epoch
+	c := m.connection(claimed.Name)
+	return c != nil && c.duty.Load().epoch == claimed.Epoch
 }

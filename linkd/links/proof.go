@@ -7,30 +7,20 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
-	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
-	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
-
-// newProof returns the proof that a new connection continues the active link.
-func (l *link) newProof(conn driver.Conn, c *config) standbyproof.Continuity {
-	return standbyproof.New(standbyproof.Link{
-		Name: l.name, Switch: c.Switch, Conn: conn, Limit: c.settings.HandoverEvents, MonitorLag: c.settings.MonitorLag,
-		Surveys: l.m.o.Survey != nil, Node: proofNode{l, conn},
-	})
-}
 
 // proofNode implements standbyproof.Node for one connection.
 type proofNode struct {
-	l    *link
-	conn driver.Conn
+	l *link
+	c *connection
 }
 
 func (n proofNode) View() *fsm.State                 { return n.l.m.o.Replica.View() }
 func (n proofNode) Late() time.Duration              { return n.l.m.o.Late() }
 func (n proofNode) Go(task func())                   { n.l.m.wg.Go(task) }
-func (n proofNode) Probe()                           { n.l.probe() }
-func (n proofNode) AskStatus(f func(responded bool)) { n.l.askStatus(n.conn, f) }
+func (n proofNode) Probe()                           { n.c.health.Probes.Send() }
+func (n proofNode) AskStatus(f func(responded bool)) { n.c.health.Probes.AskStatus(f) }
 
 func (n proofNode) Watch(f func(*fsmpb.Fact)) (stop func()) {
 	ofSwitch := n.l.switchFilter()
@@ -112,41 +102,29 @@ func (n proofNode) afterProbeTimeout(timeout time.Duration, expire func()) (stop
 	}
 }
 
-// askStatus calls f in the place of the switch's response, or when none can be expected any more.
-func (l *link) askStatus(conn driver.Conn, f func(responded bool)) {
-	timeout, sent := l.config.Load().settings.RequestTimeout, time.Now()
-	conn.AskStatus(func() { f(time.Since(sent) < timeout && conn.Err() == nil) })
-}
-
 // requestProbe asks the node with the active link for probe L, and reports whether it was asked.
 func (m *Manager) requestProbe(ctx context.Context, node string, r *placement.Round) bool {
 	if node == m.o.NodeID {
 		m.logProbe(r)
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(m.patience())*surveyLimit)
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(m.patience())*placement.SurveyLimit)
 	defer cancel()
-	_, err := m.survey(ctx, node, placement.Survey{Round: r})
+	_, err := m.placer.Request(ctx, node, placement.Survey{Round: r})
 	return err == nil
 }
 
 // logProbe sends probe L on the switch's active link, if this node reads it. A former leader does
 // so until its successor's claim.
 func (m *Manager) logProbe(r *placement.Round) {
-	for _, l := range m.all() {
-		l.mu.Lock()
-		conn, reads := l.conn, l.selected() && l.info.Epoch != 0
-		var sink *factSink
-		if reads {
-			sink = l.vitals.sink
-		}
-		l.mu.Unlock()
-		if !reads || l.config.Load().Switch != r.Switch {
+	for _, c := range m.connections() {
+		t := c.claimedTenure()
+		if t == nil || c.config.Switch != r.Switch {
 			continue
 		}
-		l.askStatus(conn, func(responded bool) {
-			if responded && !sink.withheld.holds() { // the Raft log would lack events from before the probe
-				sink.afterClaim(&fsmpb.Fact{Body: &fsmpb.Fact_Probe{Probe: &fsmpb.Probe{Round: r.Number}}})
+		c.health.Probes.AskStatus(func(responded bool) {
+			if responded && !c.health.Examiner.HasDelayedFacts() { // the Raft log would lack events from before the probe
+				t.sink.FactIfOpen(&fsmpb.Fact{Body: &fsmpb.Fact_Probe{Probe: &fsmpb.Probe{Round: r.Number}}})
 			}
 		})
 	}

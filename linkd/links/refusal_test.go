@@ -145,7 +145,7 @@ func TestSwitchThatRefusesWorkOnAllLinksIsDownUntilItReturns(t *testing.T) {
 				r.detach(0, 70*time.Second, c.err)
 				time.Sleep(69 * time.Second)
 				r.wantClaims(epoch, 0)
-				if sw, _ := r.state().Switch("sw"); sw.Status != fsm.StatusPartiallyDisabled || !endedInRefusal(sw) {
+				if sw, _ := r.state().Switch("sw"); sw.Status != fsm.StatusPartiallyDisabled || sw.LinkUp || !strings.HasPrefix(sw.DownReason, driver.ErrRefusesWork.Error()) {
 					r.t.Errorf("the status is %s (%s), want that of a lost link", sw.Status, sw.DownReason)
 				}
 				r.await(15*time.Second, "the monitors", monitoredOn(""))

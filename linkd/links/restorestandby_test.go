@@ -10,21 +10,13 @@ import (
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
-// connection returns the phase of the node's connection of link l1, and the connection's identity.
-func (n *rigNode) connection() (phase.Phase, any) {
-	l := n.links.link("l1")
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.phase, l.conn
-}
-
 // leadUntil has the node lead until its connection is in a phase before the claim.
 func (n *rigNode) leadUntil(want phase.Phase) {
 	n.t.Helper()
 	n.lead()
 	for range 1000 {
 		synctest.Wait()
-		if now, _ := n.connection(); now == want {
+		if now, _ := n.links.PhaseOf("l1"); now == want {
 			return
 		}
 		time.Sleep(time.Millisecond)
@@ -44,7 +36,7 @@ func TestDeposedLeaderRestoresItsHotStandby(t *testing.T) {
 				r.begin("a")
 				time.Sleep(2 * anchor.MaxLag)
 				from, epoch, initiated := r.state().Feed().Last(), r.epoch(), b.countInitiated("1900")
-				_, before := b.connection()
+				_, before := b.links.PhaseOf("l1")
 				if deposedIn == phase.Settling {
 					a.resign() // which offers its link
 				}
@@ -53,7 +45,7 @@ func TestDeposedLeaderRestoresItsHotStandby(t *testing.T) {
 				r.do(switchsim.Move{Action: "clearcall", Call: r.do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})})
 				synctest.Wait()
 				b.resign()
-				if now, conn := b.connection(); now != phase.Standby || conn != before || r.epoch() != epoch {
+				if now, conn := b.links.PhaseOf("l1"); now != phase.Standby || conn != before || r.epoch() != epoch {
 					t.Fatalf("after the term: phase %s, same connection %t, epoch %d; want a standby in epoch %d", now, conn == before, r.epoch(), epoch)
 				}
 
@@ -61,7 +53,7 @@ func TestDeposedLeaderRestoresItsHotStandby(t *testing.T) {
 				if r.takeOver("b", from) {
 					t.Error("the failover to the restored standby caused messagesLost")
 				}
-				if _, conn := b.connection(); conn != before {
+				if _, conn := b.links.PhaseOf("l1"); conn != before {
 					t.Error("the restored standby was replaced before it had resynced")
 				}
 				if n := initiated.Load(); n != 1 {
@@ -82,11 +74,11 @@ func TestDeposedLeaderClosesItsWarmStandby(t *testing.T) {
 		a.start()
 		b.start()
 		r.begin("a")
-		_, before := b.connection()
+		_, before := b.links.PhaseOf("l1")
 		b.leadUntil(phase.AwaitingOffer)
 		b.resign()
 		time.Sleep(10 * time.Second)
-		if _, conn := b.connection(); conn == nil || conn == before {
+		if _, conn := b.links.PhaseOf("l1"); conn == nil || conn == before {
 			t.Errorf("open: %t, same connection: %t; want a new one", conn != nil, conn == before)
 		}
 		monitoring := 0

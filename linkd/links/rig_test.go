@@ -1,7 +1,9 @@
 package links
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net"
@@ -20,6 +22,7 @@ import (
 	"github.com/holdline/holdline/linkd/deadlines"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/amilink"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -60,6 +63,8 @@ type rigNode struct {
 	boot   string
 	logger hclog.Logger // nil: the usual one
 	adjust func(*Options)
+	// mayOverhear can be set while the node runs; nil: every client may.
+	mayOverhear MayOverhear
 	*instant.Member
 	links  *Manager
 	stop   context.CancelFunc // of Run
@@ -242,9 +247,12 @@ func (n *rigNode) start() {
 		Drivers:  drivers,
 		Dial:     func(ctx context.Context, a string) (net.Conn, error) { return n.dial(ctx, a) },
 		Password: func(string) (string, error) { return "secret", nil },
-		Logger:   n.log(), Applied: n.WatchFacts, SteadyMS: n.SteadyMS,
-		Ended:   func(id string) bool { n.mu.Lock(); defer n.mu.Unlock(); return n.nodes[id] != nil && n.nodes[id].dead },
-		Vital:   func(context.Context, string) crash.Vital { return crash.Alive },
+		Logger:   n.chooseLogger(), Applied: n.WatchFacts, SteadyMS: n.SteadyMS,
+		Ended: func(id string) bool { n.mu.Lock(); defer n.mu.Unlock(); return n.nodes[id] != nil && n.nodes[id].dead },
+		Vital: func(context.Context, string) crash.Vital { return crash.Alive },
+		MayOverhear: func(v *fsm.State, sw, client string, listens bool, devices []string) bool {
+			return n.mayOverhear == nil || n.mayOverhear(v, sw, client, listens, devices)
+		},
 		Follows: func() bool { return true },
 		Mark:    func(failover.Step, string) {},
 	}
@@ -280,7 +288,18 @@ func (n *rigNode) survey(ctx context.Context, node string, request []byte) ([]by
 	return links.Surveyed(ctx, request)
 }
 
-func (n *rigNode) log() hclog.Logger {
+// respond gives the node a survey, and returns its report.
+func (n *rigNode) respond(s placement.Survey) (report placement.Report) {
+	n.t.Helper()
+	request, _ := json.Marshal(s)
+	response, err := n.links.Surveyed(n.ctx, request)
+	if err := cmp.Or(err, json.Unmarshal(response, &report)); err != nil {
+		n.t.Fatal(err)
+	}
+	return report
+}
+
+func (n *rigNode) chooseLogger() hclog.Logger {
 	switch {
 	case n.logger != nil:
 		return n.logger
@@ -490,7 +509,7 @@ func (r *rig) configure(name, value string) {
 	settings := slices.DeleteFunc(slices.Clone(sw.Settings), func(o *fsmpb.Option) bool { return o.Name == name })
 	settings = append(settings, &fsmpb.Option{Name: name, Value: value})
 	r.apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "sw", Protocol: sw.Protocol, Settings: settings}}}})
-	time.Sleep(provisionGap)
+	time.Sleep(10 * time.Millisecond)
 	synctest.Wait()
 }
 

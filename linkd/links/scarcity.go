@@ -5,89 +5,25 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 )
 
 // Many switches limit their monitors, per device or in all. The active link gets them first: a
 // standby starts a monitor only after the active link has its own, and releases its monitors when
 // the switch refuses one to the active link for a limit.
-const (
-	// releaseTime is how long a standby does without a released monitor before it tries again.
-	releaseTime = 10 * time.Minute
-	// The active link repeats a MonitorStart that was refused for a limit, with a doubling pause,
-	// before its clients receive the refusal.
-	limitRetries = 3
-	limitPause   = 200 * time.Millisecond
-)
 
-// CSTA error values for a limit on monitors.
-const (
-	objectLimit   = "objectMonitorLimitExceeded"
-	overallLimit  = "overallMonitorLimitExceeded"
-	resourceLimit = "resourceLimitExceeded"
-)
+// releaseTime is how long a standby does without a released monitor before it tries again.
+const releaseTime = 10 * time.Minute
 
-// limitRefusal describes the refusals for a limit since a device last had a monitor.
-type limitRefusal struct {
-	count     int
-	perDevice bool // the last one was for the device's own limit
-}
-
-// withholdsRefusal notes what became of a MonitorStart of the active link, and reports whether it
-// is a refusal that stays out of the Raft log.
-func (s *factSink) withholdsRefusal(m *fsmpb.UpstreamMonitor) bool {
-	if m == nil || m.Unanswered {
-		return false
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if m.Value != objectLimit && m.Value != overallLimit && m.Value != resourceLimit {
-		delete(s.refusals, m.Device)
-		return false
-	}
-	r := limitRefusal{s.refusals[m.Device].count + 1, m.Value == objectLimit}
-	s.refusals[m.Device] = r
-	return r.count <= limitRetries
-}
-
-func (s *factSink) limitRefusal(device string) limitRefusal {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.refusals[device]
-}
-
-// refusedForLimit has the standbys make room for a monitor, and schedules its next attempt.
-func (m *monitors) refusedForLimit(device string, j *job, r limitRefusal) {
-	if r.count <= limitRetries {
-		j.fails, j.again = 0, time.Now().Add(limitPause<<(r.count-1))
-	}
-	if m.a.settings.Standby == Hot {
-		m.release.All = m.release.All || !r.perDevice
-		m.release.Devices = append(m.release.Devices, device)
-	}
-}
-
-// requestRelease sends the release that is due to all nodes.
-func (m *monitors) requestRelease(ctx context.Context) {
-	a, r := m.a, m.release
-	if len(r.Devices) == 0 {
-		return
-	}
-	if r.Switch, m.release = a.sw, (placement.Release{}); r.All {
-		r.Devices = nil
-	}
-	if !m.warned {
-		m.warned = true
-		a.log.Warn("monitor limit reached: hot standbys release their monitors")
-	}
-	a.m.released.add(&r)
-	for n := range a.m.o.Replica.View().CoreNodes() {
-		if n.Id != a.m.o.NodeID && a.m.o.Survey != nil {
-			a.m.wg.Go(func() {
-				ctx, cancel := context.WithTimeout(ctx, surveyLimit)
+// releaseMonitors is active.Node.Release.
+func (m *Manager) releaseMonitors(ctx context.Context, r *placement.Release) {
+	m.released.add(r)
+	for n := range m.o.Replica.View().CoreNodes() {
+		if n.Id != m.o.NodeID && m.o.Survey != nil {
+			m.wg.Go(func() {
+				ctx, cancel := context.WithTimeout(ctx, placement.SurveyLimit)
 				defer cancel()
-				_, _ = a.m.survey(ctx, n.Id, placement.Survey{Release: &r}) // the next refusal repeats it
+				_, _ = m.placer.Request(ctx, n.Id, placement.Survey{Release: r}) // the next refusal repeats it
 			})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/linkd/links/internal/servers"
 )
 
@@ -51,30 +52,32 @@ func (l *link) serverLinks() map[string]*link {
 	return nil
 }
 
-// composite returns the connection of a carrier; nil if it has none. The caller holds the lock.
-func (l *link) composite() *servers.Conn {
-	conn, _ := l.conn.(*servers.Conn)
+// composite returns the driver's connection if it is a carrier's, and otherwise nil.
+func (c *connection) composite() *servers.Conn {
+	conn, _ := c.conn.(*servers.Conn)
 	return conn
 }
 
-// wantsServers reports whether the link is to be opened as a carrier. The caller holds the lock.
+// wantsServers reports whether the link is to be opened as a carrier.
 func (l *link) wantsServers() bool {
-	return l.config.Load().settings.SeparateServers && (l.use == keepOpen || l.use == standBy)
+	wanted := l.dialler.wanted()
+	return l.config.Load().settings.SeparateServers && (wanted == keepOpen || wanted == standBy)
 }
 
 // provisionServers gives a carrier a link for each server, and removes them when it needs them no more.
 func (l *link) provisionServers(ctx context.Context) {
 	c, before := l.config.Load(), l.serverLinks()
-	l.mu.Lock()
-	conn, info := l.composite(), l.info
-	needed := l.wantsServers() || conn != nil && l.use != removed
-	l.mu.Unlock()
+	carrier := l.current.Load()
+	carries := carrier != nil && carrier.composite() != nil
+	needed := l.wantsServers() || carries && l.dialler.wanted() != removed
 	var links map[string]*link
 	if needed {
 		links = make(map[string]*link)
 		for _, p := range c.siblings {
 			links[p.Name] = l.provisionServer(ctx, before[p.Name], p)
-			links[p.Name].followCarrier(conn, info)
+			if server := links[p.Name].current.Load(); server != nil && carries {
+				server.followCarrier(carrier)
+			}
 		}
 	}
 	if maps.Equal(links, before) {
@@ -106,41 +109,36 @@ func (l *link) provisionServer(ctx context.Context, s *link, stored *fsm.Link) *
 	return s
 }
 
-// followCarrier gives a server's link the state of its carrier while that reads it. Like any active link, it
-// then keeps its connection through a change of settings, unless it is unwanted. composite may be nil.
-func (l *link) followCarrier(composite *servers.Conn, carrier LinkInfo) {
-	unwanted := l.unwanted()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch {
-	case composite == nil || !composite.Reads(l.conn):
-	case unwanted != nil:
-		l.conn.(servers.Connection).End(driver.ErrClosed)
-	case carrier.State == Active || carrier.State == Draining:
-		l.setLocked(carrier.State, carrier.Epoch)
+// followCarrier gives a server's connection the duty of its carrier while that reads it. Like any active
+// link, it then outlasts a change of settings, unless it is unwanted.
+func (c *connection) followCarrier(carrier *connection) {
+	switch duty := carrier.duty.Load(); {
+	case !carrier.composite().Reads(c.conn.Abilities().Conn):
+	case c.health.Status(health.Brief).Unwanted != nil:
+		c.conn.End(driver.ErrClosed)
+	case duty.state != StandingBy:
+		c.health.SetRole(health.Selected)
+		c.setDuty(duty.state, duty.epoch)
 	}
 }
 
 // openServers returns a carrier's connection once any server is connected. It waits a moment for those
 // that have not failed, so that the first resync has them all.
-func (l *link) openServers(ctx context.Context, c *config) (driver.Conn, error) {
+func (l *link) openServers(ctx context.Context, c *config) (*connection, error) {
 	patience := time.After(c.settings.ConnectTimeout / 2)
 	for {
 		open, changed := l.serverConns()
-		l.mu.Lock()
-		wanted := l.wantsServers()
-		l.mu.Unlock()
-		if !wanted || ctx.Err() != nil {
+		if !l.wantsServers() || ctx.Err() != nil {
 			return nil, errAborted
 		}
 		if len(open) > 0 && (patience == nil || !l.awaitsServer(open)) {
-			return l.newComposite(c), nil
+			return newConnection(l, l.newComposite(c), c, "", nil), nil
 		}
 		select {
 		case <-patience:
 			patience = nil
 		case <-changed:
-		case <-l.turn:
+		case <-l.wake:
 		case <-ctx.Done():
 		}
 	}
@@ -148,7 +146,7 @@ func (l *link) openServers(ctx context.Context, c *config) (driver.Conn, error) 
 
 func (l *link) awaitsServer(open map[string]servers.Connection) bool {
 	for name, s := range l.serverLinks() {
-		if open[name] == nil && !s.failedNow() && !s.config.Load().Disabled {
+		if open[name] == nil && !s.dialler.isFailing() && !s.config.Load().Disabled {
 			return true
 		}
 	}
@@ -160,10 +158,8 @@ func (l *link) newComposite(c *config) *servers.Conn {
 		Switch: c.Switch, Limits: c.settings.limits(), Grace: c.settings.ConnectTimeout,
 		Logger: l.m.log.With("switch", c.Switch), View: l.m.o.Replica.View, Connections: l.serverConns, Joined: l.m.wake,
 		Consult: func(server string) bool {
-			if p := l.m.placer.Load(); p != nil {
-				return p.consultAbout(server)
-			}
-			return l.m.leads()
+			moved := l.m.placer.ConsultAbout(server)
+			return !moved && l.m.leads()
 		},
 	})
 }
@@ -172,22 +168,27 @@ func (l *link) newComposite(c *config) *servers.Conn {
 func (l *link) serverConns() (map[string]servers.Connection, <-chan struct{}) {
 	changed, open := l.m.change(), make(map[string]servers.Connection)
 	for name, s := range l.serverLinks() {
-		s.mu.Lock()
-		if conn, ok := s.conn.(servers.Connection); ok && conn.Err() == nil {
-			open[name] = conn
+		c := s.current.Load()
+		if c == nil || c.conn.Err() != nil {
+			continue
 		}
-		s.mu.Unlock()
+		if server := c.conn.Abilities().Server; server != nil {
+			open[name] = server
+		}
 	}
 	return open, changed
 }
 
 // describeServers completes a carrier's part of a survey. A server that it lacks would need a tunnel.
-func (l *link) describeServers(conn *servers.Conn, p *placement.Path) {
+func (c *connection) describeServers(p *placement.Path) {
+	l, conn := c.link, c.composite()
+	if conn == nil {
+		return
+	}
 	p.Servers = conn.Continued()
 	for name, s := range l.serverLinks() {
-		s.mu.Lock()
-		direct := s.conn != nil && s.info.Via == ""
-		s.mu.Unlock()
+		server := s.current.Load()
+		direct := server != nil && server.via == ""
 		if !direct && fsm.ServerNamed(l.config.Load().sw, name).GetReachable() {
 			p.Tunnelled = true
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/active"
 	"github.com/holdline/holdline/linkd/setting"
 )
 
@@ -85,9 +86,8 @@ type Settings struct {
 
 // What nobody sets.
 const (
-	writeTimeout   = 5 * time.Second  // a frame must be written within it
-	stallTimeout   = 10 * time.Second // facts may wait so long for the log before the link is dropped
-	unappliedFacts = 4096             // facts on their way through the log at once; then the link is read no further
+	writeTimeout = 5 * time.Second  // a frame must be written within it
+	stallTimeout = 10 * time.Second // facts may wait so long for the log before the link is dropped
 )
 
 // limits are what a driver goes by.
@@ -96,6 +96,11 @@ func (s *Settings) limits() driver.Limits {
 		Associate: s.ConnectTimeout, RequestTimeout: s.RequestTimeout, WriteTimeout: writeTimeout, MaxOutstanding: s.MaxOutstanding,
 		PerSecond: float64(s.RequestsPerSecond), Stall: stallTimeout,
 	}
+}
+
+// ofActiveLink returns the settings that an active link follows at once.
+func (s *Settings) ofActiveLink() active.Settings {
+	return active.Settings{CallGap: s.CallGap, DeviceGap: s.DeviceGap, ResyncRate: s.ResyncRate, IgnoreStuckCalls: s.StuckCalls == "ignore"}
 }
 
 // settingsOf reads a link's settings. Options that can't be read keep their

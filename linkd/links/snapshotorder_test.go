@@ -42,6 +42,7 @@ func TestDevicesWithCallsAreRepairedWhileSlowMonitorsStart(t *testing.T) {
 }
 
 func TestDeviceWithACallOvertakesALongResync(t *testing.T) {
+	const turnsAtOnce = 256 // the length of a worklist
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, func(o *switchsim.Options) { o.Agents = 2 * turnsAtOnce }, "a")
 		defer r.close()

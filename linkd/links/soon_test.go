@@ -93,8 +93,8 @@ func TestUnprovenStandbyRanksLower(t *testing.T) {
 		r.revive("b")
 		time.Sleep(2 * mirror.Quiet)
 		b, c := r.nodes["b"].links, r.nodes["c"].links
-		if !b.link("l1").aligned() || b.Standing() >= c.Standing() {
-			t.Errorf("b is aligned: %t, and stands at %d; want that, and less than c at %d", b.link("l1").aligned(), b.Standing(), c.Standing())
+		if !b.HealthOf("l1").Mature() || b.Standing() >= c.Standing() {
+			t.Errorf("b is aligned: %t, and stands at %d; want that, and less than c at %d", b.HealthOf("l1").Mature(), b.Standing(), c.Standing())
 		}
 	})
 }

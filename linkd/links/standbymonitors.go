@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
 const (
@@ -23,12 +24,12 @@ const (
 // of them with the state, so passes are made only when something has changed.
 type standbyMonitors struct {
 	conn     driver.Conn
-	results  *mailbox // of the switch's responses
+	results  *work.Mailbox // of the switch's responses
 	released *released
 	// lagging reports whether the next portion must wait. It is nil once the last one has been started.
 	lagging func() bool
 
-	jobs jobs
+	jobs map[string]*standbyMonitor // by device
 	// up counts the jobs whose monitor runs, and starting those that await their first response.
 	up, starting int
 	// dueAt is when a pass is due although nothing has changed; zero: never.
@@ -50,6 +51,23 @@ type standbyMonitors struct {
 	limited bool
 }
 
+// standbyMonitor is one device's monitor.
+type standbyMonitor struct {
+	open    bool      // a request awaits its response
+	up      bool      // the monitor runs
+	stale   bool      // the demand changed while the request was open
+	data    []byte    // the private data of its MonitorStart
+	pass    uint64    // the last pass that found it wanted
+	retryAt time.Time // the end of the pause after its last refusal; zero: there was none
+}
+
+func (m *standbyMonitors) jobOf(device string) *standbyMonitor {
+	if m.jobs[device] == nil {
+		m.jobs[device] = new(standbyMonitor)
+	}
+	return m.jobs[device]
+}
+
 // step makes a pass if one is due. It reports whether that was postponed, because the last was too recent.
 func (m *standbyMonitors) step(v *fsm.State, name string) (postponed bool) {
 	sw, _ := v.Switch(name)
@@ -58,7 +76,7 @@ func (m *standbyMonitors) step(v *fsm.State, name string) (postponed bool) {
 	switch {
 	case demand != m.demand:
 	case m.deferred > 0 && m.starting < limit/2:
-	case isClosed(m.nextRelease):
+	case work.IsClosed(m.nextRelease):
 	case !m.dueAt.IsZero() && !time.Now().Before(m.dueAt):
 	case m.conn.Info().Monitors < m.up: // the switch has ended one
 	case m.queued > 0 && (active != m.active || !sw.GetLinkUp()):
@@ -119,9 +137,9 @@ func (m *standbyMonitors) keepIfWanted(v *fsm.State, sw *fsm.Switch, d *fsm.Devi
 		m.deferred++
 		return
 	}
-	j = m.jobs.of(d.Id)
+	j = m.jobOf(d.Id)
 	j.pass = m.pass
-	if !j.up && !j.again.IsZero() {
+	if !j.up && !j.retryAt.IsZero() {
 		m.limited = true
 	}
 	sameData := bytes.Equal(j.data, d.MonitorData)
@@ -129,8 +147,8 @@ func (m *standbyMonitors) keepIfWanted(v *fsm.State, sw *fsm.Switch, d *fsm.Devi
 	case j.open:
 		j.stale = j.stale || !sameData
 	case j.up && sameData && m.conn.Watches(d.Id):
-	case m.passAt.Before(j.again):
-		m.passBy(j.again)
+	case m.passAt.Before(j.retryAt):
+		m.passBy(j.retryAt)
 	default:
 		m.start(d, j)
 	}
@@ -161,8 +179,8 @@ func (m *standbyMonitors) passBy(t time.Time) {
 	}
 }
 
-func (m *standbyMonitors) start(d *fsm.Device, j *job) {
-	device, first := d.Id, !j.up && j.again.IsZero()
+func (m *standbyMonitors) start(d *fsm.Device, j *standbyMonitor) {
+	device, first := d.Id, !j.up && j.retryAt.IsZero()
 	if first {
 		m.starting++
 	}
@@ -170,15 +188,15 @@ func (m *standbyMonitors) start(d *fsm.Device, j *job) {
 	j.open, j.stale, j.data = true, false, d.MonitorData
 	m.conn.Watch(device, func(bool) {
 		up := m.conn.Watches(device)
-		m.results.post(func() {
+		m.results.Post(func() {
 			if first {
 				m.starting--
 			}
 			j.open = false
 			m.setUp(j, up)
 			if !up {
-				j.again = time.Now().Add(standbyRetry)
-				m.passBy(j.again)
+				j.retryAt = time.Now().Add(standbyRetry)
+				m.passBy(j.retryAt)
 			}
 			if j.stale || !up || !first { // the last two can change limited
 				m.passBy(time.Now())
@@ -187,11 +205,11 @@ func (m *standbyMonitors) start(d *fsm.Device, j *job) {
 	})
 }
 
-func (m *standbyMonitors) stop(device string, j *job) {
+func (m *standbyMonitors) stop(device string, j *standbyMonitor) {
 	m.setUp(j, false)
 	j.open = true
 	m.conn.Unwatch(device, func() {
-		m.results.post(func() {
+		m.results.Post(func() {
 			delete(m.jobs, device)
 			if j.pass == m.pass { // it is wanted again
 				m.passBy(time.Now())
@@ -202,11 +220,11 @@ func (m *standbyMonitors) stop(device string, j *job) {
 
 // adopt takes charge of a monitor that a tenure has started.
 func (m *standbyMonitors) adopt(device string) {
-	m.setUp(m.jobs.of(device), m.conn.Watches(device))
+	m.setUp(m.jobOf(device), m.conn.Watches(device))
 	m.passBy(time.Now())
 }
 
-func (m *standbyMonitors) setUp(j *job, up bool) {
+func (m *standbyMonitors) setUp(j *standbyMonitor, up bool) {
 	switch {
 	case up && !j.up:
 		m.up++

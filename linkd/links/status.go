@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/holdline/holdline/linkd/links/internal/health"
 )
 
 // LinkInfo is what operators see of a link on this node.
@@ -23,7 +25,7 @@ type LinkInfo struct {
 	Monitors              int
 	Failed                time.Time // when it was last lost, or could not be opened; zero: never
 	Losses                uint64
-	Via                   string        // the node that relays it; empty: none
+	Via                   string        // the node that tunnels it; empty: none
 	Silent                time.Duration // the switch was asked, and has said nothing for so long; 0: it answers
 	Outdated              bool          // it is active, and keeps the settings that it was opened with
 	Mismatches            uint64        // events in which a hot standby and the active link differed
@@ -36,44 +38,14 @@ type LinkInfo struct {
 	Site      string // empty: unknown
 }
 
-// Standing is how well this node could lead: each link that it could drive at once counts,
-// once more if its monitors are old enough, and once more if it has proved that nothing would be lost.
-// A large or busy system needs much longer for that proof. A proved standby on the link in use counts
-// once more, because it spares the cluster a change of link. A link that does not respond counts only for its
-// proof, which decides if the switch is slow on all links.
-func (m *Manager) Standing() (n int) {
-	for _, l := range m.all() {
-		if l.unresponsive() {
-			if l.wasEstablished() {
-				n++
-			}
-			continue
-		}
-		if s := l.status().State; s == StandingBy || s == Active || s == Draining {
-			n++
-		}
-		switch {
-		case !l.aligned():
-		case !l.wasEstablished():
-			n++
-		case l.name != l.config.Load().sw.Link:
-			n += 2
-		default:
-			n += 3
-		}
-	}
-	return n
-}
-
 // Status tells of every link on this node, by switch, priority and name.
 func (m *Manager) Status() (all []LinkInfo) {
 	leading := m.leads()
 	for _, l := range m.all() {
 		l = l.shown()
-		n := l.status()
+		n := l.info()
 		if n.State == StandingBy {
-			n.Standby, n.Covered = l.cover()
-			n.CoversAll = l.continuesWithoutGap()
+			l.describeCover(&n)
 		}
 		if n.State == StandingBy && leading {
 			n.State = Spare
@@ -86,47 +58,42 @@ func (m *Manager) Status() (all []LinkInfo) {
 	return all
 }
 
-// cover returns the mode and the covered devices of a standby.
-func (l *link) cover() (mode Standby, covered int) {
-	mode = l.config.Load().settings.Standby
-	l.mu.Lock()
-	v, open := l.vitals, l.conn != nil
-	if l.standby != nil { // also until a change of the setting has reopened it
-		mode = Hot
+// describeCover adds what a standby covers.
+func (l *link) describeCover(n *LinkInfo) {
+	s := l.status(health.WithCover | health.WithDevices)
+	n.Covered, n.CoversAll = s.Covered, s.Covers
+	switch {
+	case !s.ReceivesEvents:
+		n.Standby = Warm
+	case s.Role == health.HotStandby: // also until a change of the setting has reopened it
+		n.Standby = Hot
+	default:
+		n.Standby = l.config.Load().settings.Standby
 	}
-	l.mu.Unlock()
-	if !open {
-		return Warm, 0
-	}
-	covered, receives := v.proof.Covered(l.m.o.Replica.View())
-	if !receives {
-		return Warm, 0
-	}
-	if _, works := l.path(false); !works {
-		return mode, 0
-	}
-	return mode, covered
 }
 
-func (l *link) status() LinkInfo {
-	c := l.config.Load()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	n := l.info
-	n.Name, n.Switch, n.Address, n.Priority = l.name, c.Switch, c.Address, c.Priority
-	n.Site = c.settings.Site
+// info returns what operators see of the link, except for its cover.
+func (l *link) info() LinkInfo {
+	cfg, n := l.config.Load(), l.dialler.info()
+	n.Name, n.Switch, n.Address, n.Priority, n.Site = l.name, cfg.Switch, cfg.Address, cfg.Priority, cfg.settings.Site
+	n.Mismatches = l.mismatches.Load()
+	c := l.current.Load()
+	if c == nil {
+		return n
+	}
+	duty, s := c.duty.Load(), c.health.Status(health.Brief)
+	n.State, n.Since, n.Epoch, n.Via = duty.state, duty.since, duty.epoch, c.via
 	switch {
-	case l.conn == nil:
-	case n.State == StandingBy && l.refusals.failed: // until it has passed its trial
+	case n.State == StandingBy && s.RefusedWork: // until it has passed its trial
 		n.State = Down
-	case n.State == StandingBy && !l.exam.condition().Usable():
+	case n.State == StandingBy && s.Stage == health.OnTrial:
 		n.State, n.LastError = Connecting, ""
 	default:
-		n.Outdated = l.selected() && !c.sameConnection(l.opened)
-		c := l.conn.Info()
-		n.LastError = c.Lacks // what was before is over
-		n.SystemStatus, n.InFlight, n.Waiting, n.Facts = c.Status, c.Outstanding, c.Waiting, c.Facts
-		n.Requests, n.RoundTrip, n.Monitors, n.Silent = c.Requests, c.RTT, c.Monitors, c.Silent
+		n.Outdated = !s.Role.StandsBy() && !cfg.sameConnection(c.config)
+		d := c.conn.Info()
+		n.LastError = d.Lacks // the errors of earlier connections no longer apply
+		n.SystemStatus, n.InFlight, n.Waiting, n.Facts = d.Status, d.Outstanding, d.Waiting, d.Facts
+		n.Requests, n.RoundTrip, n.Monitors, n.Silent = d.Requests, d.RTT, d.Monitors, d.Silent
 	}
 	return n
 }

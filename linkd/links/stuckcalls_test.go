@@ -154,28 +154,3 @@ func TestAudit_SwitchedOnTheActiveLink(t *testing.T) {
 		}
 	})
 }
-
-func TestStuckCallDetectionExaminesOnlyQuietConnections(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a")
-		defer r.close()
-		r.begin("a")
-		talking := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
-		r.do(switchsim.Move{Action: "answer", Device: "1901", Call: talking})
-		r.do(switchsim.Move{Action: "dial", Device: "1902", To: "1903"})
-		r.settle()
-		var q quietParties
-		v := r.state()
-		if got := q.of(v, "sw", v.TimeMS()); len(got) != 1 || got[0].device != "1903" {
-			t.Errorf("the list has %v, want only the ringing connection", got)
-		}
-		later := v.TimeMS() + time.Hour.Milliseconds()
-		if got := q.of(v, "sw", later); len(got) != 1 {
-			t.Errorf("the list was made twice in one period: %v", got)
-		}
-		time.Sleep(stuckCallsGap)
-		if got := q.of(v, "sw", later); len(got) != 4 {
-			t.Errorf("an hour later the list has %v, want all four connections", got)
-		}
-	})
-}

@@ -2,44 +2,90 @@ package links
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
-	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/internal/placer"
+)
+
+// This file shows the node's links to its placer, and does what surveys ask of them.
+
+// A path is dead after so many surveys in a row in which only other links have responded: on the leader
+// and for a selected connection, and for a follower's standby.
+const (
+	surveysToClose        = 4
+	surveysToCloseStandby = 8
 )
 
 // ErrNoSurvey is the error of Options.Survey for a node whose release has no surveys.
-var ErrNoSurvey = errors.New("the node does not support link surveys")
+var ErrNoSurvey = placer.ErrNoSurvey
+
+var (
+	errPathDead = errors.New("the switch does not respond on this link, but does on another")
+	errYielded  = errors.New("closed to free an association for the leader's link")
+)
 
 // Surveyed handles a request that the leader sent with Options.Survey.
 func (m *Manager) Surveyed(ctx context.Context, request []byte) ([]byte, error) {
-	var s placement.Survey
-	if err := json.Unmarshal(request, &s); err != nil {
-		return nil, fmt.Errorf("decode a link survey: %w", err)
-	}
-	if s.For == "" {
-		return json.Marshal(m.surveyed(s))
-	}
-	node := s.For
-	s.For = ""
-	if m.detoured(node) {
-		return nil, fmt.Errorf("node %s has no direct path to %s", m.o.NodeID, node)
-	}
-	r, err := m.survey(ctx, node, s)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(r)
+	return m.placer.Respond(ctx, request)
 }
 
-// surveyed checks this node's links against a survey, and reports those that work.
-func (m *Manager) surveyed(s placement.Survey) placement.Report {
-	if m.o.Replica.View().Island() != nil {
-		return placement.Report{} // its links are not the cluster's
+// Reachable lists the switches to which this node has a link that works, and can be the cluster's.
+func (m *Manager) Reachable() (switches []string) {
+	for sw, p := range m.placer.Answer(placement.Survey{}) {
+		if !p.Tunnelled {
+			switches = append(switches, sw)
+		}
 	}
+	slices.Sort(switches)
+	return switches
+}
+
+// localLinks implements placer.Local.
+type localLinks struct{ *Manager }
+
+func (m localLinks) View() *fsm.State { return m.o.Replica.View() }
+
+func (m localLinks) LogMS() int64 {
+	if m.o.LogTime == nil {
+		return 0
+	}
+	return m.o.LogTime.NowMS()
+}
+
+func (m localLinks) Links(needed []string) placer.Links {
+	all := make(placer.Links)
+	for _, l := range m.all() {
+		cfg, detail := l.config.Load(), health.Brief
+		if slices.Contains(needed, cfg.Switch) {
+			detail = health.WithBacklog
+		}
+		shown := placer.Link{
+			Switch: cfg.Switch, Status: l.status(detail), Dialling: l.dialler.summary(),
+			Site: cfg.settings.Site, Spares: cfg.settings.Spares,
+		}
+		if c := l.current.Load(); c != nil {
+			shown.Epoch = c.duty.Load().epoch
+			shown.Path.Tunnelled = c.via != ""
+			c.describeServers(&shown.Path)
+		}
+		all[l.name] = shown
+	}
+	return all
+}
+
+func (m localLinks) Retry(sw string) {
+	for _, l := range m.linksTo(sw) {
+		if l.info().State == Down && l.dialler.lastFailure() != denied {
+			l.hurry(soon)
+		}
+	}
+}
+
+func (m localLinks) Apply(s placement.Survey) {
 	if s.LogMS != 0 && m.o.LogTime != nil {
 		m.o.LogTime.LeaderTime(s.LogMS)
 	}
@@ -50,145 +96,36 @@ func (m *Manager) surveyed(s placement.Survey) placement.Report {
 		m.released.add(s.Release)
 	}
 	m.notePlans(s.Standbys)
-	for _, l := range m.all() {
-		sw := l.config.Load().Switch
-		if sw == s.Yield && !m.leads() {
-			l.yield()
-		}
-		if others, ok := s.Switches[sw]; ok {
-			l.compare(others)
-		}
-		if heard, ok := s.Driven[sw]; ok {
-			l.overlaps(heard)
-		}
-		if slices.Contains(s.Probe, sw) && (slices.Contains(s.Needed, sw) || !l.costlyProbes()) {
-			l.probe()
-		}
+	for _, c := range m.connections() {
+		c.applySurvey(s)
 	}
-	return m.paths(s.Needed)
 }
 
-// paths reports the best of this node's working links to each switch.
-func (m *Manager) paths(needed []string) placement.Report {
-	r, busy := placement.Report{}, m.busy()
-	for _, l := range m.all() {
-		sw := l.config.Load().Switch
-		p, ok := l.path(slices.Contains(needed, sw))
-		if !ok {
-			continue
-		}
-		p.Links = append(r[sw].Links, l.name)
-		slices.Sort(p.Links)
-		if !l.besideActiveLink() {
-			p.RTT = 0
-		}
-		if o, known := r[sw]; known {
-			p.Starting = p.Starting && o.Starting
-			p.Activity, p.Tunnelled = latest(p.Activity, o.Activity), p.Tunnelled && o.Tunnelled
-			if o.Standby > p.Standby {
-				p.Gap = o.Gap
-			}
-			if p.Proven = p.Proven || o.Proven; p.Proven {
-				p.Gap = false
-			}
-			p.Servers = append(p.Servers, o.Servers...)
-			p.Overlapped = p.Overlapped || o.Overlapped
-			p.Standby, p.Uncommitted = max(p.Standby, o.Standby), max(p.Uncommitted, o.Uncommitted)
-			if p.RTT == 0 || o.RTT != 0 && o.RTT < p.RTT {
-				p.RTT = o.RTT
-			}
-		}
-		p.Busy = busy
-		p.SlowDisk = m.o.SlowDisk != nil && m.o.SlowDisk()
-		r[sw] = p
+func (c *connection) applySurvey(s placement.Survey) {
+	sw := c.config.Switch
+	if sw == s.Yield && !c.link.m.leads() && c.health.Role() != health.Selected {
+		c.close(errYielded)
+		return
 	}
-	return r
+	if others, ok := s.Switches[sw]; ok {
+		c.compare(others)
+	}
+	if heard, ok := s.Driven[sw]; ok {
+		c.health.NoteActiveLink(heard)
+	}
+	if slices.Contains(s.Probe, sw) && (slices.Contains(s.Needed, sw) || !c.proof.Traits().CostlyProbes) {
+		c.health.Probes.Send()
+	}
 }
 
-// besideActiveLink reports whether the link names the same site as the link in use. Only then does its
-// round trip show how near this node is to that link.
-func (l *link) besideActiveLink() bool {
-	c := l.config.Load()
-	active := l.m.link(c.sw.Link)
-	return active == nil || active.config.Load().settings.Site == c.settings.Site
-}
-
-func latest(a, b placement.Activity) placement.Activity {
-	return placement.Activity{Event: min(a.Event, b.Event), Heard: min(a.Heard, b.Heard)}
-}
-
-// survey requests another node's report. An older release reports only which switches it reaches.
-func (m *Manager) survey(ctx context.Context, node string, s placement.Survey) (placement.Report, error) {
-	r := placement.Report{}
-	if m.o.Survey != nil {
-		request, err := json.Marshal(s)
-		if err != nil {
-			return nil, err
-		}
-		switch response, err := m.o.Survey(ctx, node, request); {
-		case err == nil:
-			return r, json.Unmarshal(response, &r)
-		case !errors.Is(err, ErrNoSurvey):
-			return nil, err
-		}
+// compare closes the connection if the activity of other links shows that its path is dead.
+func (c *connection) compare(others placement.Activity) {
+	m := c.link.m
+	surveys := surveysToClose
+	if c.health.Role().StandsBy() && !m.leads() {
+		surveys = surveysToCloseStandby * m.patience()
 	}
-	if m.o.Reach == nil || s.For != "" {
-		return nil, ErrNoSurvey
+	if dead := c.health.Probes.Compare(others, surveys); dead {
+		m.wg.Go(func() { c.abort(errPathDead) })
 	}
-	switches, err := m.o.Reach(ctx, node)
-	for _, sw := range switches {
-		r[sw] = placement.Path{Activity: placement.Activity{Event: placement.Never, Heard: placement.Never}}
-	}
-	return r, err
-}
-
-// Reachable lists the switches to which this node has a link that works, and can be the cluster's.
-func (m *Manager) Reachable() (switches []string) {
-	for sw, p := range m.surveyed(placement.Survey{}) {
-		if !p.Tunnelled {
-			switches = append(switches, sw)
-		}
-	}
-	slices.Sort(switches)
-	return switches
-}
-
-// aged returns a report as it reads after some time without news.
-func aged(r placement.Report, by time.Duration) placement.Report {
-	out := make(placement.Report, len(r))
-	for sw, p := range r {
-		p.Event, p.Heard = p.Event+by, p.Heard+by
-		if p.Standby > 0 {
-			p.Standby += by
-		}
-		if p.Uncommitted > 0 {
-			p.Uncommitted += by
-		}
-		out[sw] = p
-	}
-	return out
-}
-
-// reportedPath returns what a member has last reported directly about a switch, and when it was asked.
-func (p *placer) reportedPath(node, sw string) (placement.Path, time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s := p.sources[route{to: node}]; s.fresh() {
-		return s.report[sw], s.at
-	}
-	return placement.Path{}, time.Time{}
-}
-
-// drivenSwitches returns how long ago each active link of a term received anything.
-func (m *Manager) drivenSwitches(term uint64) map[string]time.Duration {
-	heard, v := make(map[string]time.Duration), m.o.Replica.View()
-	for sw := range v.Switches() {
-		claimed, _ := v.Link(sw.Link)
-		if l := m.link(sw.Link); l != nil && sw.Ready && claimed.GetTerm() == term {
-			if p, ok := l.path(false); ok && !l.doubted() {
-				heard[sw.Name] = p.Heard
-			}
-		}
-	}
-	return heard
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/factsink"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -58,10 +59,7 @@ func TestClaimKeepsUnreportedGaps(t *testing.T) {
 					r.nodes["b"].dropStandbyMonitor(d.ID)
 				}
 				from := r.state().Feed().Last()
-				l := r.nodes["a"].links.link("l1")
-				l.mu.Lock()
-				sink := l.vitals.sink
-				l.mu.Unlock()
+				sink := r.nodes["a"].links.SinkOf("l1")
 				sink.Fact(driver.LostFact("", "the switch did not respond to a keepalive"))
 				time.Sleep(1500 * time.Millisecond)
 				r.nodes["a"].kill()
@@ -88,17 +86,19 @@ func TestFullBufferDoesNotBlockItsReader(t *testing.T) {
 		defer r.close()
 		r.nodes["a"].start()
 		synctest.Wait() // a sink needs a running manager
-		s := newFactSink(r.nodes["a"].links, "l1", r.nodes["a"].idleProof(1), Settings{HandoverEvents: 1})
-		defer s.cancel()
-		s.proof.Start(s.ctx, false)
+		s, proof := r.nodes["a"].links.IdleSink(t.Context(), "l1", 1)
+		defer s.Close()
+		proof.Start(s.Context(), false)
 		s.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1905", Up: true}}})
 		for i := range 3 {
-			if !s.keep(deliveredAt("1905", 0)) {
+			go s.Fact(deliveredAt("1905", 0))
+			synctest.Wait()
+			if s.Backlogged() {
 				t.Fatalf("event %d waits for the claim", i)
 			}
 		}
 		select {
-		case <-s.overflow:
+		case <-s.Full():
 		default:
 			t.Error("nothing ends the overlap")
 		}
@@ -177,13 +177,13 @@ func TestReelectedLeaderWaitsForItsSlowCommits(t *testing.T) {
 		r.configure("standby", "warm")
 		r.begin("a")
 		before := r.epoch()
-		a.Lag(2 * flushLimit)
+		a.Lag(2 * factsink.FlushLimit)
 		r.do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})
 		time.Sleep(100 * time.Millisecond)
 		a.resign()
 		time.Sleep(100 * time.Millisecond)
 		a.lead()
-		time.Sleep(2 * flushLimit)
+		time.Sleep(2 * factsink.FlushLimit)
 		a.Lag(0)
 		r.await(time.Minute, "the next epoch", func(v *fsm.State) bool { return r.epoch() > before && ready(v) })
 		if sw, _ := r.state().Switch("sw"); fsm.MonitorEpoch(sw) != before {

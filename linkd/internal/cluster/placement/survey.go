@@ -2,6 +2,13 @@ package placement
 
 import "time"
 
+const (
+	// SurveyEvery is the period of the leader's surveys.
+	SurveyEvery = 250 * time.Millisecond
+	// SurveyLimit is the timeout of one request, and the age at which a report is void.
+	SurveyLimit = time.Second
+)
+
 // Nodes exchange these types as JSON. All times are ages, so clocks need not agree.
 
 // Survey is the leader's request to a member.

@@ -102,7 +102,7 @@ func TestOnlyADeviceThatWasAcceptedCastsDoubt(t *testing.T) {
 	l.note("a", Refused, Doubted)
 	l.Conclude(Passed, l.now, l.now)
 	l.note("a", Refused, Idle)
-	l.now = l.now.Add(acquittal)
+	l.now = l.now.Add(trialRespite)
 	l.note("a", Ignored, Doubted)
 	l.note("b", Started, Working)
 	l.note("b", Stopped, Idle)
@@ -117,21 +117,21 @@ func TestPresumptionLastsUntilTheTrialIsConcluded(t *testing.T) {
 	l.want(Idle)
 }
 
-func TestMonitorsThatEndAgainMakeALinkBarren(t *testing.T) {
+func TestMonitorsThatEndAgainMakeALinkUnmonitorable(t *testing.T) {
 	l := newTimeline(t)
 	for _, want := range [][]string{nil, {"a"}} {
 		l.note("a", Started, Working)
 		l.note("a", Ended, Lapsed)
 		l.note("a", Started, Working)
-		if got := l.Barren(l.now); !slices.Equal(got, want) {
-			t.Errorf("the barren devices are %v, want %v", got, want)
+		if got := l.Unmonitorable(l.now); !slices.Equal(got, want) {
+			t.Errorf("the unmonitorable devices are %v, want %v", got, want)
 		}
 		l.now = l.now.Add(time.Second)
 	}
 	if got := l.Unbroken(l.now.Add(-time.Hour), l.now); got != time.Second {
 		t.Errorf("the monitors have run for %v, want 1s", got)
 	}
-	if got := l.Barren(l.now.Add(Steady)); got != nil {
-		t.Errorf("the link stays barren for %v", got)
+	if got := l.Unmonitorable(l.now.Add(Steady)); got != nil {
+		t.Errorf("the link stays unmonitorable for %v", got)
 	}
 }

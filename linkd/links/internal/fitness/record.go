@@ -33,8 +33,8 @@ func (c Condition) Usable() bool { return c == Idle || c == Working || c == Doub
 const (
 	// Steady is how long monitors must last. A switch that ends them all again sooner is not doing its work.
 	Steady = 5 * time.Second
-	// acquittal is how long after a trial a refusal causes no further one.
-	acquittal = 10 * time.Second
+	// trialRespite is how long after a trial a refusal causes no further one.
+	trialRespite = 10 * time.Second
 	// A refused device counts as trouble from troubleDelay after its first refusal, by when another
 	// device would have been accepted, until troubleMemory after its last.
 	troubleDelay  = time.Second
@@ -99,7 +99,7 @@ func (r *Record) Note(d Device, now time.Time) {
 		r.noteTrouble(d, now)
 	case d.Response.Accuses():
 		r.noteTrouble(d, now)
-		if d.Accepted && now.Sub(r.triedAt) >= acquittal {
+		if d.Accepted && now.Sub(r.triedAt) >= trialRespite {
 			r.suspicion = max(r.suspicion, Doubted)
 		}
 	}
@@ -167,9 +167,9 @@ func (r *Record) Suspects() (devices []Device) {
 	return devices
 }
 
-// Barren returns devices if the connection delivers nothing although it has not failed: the switch refuses
+// Unmonitorable returns devices if the connection delivers nothing although it has not failed: the switch refuses
 // every device, or ends all monitors again and again. A link that can monitor one of them is better.
-func (r *Record) Barren(now time.Time) (devices []string) {
+func (r *Record) Unmonitorable(now time.Time) (devices []string) {
 	if now.Sub(r.relapsedAt) < Steady {
 		return []string{r.lapsedDevice}
 	}

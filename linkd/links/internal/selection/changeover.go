@@ -23,7 +23,9 @@ type Spare struct {
 	Link
 	// Ready is true if it is operational, and has had its monitors long enough for a changeover without loss.
 	Ready bool
-	// Proof is set if it is ready. If the active link is barren, it is about that link's devices.
+	// NoFailback is why its connection may not be failed back to; empty: it may.
+	NoFailback string
+	// Proof counts if it is ready. If the active link lacks monitors, it is about that link's devices.
 	Proof Proof
 	// OtherServer is true if it leads to another server than the active link, with other calls.
 	OtherServer bool
@@ -40,8 +42,8 @@ type Active struct {
 	LeaveAt time.Time
 	// PartiallyDisabled is true while the switch reports that status on it.
 	PartiallyDisabled bool
-	// Barren is true while none of its monitors lasts, although it has not failed.
-	Barren bool
+	// LacksMonitors is true while none of its monitors lasts, although it has not failed.
+	LacksMonitors bool
 	// Requested names the link that an operator has asked for, which may be this one.
 	Requested string
 
@@ -80,7 +82,7 @@ func (a Active) Review(others []Spare, now time.Time) Review {
 	ready := first(func(s Spare) bool { return s.Ready })
 	working := first(func(s Spare) bool { return s.Availability == Operational })
 	able := first(func(s Spare) bool { return a.yieldsTo(s) && s.Proof == Proved })
-	better := first(func(s Spare) bool { return a.failsBackTo(s, now) && s.Proof == Proved })
+	better := first(func(s Spare) bool { return a.failsBackTo(s, now) && s.Proof == Proved && s.NoFailback == "" })
 	switch {
 	case requested != "":
 		r.To, r.Reason = requested, "requested by an operator"
@@ -115,8 +117,8 @@ func (a Active) failsBackTo(s Spare, now time.Time) bool {
 	return s.Ready && s.Priority > a.Priority && now.Sub(s.Since) >= a.FailbackAfter
 }
 
-// yieldsTo reports whether a spare that proves itself replaces a barren link.
-func (a Active) yieldsTo(s Spare) bool { return a.Barren && s.Ready && a.Requested != a.Name }
+// yieldsTo reports whether a spare that proves itself replaces an active link that lacks monitors.
+func (a Active) yieldsTo(s Spare) bool { return a.LacksMonitors && s.Ready && a.Requested != a.Name }
 
 // keepOpen lists the active link, the requested one, all better ones, and the best spares.
 func (a Active) keepOpen(others []Spare, now time.Time) []string {

@@ -9,22 +9,22 @@ import (
 func TestOptionalChangeNeedsProof(t *testing.T) {
 	now := time.Now()
 	failback := Active{Link: Link{Name: "active", Priority: 1}, AutoFailback: true}
-	barren := Active{Link: Link{Name: "active", Priority: 3}, Barren: true}
+	unmonitored := Active{Link: Link{Name: "active", Priority: 3}, LacksMonitors: true}
 	requested := Active{Link: Link{Name: "active", Priority: 3}, Requested: "spare"}
 	for name, c := range map[string]struct {
 		active       Active
 		proof        Proof
 		tries, moves bool
 	}{
-		"failback, untried":       {failback, Untried, true, false},
-		"failback, inconclusive":  {failback, Inconclusive, false, false},
-		"failback, proved":        {failback, Proved, false, true},
-		"barren, untried":         {barren, Untried, true, false},
-		"barren, inconclusive":    {barren, Inconclusive, false, false},
-		"barren, proved":          {barren, Proved, false, true},
-		"requested, untried":      {requested, Untried, true, false},
-		"requested, inconclusive": {requested, Inconclusive, false, true},
-		"no reason":               {Active{Link: barren.Link}, Untried, false, false},
+		"failback, untried":         {failback, Untried, true, false},
+		"failback, inconclusive":    {failback, Inconclusive, false, false},
+		"failback, proved":          {failback, Proved, false, true},
+		"unmonitored, untried":      {unmonitored, Untried, true, false},
+		"unmonitored, inconclusive": {unmonitored, Inconclusive, false, false},
+		"unmonitored, proved":       {unmonitored, Proved, false, true},
+		"requested, untried":        {requested, Untried, true, false},
+		"requested, inconclusive":   {requested, Inconclusive, false, true},
+		"no reason":                 {Active{Link: unmonitored.Link}, Untried, false, false},
 	} {
 		spare := Spare{Link: Link{Name: "spare", Priority: 2, Availability: Operational, Since: now}, Ready: true, Proof: c.proof}
 		r := c.active.Review([]Spare{spare}, now)

@@ -10,20 +10,13 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 )
 
 // Connection is a driver's connection to one server.
-type Connection interface {
-	driver.Conn
-	driver.Keeper
-	// End ends the connection without waiting for its goroutines.
-	End(error)
-	WatchProgress(func() uint64)
-	// SameServer reports whether another connection leads to the same process. It may wait for both.
-	SameServer(driver.Conn) (same, known bool)
-	// Registered reports whether a device's phone is registered at the server.
-	Registered(device string) bool
-}
+type Connection = contract.Server
+
+var _ contract.Conn = (*Conn)(nil)
 
 // Options give a Conn access to its node.
 type Options struct {
@@ -106,6 +99,11 @@ func (c *Conn) setHalted(halted bool, each func(Connection)) {
 	c.poke()
 }
 
+// Abilities names the optional interfaces of the connection, for package links.
+func (c *Conn) Abilities() contract.Abilities {
+	return contract.Abilities{Conn: c, Keeper: c, ReportsGaps: true}
+}
+
 // Close implements driver.Conn. It closes the servers' connections, which cannot stand by again.
 func (c *Conn) Close() {
 	c.End(driver.ErrClosed)
@@ -117,9 +115,6 @@ func (c *Conn) Close() {
 
 // Redelivers implements driver.Conn.
 func (c *Conn) Redelivers() bool { return true }
-
-// ReportsGaps tells package standbyproof that a gap is reported for its server, and not for the switch.
-func (c *Conn) ReportsGaps() {}
 
 // Overlapped implements driver.Keeper. A server without a connection does not count, because it may be dead.
 func (c *Conn) Overlapped() bool {

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 )
 
 // Continuity is one connection's proof that it continues the active link. It is safe for
@@ -112,7 +113,7 @@ type Opening struct {
 // Link describes a connection, and gives its proof access to the node.
 type Link struct {
 	Name, Switch string
-	Conn         driver.Conn
+	Conn         contract.Conn
 	Limit        int           // of kept events
 	MonitorLag   time.Duration // the setting monitor_lag
 	Surveys      bool          // nodes exchange surveys, which also carry requests for probes

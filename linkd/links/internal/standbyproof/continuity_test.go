@@ -16,6 +16,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"go.uber.org/goleak"
 )
@@ -61,7 +62,7 @@ func newNode(t *testing.T, level uint32) *node {
 }
 
 func (n *node) link(conn driver.Conn) Link {
-	return Link{Name: "l1", Switch: "sw", Conn: conn, Limit: 100, Surveys: true, Node: n}
+	return Link{Name: "l1", Switch: "sw", Conn: contract.ConnOf(conn), Limit: 100, Surveys: true, Node: n}
 }
 
 type conn struct {

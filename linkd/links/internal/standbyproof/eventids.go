@@ -22,8 +22,8 @@ type eventIDs struct {
 }
 
 func newEventIDs(l Link) Continuity {
-	keeper, ok := l.Conn.(driver.Keeper)
-	if !ok {
+	keeper := l.Conn.Abilities().Keeper
+	if keeper == nil {
 		return nil
 	}
 	return &eventIDs{redelivery: redelivery{l}, keeper: keeper, opened: time.Now()}
@@ -68,7 +68,7 @@ func (e *eventIDs) MayLose(v *fsm.State, c Claim, _ placement.Path) bool { retur
 
 func (e *eventIDs) Open(before *fsm.State, c Claim) (o Opening) {
 	sw, _ := before.Switch(e.link.Switch)
-	_, reportsGaps := e.keeper.(interface{ ReportsGaps() })
+	reportsGaps := e.link.Conn.Abilities().ReportsGaps
 	if !reportsGaps && e.lacksEvents(before, c) && before.Level() >= fsm.LevelContinuity && sw.GetEpoch() != 0 {
 		o.Backlog = []*fsmpb.Fact{driver.MissedFact("", "no standby connection overlapped the last active link")}
 	}

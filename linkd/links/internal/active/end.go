@@ -1,0 +1,65 @@
+package active
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdline/holdline/linkd/links/internal/factsink"
+)
+
+// This file settles the requests of a link that stops being the active one.
+
+// TakeBackRequests stops the connection's requests. The unwritten ones go to the switch's next link.
+func (l *Link) TakeBackRequests() {
+	l.c.Conn.Halt()
+	l.c.Mailbox.Run()
+	for _, d := range l.term.deliveries {
+		if d.attempt != nil && d.attempt.takeBack() {
+			d.attempt = nil
+		}
+	}
+}
+
+// AwaitResponses gives the switch a moment to read the written requests and to respond. After the next
+// claim its responses do not count, and the connection ends with a TCP reset.
+func (l *Link) AwaitResponses(ctx context.Context) {
+	read := false
+	l.c.Conn.AskStatus(func() { l.c.Mailbox.Post(func() { read = true }) })
+	limit := time.After(responseWait)
+	l.c.Mailbox.Run()
+	for !read || len(l.unanswered()) > 0 {
+		select {
+		case <-l.c.Mailbox.Posted:
+			l.c.Mailbox.Run()
+		case <-limit:
+			return
+		case <-l.c.Conn.Done():
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+	l.c.Sink.Flush(ctx, factsink.FlushLimit)
+}
+
+// AbandonRequests stops waiting for responses. The next link's events and snapshots decide the outcomes.
+func (l *Link) AbandonRequests(ctx context.Context) {
+	l.c.Mailbox.Run()
+	v := l.node.Replica.View()
+	for _, id := range l.unanswered() {
+		l.term.deliveries[id].attempt.finish()
+		if i, ok := v.Intent(id); ok {
+			l.term.reportSent(ctx, i)
+		}
+	}
+}
+
+// unanswered lists the intents that may have reached the switch, and have no response.
+func (l *Link) unanswered() (ids []uint64) {
+	for id, d := range l.term.deliveries {
+		if d.attempt != nil && d.attempt.awaitsResponse() {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}

@@ -1,0 +1,48 @@
+package active
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// snapshotWait is how long a client's SnapshotDevice waits for its turn. After that the client
+// gets what the switch last reported, well before a T-Server's time-out.
+const snapshotWait = 2 * time.Second
+
+func isSnapshot(i *fsm.Intent) bool { return i.Request.Relay.GetName() == "SnapshotDevice" }
+
+// awaitsNames reports whether a client's SnapshotDevice must follow the device's resync.
+func awaitsNames(v *fsm.State, i *fsm.Intent) bool {
+	return isSnapshot(i) && fsm.AwaitsNames(v, i.Switch, i.Request.Device)
+}
+
+// query sends a relayed query, or merges it with an identical one that is still queued.
+func (r *requests) query(ctx context.Context, i *fsm.Intent, d *delivery) {
+	querier := r.link.c.Conn.Abilities().Querier
+	if querier == nil {
+		r.link.term.refuse(ctx, i.Id, d, errNotBuilt)
+		return
+	}
+	key := fmt.Sprint(i.Request.Relay.Calls, i.Request.Relay.Monitor, string(d.secret))
+	asker := driver.Asker{Intent: i.Id, Session: i.Session}
+	if t := r.queries[key]; t != nil && t.merge(mergedQuery{asker, d}) {
+		return
+	}
+	r.send(ctx, i.Id, d, querier.Query)
+	d.attempt.query = key
+	r.queries[key] = d.attempt
+}
+
+// forgetQuery ends the merging into an attempt.
+func (r *requests) forgetQuery(t *attempt, written bool) {
+	if r.queries[t.query] == t {
+		delete(r.queries, t.query)
+	}
+	if !written {
+		t.split()
+	}
+}

@@ -1,0 +1,129 @@
+package active
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Term has the requests for one switch during one leader's term. Each is written at most once, to one
+// link. One goroutine at a time may use a Term and its links.
+type Term struct {
+	node   *Node
+	sw     string
+	number uint64
+	// deliveries has the term's pending requests, by intent.
+	deliveries map[uint64]*delivery
+	// proposals are the commands under way.
+	proposals sync.WaitGroup
+}
+
+// NewTerm starts a term for a switch. If a link has already been claimed in it, an earlier Term may have
+// written the pending requests, so they count as sent.
+func NewTerm(ctx context.Context, n *Node, v *fsm.State, sw *fsm.Switch, number uint64) *Term {
+	t := &Term{node: n, sw: sw.Name, number: number, deliveries: make(map[uint64]*delivery)}
+	if claimed, ok := v.Link(sw.Link); !ok || claimed.Term != number {
+		return t
+	}
+	for i := range v.Intents() {
+		if t.isToSend(i) {
+			t.delivery(i.Id).finish()
+			t.reportSent(ctx, i)
+		}
+	}
+	return t
+}
+
+// isToSend reports whether sending a request is this leader's job.
+func (t *Term) isToSend(i *fsm.Intent) bool {
+	return i.Switch == t.sw && i.Term == t.number && !i.Waiting
+}
+
+// delivery returns an intent's delivery, and starts one if there is none.
+func (t *Term) delivery(intent uint64) *delivery {
+	d := t.deliveries[intent]
+	if d == nil {
+		d = &delivery{seen: time.Now()}
+		t.deliveries[intent] = d
+	}
+	return d
+}
+
+// takeSecret fetches the part of a request that is not in the Raft log. It can be fetched only once.
+func (t *Term) takeSecret(i *fsm.Intent, d *delivery) {
+	if d.secret == nil && i.Request.Secret {
+		d.secret, _ = t.node.Secrets.Take(i.Session, i.Attachment, i.Ordinal)
+	}
+}
+
+// propose commits a command in the background.
+func (t *Term) propose(ctx context.Context, what string, c *fsmpb.Command) {
+	t.proposals.Go(func() { _, _ = t.node.Propose(ctx, what, c) })
+}
+
+// reportSent commits that a request may have reached the switch.
+func (t *Term) reportSent(ctx context.Context, i *fsm.Intent) {
+	sent := &fsmpb.IntentSent{Intent: i.Id, Epoch: i.Epoch}
+	t.propose(ctx, "intent sent", &fsmpb.Command{Kind: &fsmpb.Command_IntentSent{IntentSent: sent}})
+}
+
+// refuse commits that a request was not sent, and never will be.
+func (t *Term) refuse(ctx context.Context, intent uint64, d *delivery, why *refusal) {
+	d.finish()
+	t.node.Logger.Info("request not sent", "switch", t.sw, "intent", intent, "reason", why)
+	resolved := &fsmpb.IntentResolved{Intent: intent, Result: fsmpb.OutcomeResult_NOT_DONE, Category: why.category, Value: why.value}
+	t.propose(ctx, "intent resolved", &fsmpb.Command{Kind: &fsmpb.Command_IntentResolved{IntentResolved: resolved}})
+}
+
+// RefuseWaiting rejects the requests that have waited RequestWait for an active link.
+func (t *Term) RefuseWaiting(ctx context.Context, v *fsm.State) {
+	for i := range v.Intents() {
+		if !t.isToSend(i) {
+			continue
+		}
+		if d := t.delivery(i.Id); d.attempt == nil && time.Since(d.seen) >= RequestWait {
+			t.refuse(ctx, i.Id, d, errNoLink)
+		}
+	}
+}
+
+// End waits for the term's commands. In the background, it then passes the unwritten requests to the next
+// leader, which could not know that they are unwritten. ctx must outlast the term.
+func (t *Term) End(ctx context.Context) {
+	t.proposals.Wait()
+	t.node.Tasks.Go(func() {
+		// Requests of this term can be applied until the next leader's claim.
+		_, _ = t.node.Replica.WaitFor(ctx, func(v *fsm.State) bool {
+			if v.Term() > t.number {
+				t.handOn(ctx, v)
+			}
+			sw, _ := v.Switch(t.sw)
+			claimed, ok := v.Link(sw.GetLink())
+			return !ok || claimed.Term > t.number
+		})
+	})
+}
+
+func (t *Term) handOn(ctx context.Context, v *fsm.State) {
+	for i := range v.Intents() {
+		if i.Switch != t.sw || i.Term != t.number {
+			continue
+		}
+		d := t.delivery(i.Id)
+		if d.attempt != nil {
+			continue
+		}
+		d.finish()
+		t.takeSecret(i, d)
+		var secret *fsmpb.Secret
+		if d.secret != nil {
+			secret = &fsmpb.Secret{Session: i.Session, Attachment: i.Attachment, Ordinal: i.Ordinal, Value: d.secret}
+		}
+		pending := &fsmpb.IntentResolved{Intent: i.Id, Result: fsmpb.OutcomeResult_OUTCOME_PENDING, Term: t.number}
+		command := &fsmpb.Command{Kind: &fsmpb.Command_IntentResolved{IntentResolved: pending}}
+		t.node.Tasks.Go(func() { t.node.HandOn(ctx, command, secret) })
+	}
+}

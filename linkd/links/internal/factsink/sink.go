@@ -1,0 +1,301 @@
+package factsink
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+	"github.com/holdline/holdline/linkd/links/internal/work"
+	"github.com/holdline/holdline/linkd/proposer"
+)
+
+// Options describe a sink's connection and node. All must be set, unless they say otherwise.
+type Options struct {
+	Link string
+	// Limit is how many facts may wait for the claim, or for a stalled Raft log.
+	Limit    int
+	Proof    standbyproof.Continuity
+	Examiner Examiner
+
+	Log     proposer.Log
+	Replica Replica
+	// SteadyMS is the argument of driver.Date, and may be nil.
+	SteadyMS func() (ms int64, ok bool)
+	Tasks    *work.Tasks
+	Logger   hclog.Logger
+	// Proposed counts a fact that has been proposed.
+	Proposed func()
+}
+
+// Replica is this node's copy of the state.
+type Replica interface {
+	View() *fsm.State
+	Changed() <-chan struct{}
+}
+
+// Examiner is the part of a health.Examiner through which facts pass.
+type Examiner interface {
+	Observe(*fsmpb.Fact)
+	BeginEpoch(commit func(*fsmpb.Fact))
+	Admit(*fsmpb.Fact) bool
+}
+
+// MaxUnapplied is how many facts may be on their way through the Raft log at once.
+const MaxUnapplied = 4096
+
+var _ contract.Sink = (*Sink)(nil)
+
+// Sink receives a connection's facts for one epoch. It is safe for concurrent use.
+type Sink struct {
+	o      Options
+	ctx    context.Context
+	cancel context.CancelFunc
+	began  time.Time
+	// opened is closed once the buffered facts have been proposed, and full once no more can be buffered.
+	opened, full chan struct{}
+	limits       limitRefusals
+
+	lastEvent atomic.Int64 // nanoseconds after began; 0: none
+	sending   atomic.Int32 // calls of Fact that may be waiting for the Raft log
+	draining  atomic.Bool
+
+	mu sync.Mutex
+	// buffered has the facts from before the claim, unless the proof keeps them.
+	buffered []*fsmpb.Fact
+	// Open sets epoch and stream, which then never change.
+	epoch   uint64
+	stream  proposer.Stream
+	waiters waiters
+}
+
+// New returns a sink that buffers facts until Open. It discards them once ctx ends.
+func New(ctx context.Context, o Options) *Sink {
+	s := &Sink{o: o, opened: make(chan struct{}), full: make(chan struct{}), began: time.Now()}
+	s.ctx, s.cancel = context.WithCancel(ctx)
+	return s
+}
+
+// Context ends when the sink is closed.
+func (s *Sink) Context() context.Context { return s.ctx }
+
+// Fact implements driver.Sink.
+func (s *Sink) Fact(f *fsmpb.Fact) {
+	driver.Received(time.Now(), f)
+	s.o.Examiner.Observe(f)
+	if s.buffer(f) {
+		return
+	}
+	s.sending.Add(1)
+	defer s.sending.Add(-1)
+	select {
+	case <-s.opened:
+	case <-s.ctx.Done():
+		s.noteUnsent()
+		return
+	}
+	if s.endsDraining(f) {
+		s.Close()
+		return
+	}
+	if s.o.Examiner.Admit(f) {
+		s.commit(f)
+	}
+}
+
+// FactIfOpen is Fact for a fact that is of no use before the claim.
+func (s *Sink) FactIfOpen(f *fsmpb.Fact) {
+	if work.IsClosed(s.opened) {
+		s.Fact(f)
+	}
+}
+
+// FactUnread implements driver.UnreadSink.
+func (s *Sink) FactUnread(u driver.Unread) bool {
+	if !s.o.Proof.KeepUnread(u) {
+		return false
+	}
+	s.noteEvent(u.At)
+	return true
+}
+
+// buffer keeps a fact for the claim, and reports whether it did.
+func (s *Sink) buffer(f *fsmpb.Fact) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if anchor.Device(f) != "" {
+		s.noteEvent(time.Now())
+	}
+	if s.stream != nil {
+		return false
+	}
+	kept, full := s.o.Proof.Keep(f)
+	if !kept && len(s.buffered) < s.o.Limit {
+		s.buffered = append(s.buffered, f)
+		return true
+	}
+	if (full || !kept) && !work.IsClosed(s.full) {
+		close(s.full)
+	}
+	return kept
+}
+
+// Full is closed when the claim must not wait any longer, because the buffer is full.
+func (s *Sink) Full() <-chan struct{} { return s.full }
+
+// Epoch describes a claim that has just been committed.
+type Epoch struct {
+	Number uint64
+	// Before is the state before the claim.
+	Before *fsm.State
+	Claim  standbyproof.Claim
+	// Inheritance keeps the monitors and call IDs of the connection's own last epoch. It may be nil.
+	Inheritance *fsmpb.Fact
+	// Status is the switch's status on the connection.
+	Status string
+}
+
+// Open proposes the start of an epoch and the buffered facts. It returns how many monitored devices are
+// left with a gap.
+func (s *Sink) Open(e Epoch) (gaps int) {
+	s.mu.Lock()
+	s.epoch = e.Number
+	s.stream = s.o.Log.Stream("events of link "+s.o.Link, MaxUnapplied)
+	if stream, ok := s.stream.(interface{ Reserve(int) }); ok {
+		stream.Reserve(s.o.Limit) // keep reading the link while a disk is stalled
+	}
+	opening := s.o.Proof.Open(e.Before, e.Claim)
+	buffered := s.buffered
+	s.mu.Unlock()
+
+	s.proposeOpening(e, opening)
+	for i, f := range buffered {
+		s.commit(f)
+		s.numberWaiters(i + 1)
+	}
+	s.o.Examiner.BeginEpoch(s.commit)
+
+	s.mu.Lock()
+	s.buffered = nil
+	close(s.opened)
+	s.mu.Unlock()
+	s.numberWaiters(len(buffered))
+	return opening.Gaps
+}
+
+func (s *Sink) proposeOpening(e Epoch, o standbyproof.Opening) {
+	if o.Lost != "" {
+		s.o.Logger.Warn("events may have been lost before the link became active: clients receive messagesLost", "link", s.o.Link, "reason", o.Lost)
+		s.propose(driver.LostFact("", o.Lost))
+	}
+	if inheritance := cmp.Or(o.Inheritance, e.Inheritance); inheritance != nil {
+		s.propose(inheritance)
+	}
+	s.propose(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: e.Status}}})
+	for _, f := range o.Backlog {
+		s.propose(f)
+	}
+}
+
+// commit proposes a fact, unless it is a copy or a refusal that will be retried.
+func (s *Sink) commit(f *fsmpb.Fact) {
+	if retried := s.limits.note(f.GetMonitor()); retried {
+		return
+	}
+	before, f := s.o.Proof.Judge(f)
+	if before != nil {
+		s.propose(before)
+	}
+	if f != nil {
+		s.propose(f)
+	}
+}
+
+// propose dates and numbers a fact, and hands it to the stream.
+func (s *Sink) propose(f *fsmpb.Fact) {
+	driver.Date(f, s.o.SteadyMS)
+	if f.ReceivedMs == 0 {
+		fsm.OmitUnsupported(f, s.o.Replica.View().Level())
+	}
+	err := s.stream.Send(s.ctx, func(ordinal uint64) *fsmpb.Command {
+		f.Link, f.Epoch, f.Ordinal = s.o.Link, s.epoch, ordinal
+		return &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}}
+	}, nil)
+	dead := s.stream.Err() != nil
+	if dead || s.ctx.Err() != nil {
+		s.noteUnsent()
+	}
+	if dead {
+		return
+	}
+	if err != nil && !errors.Is(err, context.Canceled) {
+		s.o.Logger.Error("cannot propose a switch event to the Raft log", "link", s.o.Link, "error", err)
+	}
+	s.o.Proposed()
+}
+
+// Drain notes that the connection is read only until the next claim.
+func (s *Sink) Drain() { s.draining.Store(true) }
+
+// endsDraining reports whether a draining connection doubts that it has received all events. Its epoch then
+// ends before that fact, which would remove the anchors of standbys that have missed nothing.
+func (s *Sink) endsDraining(f *fsmpb.Fact) bool {
+	ofWholeLink := f.GetLost() != nil && f.GetLost().Device == ""
+	if !ofWholeLink || !s.draining.Load() {
+		return false
+	}
+	return s.o.Proof.Traits().OwnMonitors && s.o.Replica.View().Level() >= fsm.LevelContinuity
+}
+
+// Last implements driver.Sink.
+func (s *Sink) Last() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stream == nil {
+		return 0
+	}
+	return s.stream.Last()
+}
+
+func (s *Sink) noteEvent(at time.Time) { s.lastEvent.Store(max(int64(at.Sub(s.began)), 1)) }
+
+// LastEvent implements health.Events.
+func (s *Sink) LastEvent() time.Time {
+	if after := s.lastEvent.Load(); after != 0 {
+		return s.began.Add(time.Duration(after))
+	}
+	return time.Time{}
+}
+
+// Quiet returns for how long the sink has received no event.
+func (s *Sink) Quiet() time.Duration { return time.Since(s.began) - time.Duration(s.lastEvent.Load()) }
+
+// Backlogged implements health.Events.
+func (s *Sink) Backlogged() bool { return s.sending.Load() > 0 }
+
+// Epoch returns the number that Open was given. Like Dead and Err, it must not be called before Open.
+func (s *Sink) Epoch() uint64 { return s.epoch }
+
+// Dead is closed when the Raft log takes no more of the epoch's facts.
+func (s *Sink) Dead() <-chan struct{} { return s.stream.Dead() }
+
+// Err returns why Dead is closed, or nil.
+func (s *Sink) Err() error { return s.stream.Err() }
+
+// Close discards the facts that have not been applied.
+func (s *Sink) Close() {
+	s.cancel()
+	if s.stream != nil {
+		s.stream.Close()
+	}
+	s.failWaiters()
+}

@@ -1,0 +1,169 @@
+package placer
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/work"
+)
+
+// Options give a Placer its node. The functions are those of links.Options. Only Survey, Reach and
+// HandOver may be nil.
+type Options struct {
+	NodeID string
+	Local  Local
+	Policy placement.Policy
+	// Tunnels is true if a leader can use another node's path to a switch.
+	Tunnels bool
+	Tasks   *work.Tasks
+	Logger  hclog.Logger
+
+	Survey   func(ctx context.Context, node string, request []byte) ([]byte, error)
+	Reach    func(ctx context.Context, node string) ([]string, error)
+	HandOver func(ctx context.Context, node string) error
+
+	Advancing, Detoured, Ended, Unheard, Votes func(node string) bool
+	Busy, SlowDisk                             func() bool
+}
+
+// Local is the placer's own node.
+type Local interface {
+	View() *fsm.State
+	// LogMS is the present log time; 0: unknown.
+	LogMS() int64
+	// Links returns a snapshot of all links. Those of the needed switches have health.WithBacklog.
+	Links(needed []string) Links
+	// Apply does what a survey asks of the links.
+	Apply(placement.Survey)
+	// Retry ends the pauses of a switch's links between two attempts.
+	Retry(sw string)
+}
+
+// Placer is one node's part in placement. It is safe for concurrent use.
+type Placer struct {
+	o Options
+	// policy belongs to the goroutine of the present term.
+	policy placement.Policy
+	term   atomic.Pointer[term] // nil: this node surveys no members
+	// busyReport is when a member last reported that it is busy; nil: never.
+	busyReport atomic.Pointer[time.Time]
+}
+
+// New returns the placer of a follower.
+func New(o Options) *Placer { return &Placer{o: o, policy: o.Policy} }
+
+// Lead surveys and decides in the background until ctx ends. The returned function waits for that.
+func (p *Placer) Lead(ctx context.Context, number uint64) (wait func()) {
+	if p.o.Survey == nil && p.o.Reach == nil || p.o.Local.View().Island() != nil {
+		return func() {}
+	}
+	t := newTerm(ctx, p, number)
+	p.term.Store(t)
+	var running sync.WaitGroup
+	running.Go(func() { t.run(ctx) })
+	return func() {
+		p.term.Store(nil)
+		running.Wait()
+	}
+}
+
+// Leads reports whether this node surveys the members.
+func (p *Placer) Leads() bool { return p.term.Load() != nil }
+
+// Consult returns after a new survey and its consequences, for a switch that is about to be claimed with
+// a gap. ctx has ended if leadership moved. planned is true if the last leader gave leadership away.
+func (p *Placer) Consult(ctx context.Context, sw *fsm.Switch, planned bool) error {
+	t := p.term.Load()
+	if t == nil {
+		return ctx.Err()
+	}
+	t.abandoned.Store(sw.Name, abandonment{sw.Epoch, planned})
+	return t.awaitDecision(ctx)
+}
+
+// ConsultAbout is Consult for one of a switch's separate servers. It reports whether leadership moved.
+func (p *Placer) ConsultAbout(link string) (moved bool) {
+	t := p.term.Load()
+	if t == nil {
+		return false
+	}
+	t.returning.Store(link, nil)
+	defer t.returning.Delete(link)
+	return t.awaitDecision(t.leading) != nil
+}
+
+// Overloaded reports whether events or returning clients wait on this node or, by the last surveys, on another.
+func (p *Placer) Overloaded() bool {
+	reported := p.busyReport.Load()
+	return reported != nil && time.Since(*reported) < placement.SurveyLimit || p.o.Busy()
+}
+
+func (p *Placer) noteLoad(r placement.Report) {
+	for _, path := range r {
+		if path.Busy {
+			p.busyReport.Store(new(time.Now()))
+			return
+		}
+	}
+}
+
+// TunnelNodes lists the other nodes, first those that respond and have a link to the switch. It leaves out
+// those behind a detour, so that a link depends on one other node at most.
+func (p *Placer) TunnelNodes(sw string) []string {
+	var linked, responding, silent []string
+	for n := range p.o.Local.View().CoreNodes() {
+		report, _ := p.lastReport(n.Id)
+		_, hasLink := report[sw]
+		switch {
+		case n.Id == p.o.NodeID, p.o.Ended(n.Id), p.o.Detoured(n.Id):
+		case hasLink:
+			linked = append(linked, n.Id)
+		case report != nil:
+			responding = append(responding, n.Id)
+		default:
+			silent = append(silent, n.Id)
+		}
+	}
+	return slices.Concat(linked, responding, silent)
+}
+
+// FollowerCovers reports whether a possible leader has reported, since some time, a hot standby whose monitors
+// are older than that. awaited is true if such a report may still come.
+func (p *Placer) FollowerCovers(sw string, since time.Time) (covers, awaited bool) {
+	if p.o.HandOver == nil {
+		return false, false
+	}
+	for n := range p.o.Local.View().CoreNodes() {
+		report, at := p.lastReport(n.Id)
+		switch path := report[sw]; {
+		case n.Drained, !p.o.Votes(n.Id):
+		case path.Standby == 0, path.Limited, path.Starting:
+		case path.Standby < at.Sub(since)+time.Second:
+		case at.After(since):
+			return true, false
+		default:
+			awaited = true
+		}
+	}
+	return false, awaited
+}
+
+// lastReport returns a member's last direct report and the time of its request; nil if none is fresh.
+func (p *Placer) lastReport(node string) (placement.Report, time.Time) {
+	t := p.term.Load()
+	if t == nil {
+		return nil, time.Time{}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if s := t.sources[route{to: node}]; s.fresh() {
+		return s.report, s.at
+	}
+	return nil, time.Time{}
+}

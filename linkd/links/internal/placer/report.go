@@ -1,0 +1,85 @@
+package placer
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/health"
+)
+
+// Answer applies a survey to this node's links, and reports those that may stand by.
+func (p *Placer) Answer(s placement.Survey) placement.Report {
+	if p.o.Local.View().Island() != nil {
+		return placement.Report{} // its links are not the cluster's
+	}
+	p.o.Local.Apply(s)
+	return p.Report(p.o.Local.Links(s.Needed))
+}
+
+// Report combines the links that may stand by into one path for each switch.
+func (p *Placer) Report(links Links) placement.Report {
+	v, r := p.o.Local.View(), placement.Report{}
+	for name, l := range links {
+		if !l.May(health.StandBy) {
+			continue
+		}
+		path := l.Path
+		path.Links = []string{name}
+		path.Busy, path.SlowDisk = p.o.Busy(), p.o.SlowDisk()
+		// Only a round trip to the active link's site shows how near this node is to that link.
+		sw, _ := v.Switch(l.Switch)
+		if inUse, ok := links[sw.GetLink()]; ok && inUse.Site != l.Site {
+			path.RTT = 0
+		}
+		if other, ok := r[l.Switch]; ok {
+			path = best(path, other)
+		}
+		r[l.Switch] = path
+	}
+	return r
+}
+
+// best returns what a node achieves with the better of two paths, in each respect.
+func best(p, o placement.Path) placement.Path {
+	p.Links = append(p.Links, o.Links...)
+	slices.Sort(p.Links)
+	p.Servers = append(p.Servers, o.Servers...)
+	p.Activity = latest(p.Activity, o.Activity)
+	p.Starting = p.Starting && o.Starting
+	p.Tunnelled = p.Tunnelled && o.Tunnelled
+	p.Proven = p.Proven || o.Proven
+	p.Overlapped = p.Overlapped || o.Overlapped
+	switch {
+	case p.Proven:
+		p.Gap = false
+	case o.Standby > p.Standby:
+		p.Gap = o.Gap
+	}
+	p.Standby = max(p.Standby, o.Standby)
+	p.Uncommitted = max(p.Uncommitted, o.Uncommitted)
+	if p.RTT == 0 || o.RTT != 0 && o.RTT < p.RTT {
+		p.RTT = o.RTT
+	}
+	return p
+}
+
+func latest(a, b placement.Activity) placement.Activity {
+	return placement.Activity{Event: min(a.Event, b.Event), Heard: min(a.Heard, b.Heard)}
+}
+
+// aged returns a report as it reads after some time without news.
+func aged(r placement.Report, by time.Duration) placement.Report {
+	out := make(placement.Report, len(r))
+	for sw, p := range r {
+		p.Event, p.Heard = p.Event+by, p.Heard+by
+		if p.Standby > 0 {
+			p.Standby += by
+		}
+		if p.Uncommitted > 0 {
+			p.Uncommitted += by
+		}
+		out[sw] = p
+	}
+	return out
+}
