@@ -213,7 +213,7 @@ test-freeswitch: test-programs ## a cluster, a real FreeSWITCH (FREESWITCH=path)
 	  'ip link set lo up && bin/test/drill -test.run TestRealFreeSWITCH -test.timeout 60m -test.v'
 
 soak: ## ROUNDS (1) times every way of breaking a real cluster, at full length
-	HOLDLINE_SOAK=1 go test ./linkd/node ./linkd/links -count $(ROUNDS) -timeout 0
+	HOLDLINE_SOAK=1 go test ./linkd/node ./linkd/links/... -count $(ROUNDS) -timeout 0
 	HOLDLINE_SOAK=1 go test ./linkd/drill -count $(ROUNDS) -timeout 0 -v
 
 # The benchmarks are a module of their own, so that nobody else downloads etcd

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"context"
@@ -10,19 +10,20 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 )
 
 // Who waits for facts hears that they took effect once they did, and that they never
 // will once that is sure: never the one for the other.
 func TestSettled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "n1")
-		defer r.close()
+		r := linktest.New(t, nil, "n1")
+		defer r.Close()
 		synctest.Wait()
-		n := r.nodes["n1"]
+		n := r.Nodes["n1"]
 		n.Lag(10 * time.Millisecond)
 		claim := func() uint64 {
-			return r.apply(&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "sw", Link: "l1", Node: "n1", Term: 1}}}).ID
+			return r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "sw", Link: "l1", Node: "n1", Term: 1}}}).ID
 		}
 		fact := func() *fsmpb.Fact {
 			return &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: "normal"}}}
@@ -47,7 +48,7 @@ func TestSettled(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		open := func() *factsink.Sink {
-			o, _ := n.links.IdleSink(ctx, "l1", 100)
+			o, _ := n.Links.IdleSink(ctx, "l1", 100)
 			o.Fact(fact()) // kept until the claim
 			o.Settled(tell)
 			want("before the claim")

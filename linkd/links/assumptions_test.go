@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"strings"
@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 )
@@ -28,29 +29,29 @@ func TestBrokenAssumptionsAreReported(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := stillRig(t, func(o *switchsim.Options) { o.Agents, o.CSTA.Variety = 2, test.variety }, "a", "b")
-				defer r.close()
+				r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Agents, o.CSTA.Variety = 2, test.variety }, "a", "b")
+				defer r.Close()
 				for i := 0; i < len(test.settings); i += 2 {
-					r.configure(test.settings[i], test.settings[i+1])
+					r.Configure(test.settings[i], test.settings[i+1])
 				}
-				r.nodes["a"].start()
-				r.begin("a")
-				r.nodes["b"].start()
+				r.Nodes["a"].Start()
+				r.Begin("a")
+				r.Nodes["b"].Start()
 				time.Sleep(100 * time.Millisecond)
 				for i := range 6 {
 					if test.lose && i == 4 {
-						r.fault(switchsim.Fault{Kind: "lose", Link: 2, Next: 3})
+						r.Fault(switchsim.Fault{Kind: "lose", Link: 2, Next: 3})
 					}
 					for _, pair := range [][2]string{{"1900", "1901"}, {"1902", "1903"}, {"1904", "1905"}} {
-						call := r.do(switchsim.Move{Action: "dial", Device: pair[0], To: pair[1]})
-						r.do(switchsim.Move{Action: "clearcall", Call: call})
+						call := r.Do(switchsim.Move{Action: "dial", Device: pair[0], To: pair[1]})
+						r.Do(switchsim.Move{Action: "clearcall", Call: call})
 					}
 					time.Sleep(4 * time.Second)
 				}
 				remedies := func() map[string]string {
 					found := make(map[string]string)
-					for _, n := range r.nodes {
-						for _, b := range append(n.links.BrokenAssumptions("l1"), n.links.BrokenAssumptions("l2")...) {
+					for _, n := range r.Nodes {
+						for _, b := range append(n.Links.BrokenAssumptions("l1"), n.Links.BrokenAssumptions("l2")...) {
 							found[b.Name] = b.Remedy
 						}
 					}

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 )
 
 // selections is how the active link is chosen: each port of a switch by what it says,
@@ -134,34 +135,34 @@ func TestSelection(t *testing.T) {
 				if len(nodes) == 0 {
 					nodes = []string{"n1"}
 				}
-				d := newDoors(t, c.ports, c.options, nodes...)
-				defer d.close()
-				defer d.story()
+				d := linktest.NewDoors(t, c.ports, c.options, nodes...)
+				defer d.Close()
+				defer d.Story()
 				leads := nodes[0]
 				if !slices.Contains(c.acts, "0s resign "+leads) {
 					for _, a := range c.acts { // what is so from the beginning
 						if strings.HasPrefix(a, "0s ") {
-							d.act(strings.TrimPrefix(a, "0s "))
+							d.Act(strings.TrimPrefix(a, "0s "))
 						}
 					}
-					d.nodes[leads].lead()
+					d.Nodes[leads].Lead()
 				}
 				for _, a := range c.acts {
 					at, what, _ := strings.Cut(a, " ")
 					if at == "0s" {
 						continue
 					}
-					time.Sleep(time.Until(d.began.Add(duration(t, at))))
+					time.Sleep(time.Until(d.Began.Add(linktest.Duration(t, at))))
 					synctest.Wait()
-					d.act(what)
+					d.Act(what)
 				}
 				end := c.end
 				if end == "" {
 					end = "5s"
 				}
-				time.Sleep(time.Until(d.began.Add(duration(t, end))))
+				time.Sleep(time.Until(d.Began.Add(linktest.Duration(t, end))))
 				synctest.Wait()
-				got, timed := d.selected(false), d.selected(true)
+				got, timed := d.Selected(false), d.Selected(true)
 				want := slices.Clone(c.want)
 				for i, w := range want {
 					if strings.Count(w, " ") == 2 && i < len(got) {
@@ -173,22 +174,22 @@ func TestSelection(t *testing.T) {
 				}
 				if len(want) > 0 {
 					link, _, _ := strings.Cut(want[len(want)-1], " ")
-					if now := driven(d.state()); now != link && !strings.HasSuffix(strings.Join(c.stands, " "), "=disabled") {
+					if now := driven(d.State()); now != link && !strings.HasSuffix(strings.Join(c.stands, " "), "=disabled") {
 						t.Errorf("the state says %q is driven, want %s", now, link)
 					}
 				}
 				for i, s := range c.stands {
 					node, stands, _ := strings.Cut(s, " ")
-					if now := d.nodes[node].stands(); now == stands {
+					if now := linkStates(d.Nodes[node]); now == stands {
 						break
 					} else if i == len(c.stands)-1 {
 						t.Errorf("%s has %s, want %s", node, now, stands)
 					}
 				}
 				if slices.Contains(c.options, "standby=cold") {
-					for _, k := range d.all {
-						if k.atMost > 1 {
-							t.Errorf("port %s: %d connections at once", k.name, k.atMost)
+					for _, k := range d.All {
+						if k.AtMost > 1 {
+							t.Errorf("port %s: %d connections at once", k.Name, k.AtMost)
 						}
 					}
 				}

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"fmt"
@@ -8,7 +8,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -22,29 +24,29 @@ func deliveredAt(device string, epoch uint64) *fsmpb.Fact {
 // A claim is followed by messagesLost exactly if events may be missing, with anchors and with the mirror.
 func TestGapsAreReported(t *testing.T) {
 	var applied func(*fsmpb.Fact) // shows node b's standby a committed fact
-	crash := func(r *rig) { r.nodes["a"].kill() }
-	switchover := func(r *rig) { r.nodes["a"].resign() }
+	crash := func(r *linktest.Rig) { r.Nodes["a"].Kill() }
+	switchover := func(r *linktest.Rig) { r.Nodes["a"].Resign() }
 	for name, test := range map[string]struct {
-		standby Standby
-		change  func(*rig)
+		standby links.Standby
+		change  func(*linktest.Rig)
 		want    bool
 	}{
-		"crash with a complete standby": {Hot, crash, false},
-		"crash with a standby that lacks a monitor": {Hot, func(r *rig) {
-			r.nodes["b"].dropStandbyMonitor("1905")
+		"crash with a complete standby": {links.Hot, crash, false},
+		"crash with a standby that lacks a monitor": {links.Hot, func(r *linktest.Rig) {
+			dropStandbyMonitor(r.Nodes["b"], "1905")
 			crash(r)
 		}, true},
-		"crash long after a copy went missing": {Hot, func(r *rig) {
-			_, sink, _ := r.nodes["b"].links.StandbyOf("l1")
-			applied(deliveredAt("1905", r.epoch()))
+		"crash long after a copy went missing": {links.Hot, func(r *linktest.Rig) {
+			_, sink, _ := r.Nodes["b"].Links.StandbyOf("l1")
+			applied(deliveredAt("1905", r.Epoch()))
 			sink.Fact(driver.LostFact("", "the copy is dropped"))
 			time.Sleep(3 * mirror.Quiet)
 			crash(r)
 		}, false},
-		"crash with warm standby":      {Warm, crash, true},
-		"switchover with warm standby": {Warm, switchover, false},
-		"switchover whose monitors do not come up in time": {Warm, func(r *rig) {
-			r.configure("requests_per_second", "1")
+		"crash with warm standby":      {links.Warm, crash, true},
+		"switchover with warm standby": {links.Warm, switchover, false},
+		"switchover whose monitors do not come up in time": {links.Warm, func(r *linktest.Rig) {
+			r.Configure("requests_per_second", "1")
 			time.Sleep(time.Second) // the standby is reopened
 			switchover(r)
 		}, true},
@@ -52,21 +54,21 @@ func TestGapsAreReported(t *testing.T) {
 		for _, level := range []uint32{fsm.LevelGaps, fsm.LevelContinuity} {
 			t.Run(fmt.Sprint(name, " at level ", level), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					r := stillRigAt(t, level, func(o *switchsim.Options) { o.Agents = 40 }, "a", "b")
-					defer r.close()
-					r.configure("standby", string(test.standby))
-					r.nodes["b"].adjust = func(o *Options) {
+					r := linktest.NewUnstartedAt(t, level, func(o *switchsim.Options) { o.Agents = 40 }, "a", "b")
+					defer r.Close()
+					r.Configure("standby", string(test.standby))
+					r.Nodes["b"].Adjust = func(o *links.Options) {
 						watch := o.Applied
 						o.Applied = func(f func(*fsmpb.Fact)) func() { applied = f; return watch(f) }
 					}
-					for _, n := range r.nodes {
-						n.start()
+					for _, n := range r.Nodes {
+						n.Start()
 					}
-					r.begin("a")
+					r.Begin("a")
 					time.Sleep(2 * mirror.Quiet)
-					from := r.state().Feed().Last()
+					from := r.State().Feed().Last()
 					test.change(r)
-					if got := r.takeOver("b", from); got != test.want {
+					if got := takeOver(r, "b", from); got != test.want {
 						t.Errorf("messagesLost: %t, want %t", got, test.want)
 					}
 				})
@@ -75,54 +77,54 @@ func TestGapsAreReported(t *testing.T) {
 	}
 }
 
-// dropStandbyMonitor stops a monitor of the node's hot standby for good.
-func (n *rigNode) dropStandbyMonitor(device string) {
-	conn, _, stop := n.links.StandbyOf("l1")
-	stop() // or it would restart the monitor
-	conn.Unwatch(device, func() {})
-	synctest.Wait()
-}
-
 // takeOver has a node lead until all devices are resynced, and reports whether the feed has
 // messagesLost after a position.
-func (r *rig) takeOver(node string, from fsm.Position) (lost bool) {
-	r.t.Helper()
-	r.nodes[node].lead()
-	r.await(10*time.Minute, "the claim and the resync", func(v *fsm.State) bool {
+func takeOver(r *linktest.Rig, node string, from fsm.Position) (lost bool) {
+	r.T.Helper()
+	r.Nodes[node].Lead()
+	r.Await(10*time.Minute, "the claim and the resync", func(v *fsm.State) bool {
 		for range v.Unwatched("sw") {
 			return false
 		}
 		l, _ := v.Link("l1")
-		return l.Node == node && ready(v)
+		return l.Node == node && linktest.Ready(v)
 	})
-	if err := r.state().Feed().After(from, func(rec *fsm.Record) bool {
+	if err := r.State().Feed().After(from, func(rec *fsm.Record) bool {
 		lost = lost || rec.GetStatus().GetStatus() == fsm.StatusMessagesLost
 		return true
 	}); err != nil {
-		r.t.Fatal(err)
+		r.T.Fatal(err)
 	}
 	return lost
 }
 
 func TestStandbyAnchorsAfterTheFeatureLevelRises(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRigAt(t, fsm.LevelGaps, func(o *switchsim.Options) { o.Rate = 5 }, "a", "b")
-		defer r.close()
-		for _, n := range r.nodes {
-			n.start()
+		r := linktest.NewUnstartedAt(t, fsm.LevelGaps, func(o *switchsim.Options) { o.Rate = 5 }, "a", "b")
+		defer r.Close()
+		for _, n := range r.Nodes {
+			n.Start()
 		}
-		r.begin("a")
+		r.Begin("a")
 		time.Sleep(2 * time.Second)
-		r.raise(fsm.LevelContinuity)
+		r.Raise(fsm.LevelContinuity)
 		time.Sleep(2 * time.Second)
-		from := r.state().Feed().Last()
-		if got, want := r.nodes["b"].link("l1").Covered, r.state().Census("sw").Monitored; got != want {
+		from := r.State().Feed().Last()
+		if got, want := r.Nodes["b"].Link("l1").Covered, r.State().Census("sw").Monitored; got != want {
 			t.Errorf("%d devices are covered, want %d", got, want)
 		}
-		r.nodes["a"].kill()
+		r.Nodes["a"].Kill()
 		time.Sleep(time.Second)
-		if r.takeOver("b", from) {
+		if takeOver(r, "b", from) {
 			t.Error("the failover had a gap")
 		}
 	})
+}
+
+// dropStandbyMonitor stops a monitor of the node's hot standby for good.
+func dropStandbyMonitor(n *linktest.Node, device string) {
+	conn, _, stop := n.Links.StandbyOf("l1")
+	stop() // or it would restart the monitor
+	conn.Unwatch(device, func() {})
+	synctest.Wait()
 }

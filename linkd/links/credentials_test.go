@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"errors"
@@ -6,15 +6,18 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 )
 
 func TestRejectedPasswordIsReportedUntilALoginSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, asterisk, "a")
-		defer r.close()
+		r := linktest.NewUnstarted(t, linktest.Asterisk, "a")
+		defer r.Close()
 		var mistyped, missing atomic.Bool
-		n := r.nodes["a"]
-		n.adjust = func(o *Options) {
+		n := r.Nodes["a"]
+		n.Adjust = func(o *links.Options) {
 			working := o.Password
 			o.Password = func(sw string) (string, error) {
 				switch {
@@ -26,27 +29,27 @@ func TestRejectedPasswordIsReportedUntilALoginSucceeds(t *testing.T) {
 				return working(sw)
 			}
 		}
-		n.start()
-		r.begin("a")
+		n.Start()
+		r.Begin("a")
 		want := func(when string, failing bool) {
 			t.Helper()
-			if err := n.links.LoginError("l1"); (err != nil) != failing || !ready(r.state()) {
-				t.Errorf("%s: login error %v, in service: %t", when, err, ready(r.state()))
+			if err := n.Links.LoginError("l1"); (err != nil) != failing || !linktest.Ready(r.State()) {
+				t.Errorf("%s: login error %v, in service: %t", when, err, linktest.Ready(r.State()))
 			}
 		}
 		mistype := func() {
 			mistyped.Store(true)
-			_, _ = n.links.Discover(t.Context(), "sw", nil)
-			time.Sleep(2 * firstRetest)
+			_, _ = n.Links.Discover(t.Context(), "sw", nil)
+			time.Sleep(2 * links.FirstRetest)
 			want("after a rejection", true)
 			mistyped.Store(false)
 		}
 		want("at first", false)
 		mistype()
-		time.Sleep(2 * deniedWait)
+		time.Sleep(2 * links.DeniedWait)
 		want("after a retest", false)
 		mistype()
-		n.links.RetryFailed()
+		n.Links.RetryFailed()
 		time.Sleep(time.Second)
 		want("after a reload", false)
 		missing.Store(true)

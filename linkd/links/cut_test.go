@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -19,25 +20,25 @@ import (
 // The leader dies in the middle of what the switch says of one step: the first event of a
 // kind is in the log, and what followed it isn't. The next leader goes on from there.
 func TestLeaderDiesInTheMiddle(t *testing.T) {
-	inbound := func(r *rig) string {
-		call := r.do(switchsim.Move{Action: "inbound", Device: "+19005551901", To: "1901"})
-		r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
+	inbound := func(r *linktest.Rig) string {
+		call := r.Do(switchsim.Move{Action: "inbound", Device: "+19005551901", To: "1901"})
+		r.Do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
 		return call
 	}
-	consult := func(r *rig) (call, second string) {
+	consult := func(r *linktest.Rig) (call, second string) {
 		call = inbound(r)
-		second = r.do(switchsim.Move{Action: "consult", Device: "1901", Call: call, To: "1902"})
-		r.do(switchsim.Move{Action: "answer", Device: "1902", Call: second})
+		second = r.Do(switchsim.Move{Action: "consult", Device: "1901", Call: call, To: "1902"})
+		r.Do(switchsim.Move{Action: "answer", Device: "1902", Call: second})
 		return call, second
 	}
 	for name, c := range map[string]struct {
 		after fsmpb.EventType
-		ready func(r *rig) (step switchsim.Move)
+		ready func(r *linktest.Rig) (step switchsim.Move)
 		told  map[string][]string
 	}{
 		"a transfer is told once": { // the switch sends a copy for each device in the call
 			after: fsmpb.EventType_TRANSFERRED,
-			ready: func(r *rig) switchsim.Move {
+			ready: func(r *linktest.Rig) switchsim.Move {
 				call, second := consult(r)
 				return switchsim.Move{Action: "transfer", Device: "1901", Call: call, Other: second}
 			},
@@ -45,15 +46,15 @@ func TestLeaderDiesInTheMiddle(t *testing.T) {
 		},
 		"a conference is told once": {
 			after: fsmpb.EventType_CONFERENCED,
-			ready: func(r *rig) switchsim.Move {
+			ready: func(r *linktest.Rig) switchsim.Move {
 				return switchsim.Move{Action: "join", Device: "1901", Call: inbound(r), To: "1902"}
 			},
 			told: map[string][]string{"1901": {"conferenced"}},
 		},
 		"a call on its way to the next device keeps its ID": {
 			after: fsmpb.EventType_TRANSFERRED,
-			ready: func(r *rig) switchsim.Move {
-				call := r.do(switchsim.Move{Action: "dial", Device: "1901", To: "+19005551901"})
+			ready: func(r *linktest.Rig) switchsim.Move {
+				call := r.Do(switchsim.Move{Action: "dial", Device: "1901", To: "+19005551901"})
 				return switchsim.Move{Action: "transferto", Device: "1901", Call: call, To: "1902"}
 			},
 			told: map[string][]string{"1901": {"transferred"}, "1902": {"delivered"}},
@@ -61,29 +62,29 @@ func TestLeaderDiesInTheMiddle(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, func(o *switchsim.Options) { o.CSTA.NoLinkage, o.Habits.HideCallers = true, true }, "a", "b")
-				defer r.close()
-				r.begin("a")
+				r := linktest.New(t, func(o *switchsim.Options) { o.CSTA.NoLinkage, o.Habits.HideCallers = true, true }, "a", "b")
+				defer r.Close()
+				r.Begin("a")
 				time.Sleep(3 * mirror.Quiet)
 				step := c.ready(r)
 				time.Sleep(3 * mirror.Quiet)
-				from, calls := r.state().Feed().Last(), r.state().Counters().Call
-				a := r.nodes["a"]
+				from, calls := r.State().Feed().Last(), r.State().Counters().Call
+				a := r.Nodes["a"]
 				a.Lag(5 * time.Millisecond)
 				stop := a.WatchFacts(func(f *fsmpb.Fact) {
 					if f.GetCall().GetType() == c.after {
 						a.Mute(true) // nothing more of it gets into the log
 					}
 				})
-				r.do(step)
+				r.Do(step)
 				time.Sleep(100 * time.Millisecond)
 				stop()
-				a.kill()
-				r.leads("b")
-				if d := cmp.Diff(c.told, r.told(from)); d != "" {
+				a.Kill()
+				r.Leads("b")
+				if d := cmp.Diff(c.told, r.Told(from)); d != "" {
 					t.Errorf("clients were told (-want +got):\n%s", d)
 				}
-				if n := r.state().Counters().Call; n != calls {
+				if n := r.State().Counters().Call; n != calls {
 					t.Errorf("%d new IDs for calls that were there", n-calls)
 				}
 			})
@@ -118,8 +119,8 @@ var scenes = map[string][]switchsim.Move{
 }
 
 // play plays a scene.
-func (r *rig) play(scene []switchsim.Move) {
-	r.t.Helper()
+func play(r *linktest.Rig, scene []switchsim.Move) {
+	r.T.Helper()
 	call, held := "", ""
 	for _, m := range scene {
 		switch m.Action {
@@ -132,7 +133,7 @@ func (r *rig) play(scene []switchsim.Move) {
 		if m.Action == "consult" {
 			held = call
 		}
-		call = r.do(m)
+		call = r.Do(m)
 	}
 }
 
@@ -165,40 +166,40 @@ func TestLeaderDiesAfterEachFact(t *testing.T) {
 // diesAfter plays a scene in which the leader dies after so many facts; false if it had no more to say.
 func diesAfter(t *testing.T, facts int, scene []switchsim.Move, adjust func(*switchsim.Options)) (more bool) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, func(o *switchsim.Options) {
+		r := linktest.NewUnstarted(t, func(o *switchsim.Options) {
 			o.Agents, o.Rate, o.Speed, o.CSTA.Rename = 10, 0, 4, host.RenameOff
 			adjust(o)
 		}, "a", "b")
-		defer r.close()
-		for _, n := range r.nodes {
-			n.start()
+		defer r.Close()
+		for _, n := range r.Nodes {
+			n.Start()
 		}
-		r.begin("a")
+		r.Begin("a")
 		time.Sleep(3 * mirror.Quiet)
-		start, a := r.now(), r.nodes["a"]
+		start, a := r.Now(), r.Nodes["a"]
 		left := facts
 		stop := a.WatchFacts(func(*fsmpb.Fact) {
 			if left--; left == 0 {
 				a.Mute(true) // nothing more of it gets into the log
 			}
 		})
-		r.play(scene)
+		play(r, scene)
 		time.Sleep(100 * time.Millisecond)
 		stop()
 		more = left <= 0
-		a.kill()
+		a.Kill()
 		time.Sleep(300 * time.Millisecond)
-		r.nodes["b"].lead()
-		r.await(20*time.Second, "all is compared", ready)
+		r.Nodes["b"].Lead()
+		r.Await(20*time.Second, "all is compared", linktest.Ready)
 		time.Sleep(10 * time.Second)
-		want, _ := r.happened(start.seq)
-		got := r.told(start.feed)
+		want, _ := r.Happened(start.Seq)
+		got := r.Told(start.Feed)
 		for d := range want {
 			if diff := cmp.Diff(want[d], got[d]); diff != "" && !strings.HasPrefix(d, "+") {
 				t.Errorf("the leader died after %d facts: %s is told otherwise (-switch +told):\n%s", facts, d, diff)
 			}
 		}
-		if n := r.state().CallCount(); n > 0 {
+		if n := r.State().CallCount(); n > 0 {
 			t.Errorf("the leader died after %d facts: %d calls are left", facts, n)
 		}
 	})

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"errors"
@@ -6,19 +6,22 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 )
 
 func TestUnreadablePasswordIsNotBlamedOnTheNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, asterisk, "a")
-		defer r.close()
-		a := r.nodes["a"]
-		a.adjust = func(o *Options) {
+		r := linktest.NewUnstarted(t, linktest.Asterisk, "a")
+		defer r.Close()
+		a := r.Nodes["a"]
+		a.Adjust = func(o *links.Options) {
 			o.Password = func(string) (string, error) { return "", errors.New("permission denied") }
 		}
-		a.start()
+		a.Start()
 		time.Sleep(time.Second)
-		if got := a.link("l1").LastError; !strings.Contains(got, "permission denied") || strings.Contains(got, errNotReached.Error()) {
+		if got := a.Link("l1").LastError; !strings.Contains(got, "permission denied") || strings.Contains(got, links.ErrNotReached.Error()) {
 			t.Errorf("the link's error is %q", got)
 		}
 	})

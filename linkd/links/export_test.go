@@ -10,6 +10,25 @@ import (
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
+const (
+	BusyPatience          = busyPatience
+	DeadAssociationLife   = deadAssociationLife
+	DeniedWait            = deniedWait
+	FarBehind             = farBehind
+	FirstRetest           = firstRetest
+	FollowCheck           = followCheck
+	LeastPortion          = leastPortion
+	LinkedSiteGrace       = linkedSiteGrace
+	LinkedSitesEvery      = linkedSitesEvery
+	StallTimeout          = stallTimeout
+	SurveysToCloseStandby = surveysToCloseStandby
+)
+
+var (
+	ErrNotReached = errNotReached
+	SettingsOf    = settingsOf
+)
+
 // StandbyOf returns the parts of a link's hot standby. stop ends its goroutine, but not its monitors.
 func (m *Manager) StandbyOf(link string) (conn driver.Conn, sink driver.Sink, stop func()) {
 	c := m.connection(link)

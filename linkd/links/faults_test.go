@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"math/rand/v2"
@@ -11,59 +11,60 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
 // linkFaults are what happens to links in the field. Each returns how to end it.
 var linkFaults = []struct {
 	name string
-	do   func(r *rig, link int, leader string) (end func())
+	do   func(r *linktest.Rig, link int, leader string) (end func())
 }{
-	{"drop", func(r *rig, link int, _ string) func() {
-		r.fault(switchsim.Fault{Kind: "drop", Link: link})
+	{"drop", func(r *linktest.Rig, link int, _ string) func() {
+		r.Fault(switchsim.Fault{Kind: "drop", Link: link})
 		return func() {}
 	}},
-	{"drop, all links", func(r *rig, _ int, _ string) func() {
-		r.fault(switchsim.Fault{Kind: "drop"})
+	{"drop, all links", func(r *linktest.Rig, _ int, _ string) func() {
+		r.Fault(switchsim.Fault{Kind: "drop"})
 		return func() {}
 	}},
-	{"hang", func(r *rig, link int, _ string) func() {
-		r.fault(switchsim.Fault{Kind: "hang", Link: link, Seconds: 6})
+	{"hang", func(r *linktest.Rig, link int, _ string) func() {
+		r.Fault(switchsim.Fault{Kind: "hang", Link: link, Seconds: 6})
 		return func() {}
 	}},
-	{"half-open", func(r *rig, link int, leader string) func() {
-		r.net.Cut("node:"+leader, portOf(link))
-		return func() { r.net.Heal("node:"+leader, portOf(link)) }
+	{"half-open", func(r *linktest.Rig, link int, leader string) func() {
+		r.Net.Cut("node:"+leader, portOf(link))
+		return func() { r.Net.Heal("node:"+leader, portOf(link)) }
 	}},
-	{"blackhole", func(r *rig, link int, _ string) func() {
-		r.fault(switchsim.Fault{Kind: "blackhole", Link: link})
+	{"blackhole", func(r *linktest.Rig, link int, _ string) func() {
+		r.Fault(switchsim.Fault{Kind: "blackhole", Link: link})
 		return func() {}
 	}},
-	{"slow", func(r *rig, _ int, _ string) func() {
-		r.fault(switchsim.Fault{Kind: "slow", DelayMS: 1500})
-		return func() { r.fault(switchsim.Fault{Kind: "slow"}) }
+	{"slow", func(r *linktest.Rig, _ int, _ string) func() {
+		r.Fault(switchsim.Fault{Kind: "slow", DelayMS: 1500})
+		return func() { r.Fault(switchsim.Fault{Kind: "slow"}) }
 	}},
-	{"flapping", func(r *rig, link int, _ string) func() {
+	{"flapping", func(r *linktest.Rig, link int, _ string) func() {
 		for range 5 {
-			r.fault(switchsim.Fault{Kind: "drop", Link: link})
+			r.Fault(switchsim.Fault{Kind: "drop", Link: link})
 			time.Sleep(300 * time.Millisecond)
 		}
 		return func() {}
 	}},
-	{"refuse", func(r *rig, link int, _ string) func() {
-		r.fault(switchsim.Fault{Kind: "refuse", Link: link, Seconds: 4})
-		r.fault(switchsim.Fault{Kind: "drop", Link: link})
+	{"refuse", func(r *linktest.Rig, link int, _ string) func() {
+		r.Fault(switchsim.Fault{Kind: "refuse", Link: link, Seconds: 4})
+		r.Fault(switchsim.Fault{Kind: "drop", Link: link})
 		return func() {}
 	}},
-	{"refuse, all links", func(r *rig, _ int, _ string) func() {
-		r.fault(switchsim.Fault{Kind: "refuse", Seconds: 5})
-		r.fault(switchsim.Fault{Kind: "drop"})
+	{"refuse, all links", func(r *linktest.Rig, _ int, _ string) func() {
+		r.Fault(switchsim.Fault{Kind: "refuse", Seconds: 5})
+		r.Fault(switchsim.Fault{Kind: "drop"})
 		return func() {}
 	}},
-	{"wrong status", func(r *rig, _ int, _ string) func() {
+	{"wrong status", func(r *linktest.Rig, _ int, _ string) func() {
 		status := []string{"disabled", "initializing", "partiallyDisabled", "overloadReached", "messagesLost", "enabled"}[time.Now().UnixMilli()%6] // virtual time, so the seed decides
-		r.fault(switchsim.Fault{Kind: "status", Status: status})
-		return func() { r.fault(switchsim.Fault{Kind: "status", Status: "normal"}) }
+		r.Fault(switchsim.Fault{Kind: "status", Status: status})
+		return func() { r.Fault(switchsim.Fault{Kind: "status", Status: "normal"}) }
 	}},
 }
 
@@ -78,47 +79,47 @@ func TestRandomLinkFaults(t *testing.T) {
 		rounds, rate = 200, 50
 	}
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 20+int(rate)*4, rate, 4 }, "a", "b")
-		defer r.close()
-		r.configure("edition", "6") // who says the first word after a fault settles it else, and linkage IDs need it
-		r.configure("keepalive", "1s")
-		r.configure("linger", "forever")
-		r.configure("restart_delay", "1s")
-		r.configure("failback_after", "5s")
-		r.begin("a")
+		r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 20+int(rate)*4, rate, 4 }, "a", "b")
+		defer r.Close()
+		r.Configure("edition", "6") // who says the first word after a fault settles it else, and linkage IDs need it
+		r.Configure("keepalive", "1s")
+		r.Configure("linger", "forever")
+		r.Configure("restart_delay", "1s")
+		r.Configure("failback_after", "5s")
+		r.Begin("a")
 		time.Sleep(10 * time.Second)
 		random := rand.New(rand.NewPCG(1, uint64(rounds)))
 		leader, compared := "a", 0
 		for i := range rounds {
 			f := linkFaults[random.IntN(len(linkFaults))]
 			link := 1 + random.IntN(2)
-			before, parts := r.linkages(), r.parts()
+			before, parts := linkages(r), partiesOf(r)
 			end := f.do(r, link, leader)
 			for range 4 {
-				r.ask()
+				ask(r)
 				time.Sleep(time.Duration(500+random.IntN(1000)) * time.Millisecond)
 			}
 			end()
 			if random.IntN(5) == 0 { // and another node leads
-				r.nodes[leader].resign()
+				r.Nodes[leader].Resign()
 				leader = map[string]string{"a": "b", "b": "a"}[leader]
-				r.nodes[leader].lead()
+				r.Nodes[leader].Lead()
 			}
-			r.await(time.Minute, f.name+": all is compared with the switch", ready)
-			r.quiesce(rate)
-			calls, _ := r.compare()
+			r.Await(time.Minute, f.name+": all is compared with the switch", linktest.Ready)
+			r.Quiesce(rate)
+			calls, _ := r.Compare()
 			compared += calls
-			for linkage, id := range r.linkages() {
-				if was, ok := before[linkage]; ok && was != id && !r.joined(id) && stayed(parts[hexLinkage(linkage)], r.parts()[hexLinkage(linkage)]) {
-					t.Errorf("fault %d, %s: call %d of the switch's ended, and is call %d now: %v, %v\n%s\n\n%s", i, f.name, was, id, parts[hexLinkage(linkage)], r.parts()[hexLinkage(linkage)], r.history(was), r.history(id))
+			for linkage, id := range linkages(r) {
+				if was, ok := before[linkage]; ok && was != id && !joined(r, id) && stayed(parts[linktest.HexLinkage(linkage)], partiesOf(r)[linktest.HexLinkage(linkage)]) {
+					t.Errorf("fault %d, %s: call %d of the switch's ended, and is call %d now: %v, %v\n%s\n\n%s", i, f.name, was, id, parts[linktest.HexLinkage(linkage)], partiesOf(r)[linktest.HexLinkage(linkage)], r.History(was), r.History(id))
 				}
 			}
 			if t.Failed() {
 				t.Fatalf("fault %d: %s on link %d", i, f.name, link)
 			}
 		}
-		r.oneConnectionAtATime()
-		r.violations()
+		oneConnectionAtATime(r)
+		r.Violations()
 		t.Logf("%d faults, %d calls compared", rounds, compared)
 		if compared < rounds*5 {
 			t.Errorf("%d calls compared after %d faults", compared, rounds)
@@ -126,20 +127,11 @@ func TestRandomLinkFaults(t *testing.T) {
 	})
 }
 
-// quiesce lets traffic stop for a moment, so that nothing is under way.
-func (r *rig) quiesce(rate float64) {
-	r.t.Helper()
-	r.sim.SetRate(0)
-	time.Sleep(500 * time.Millisecond)
-	r.await(10*time.Second, "nothing is under way", ready)
-	r.sim.SetRate(rate)
-}
-
 // linkages are the IDs of the calls by what the switch never renames.
-func (r *rig) linkages() map[string]uint64 {
+func linkages(r *linktest.Rig) map[string]uint64 {
 	synctest.Wait()
 	ids := make(map[string]uint64)
-	for c := range r.state().Calls() {
+	for c := range r.State().Calls() {
 		if c.Linkage != "" {
 			ids[c.Linkage] = c.Id
 		}
@@ -147,11 +139,11 @@ func (r *rig) linkages() map[string]uint64 {
 	return ids
 }
 
-// parts are the devices of the switch's calls, each with the switch's name of the
+// partiesOf are the devices of the switch's calls, each with the switch's name of the
 // call, by linkage.
-func (r *rig) parts() map[string][]string {
+func partiesOf(r *linktest.Rig) map[string][]string {
 	all := make(map[string][]string)
-	for _, c := range r.sim.Truth().Calls {
+	for _, c := range r.Sim.Truth().Calls {
 		for _, x := range c.Connections {
 			all[c.Linkage] = append(all[c.Linkage], x.Device+" in "+c.ID)
 		}
@@ -168,9 +160,9 @@ func stayed(before, after []string) bool {
 
 // joined tells whether a call came of a transfer or a conference: it goes on under one
 // of the two IDs, or a new one if events of it were lost.
-func (r *rig) joined(call uint64) bool {
+func joined(r *linktest.Rig, call uint64) bool {
 	found := false
-	v := r.state()
+	v := r.State()
 	_ = v.Feed().After(v.Feed().Floor(), func(rec *fsm.Record) bool {
 		c := rec.GetCall()
 		found = found || c.GetResultCall() == call || c.GetCall() == call &&
@@ -181,25 +173,25 @@ func (r *rig) joined(call uint64) bool {
 }
 
 // ask sends a request of a client's. Refusals are fine.
-func (r *rig) ask() {
-	_ = r.client(&fsmpb.ClientCommand{Invoke: 1, Body: &fsmpb.ClientCommand_Request{Request: &fsmpb.Request{
-		Service: fsmpb.Service_SET_DO_NOT_DISTURB, Device: "1900", On: r.seq%2 == 0,
+func ask(r *linktest.Rig) {
+	_ = r.Client(&fsmpb.ClientCommand{Invoke: 1, Body: &fsmpb.ClientCommand_Request{Request: &fsmpb.Request{
+		Service: fsmpb.Service_SET_DO_NOT_DISTURB, Device: "1900", On: r.Seq%2 == 0,
 	}}})
 }
 
 // oneConnectionAtATime fails if a request went out on a connection after one on a
 // later connection.
-func (r *rig) oneConnectionAtATime() {
-	r.t.Helper()
+func oneConnectionAtATime(r *linktest.Rig) {
+	r.T.Helper()
 	over := make(map[int]bool)
 	last, n := 0, 0
-	for _, q := range r.sim.Requests() {
+	for _, q := range r.Sim.Requests() {
 		if q.Service != "SetDoNotDisturb" {
 			continue
 		}
 		n++
 		if over[q.Association] {
-			r.t.Errorf("request %d came on association %d, after one on a later link epoch", q.Order, q.Association)
+			r.T.Errorf("request %d came on association %d, after one on a later link epoch", q.Order, q.Association)
 		}
 		if last != 0 && last != q.Association {
 			over[last] = true
@@ -207,7 +199,7 @@ func (r *rig) oneConnectionAtATime() {
 		last = q.Association
 	}
 	if n < 20 {
-		r.t.Errorf("%d requests only", n)
+		r.T.Errorf("%d requests only", n)
 	}
 }
 
@@ -215,30 +207,30 @@ func (r *rig) oneConnectionAtATime() {
 // monitors it again, what ended there meanwhile ends here, too.
 func TestDeviceRefusedForAMoment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a", "b")
-		defer r.close()
-		r.begin("a")
-		call := r.do(switchsim.Move{Action: "inbound", Device: "+19005550001", To: "1903"})
-		r.do(switchsim.Move{Action: "answer", Device: "1903", Call: call})
-		epoch := r.epoch()
+		r := linktest.New(t, nil, "a", "b")
+		defer r.Close()
+		r.Begin("a")
+		call := r.Do(switchsim.Move{Action: "inbound", Device: "+19005550001", To: "1903"})
+		r.Do(switchsim.Move{Action: "answer", Device: "1903", Call: call})
+		epoch := r.Epoch()
 		refused := func(v *fsm.State) bool {
 			for d := range v.Refused("sw") {
 				return d.Id == "1903"
 			}
 			return false
 		}
-		r.fault(switchsim.Fault{Kind: "deny", Services: []string{"MonitorStart"}, Device: "1903", Error: "operation/deviceOutOfService"})
-		r.fault(switchsim.Fault{Kind: "drop"})
-		r.await(10*time.Second, "the device is refused", func(v *fsm.State) bool { return r.epoch() != epoch && refused(v) })
+		r.Fault(switchsim.Fault{Kind: "deny", Services: []string{"MonitorStart"}, Device: "1903", Error: "operation/deviceOutOfService"})
+		r.Fault(switchsim.Fault{Kind: "drop"})
+		r.Await(10*time.Second, "the device is refused", func(v *fsm.State) bool { return r.Epoch() != epoch && refused(v) })
 		time.Sleep(4 * time.Second)
-		if !refused(r.state()) {
+		if !refused(r.State()) {
 			t.Error("the device is not refused any more")
 		}
-		r.fault(switchsim.Fault{Kind: "deny", Count: -1})
-		r.fault(switchsim.Fault{Kind: "forget", Calls: []string{call}})
-		r.await(10*time.Second, "the device is monitored and compared", func(v *fsm.State) bool { return !refused(v) && ready(v) })
-		r.compare()
-		if n := r.state().CallCount(); n != 0 {
+		r.Fault(switchsim.Fault{Kind: "deny", Count: -1})
+		r.Fault(switchsim.Fault{Kind: "forget", Calls: []string{call}})
+		r.Await(10*time.Second, "the device is monitored and compared", func(v *fsm.State) bool { return !refused(v) && linktest.Ready(v) })
+		r.Compare()
+		if n := r.State().CallCount(); n != 0 {
 			t.Errorf("%d calls are left", n)
 		}
 	})

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"slices"
@@ -7,41 +7,31 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
-
-// continuing lists the links on which a node could take over without a gap.
-func (n *rigNode) continuing() (names []string) {
-	for _, name := range []string{"l1", "l2"} {
-		if s := n.links.HealthOf(name); s.May(health.StandBy) && !s.Path.Gap && n.link(name).Covered == n.View().Census("sw").Monitored {
-			names = append(names, name)
-		}
-	}
-	return names
-}
 
 // The active link changes from the best to the second and back. The follower always has a standby that
 // could take over, and ends with only one.
 func TestStandbyFollowsTheLinkInUse(t *testing.T) {
-	for name, protocol := range map[string]func(*switchsim.Options){"csta": func(*switchsim.Options) {}, "asterisk": asterisk, "broadworks": broadworks} {
+	for name, protocol := range map[string]func(*switchsim.Options){"csta": func(*switchsim.Options) {}, "asterisk": linktest.Asterisk, "broadworks": linktest.BroadWorks} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, func(o *switchsim.Options) { o.Agents = 4; protocol(o) }, "a", "b")
-				defer r.close()
-				r.begin("a")
+				r := linktest.New(t, func(o *switchsim.Options) { o.Agents = 4; protocol(o) }, "a", "b")
+				defer r.Close()
+				r.Begin("a")
 				time.Sleep(10 * time.Second)
 				for _, to := range []string{"l2", "l1"} {
-					if err := r.nodes["a"].links.Switch(to); err != nil {
+					if err := r.Nodes["a"].Links.Switch(to); err != nil {
 						t.Fatal(err)
 					}
 					for range 1000 {
-						if r.settle(); len(r.nodes["b"].continuing()) == 0 {
-							t.Fatalf("on the way to %s, the follower has no standby: %+v", to, r.nodes["b"].links.Status())
+						if r.Settle(); len(r.Nodes["b"].Continuing()) == 0 {
+							t.Fatalf("on the way to %s, the follower has no standby: %+v", to, r.Nodes["b"].Links.Status())
 						}
 					}
-					r.await(time.Second, "link "+to, linkUp(to))
-					if got := r.nodes["b"].continuing(); !slices.Equal(got, []string{to}) {
+					r.Await(time.Second, "link "+to, linktest.LinkUp(to))
+					if got := r.Nodes["b"].Continuing(); !slices.Equal(got, []string{to}) {
 						t.Errorf("%s is active, and the follower stands by on %v", to, got)
 					}
 				}
@@ -52,22 +42,22 @@ func TestStandbyFollowsTheLinkInUse(t *testing.T) {
 
 // The best link is back but not yet in use. A new leader must not prefer it to its proven standby.
 func TestNewLeaderTakesItsStandbyOnTheSecondLink(t *testing.T) {
-	for name, protocol := range map[string]func(*switchsim.Options){"csta": nil, "asterisk": asterisk, "broadworks": broadworks} {
+	for name, protocol := range map[string]func(*switchsim.Options){"csta": nil, "asterisk": linktest.Asterisk, "broadworks": linktest.BroadWorks} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, protocol, "a", "b")
-				defer r.close()
-				r.begin("a")
-				if err := r.nodes["a"].links.Switch("l2"); err != nil {
+				r := linktest.New(t, protocol, "a", "b")
+				defer r.Close()
+				r.Begin("a")
+				if err := r.Nodes["a"].Links.Switch("l2"); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(30 * time.Second)
-				from := r.end()
-				r.nodes["a"].kill()
-				r.do(switchsim.Move{Action: "clearcall", Call: r.do(switchsim.Move{Action: "inbound", Device: "+19005551900", To: "1900"})})
-				r.nodes["b"].lead()
-				r.await(time.Minute, "the claim of l2", func(v *fsm.State) bool { l, _ := v.Link("l2"); return l.Node == "b" && ready(v) })
-				if got, gaps := r.told(from)["1900"], r.reportedGaps(from); !slices.Equal(got, []string{"delivered", "connectionCleared"}) || len(gaps) > 0 {
+				from := r.End()
+				r.Nodes["a"].Kill()
+				r.Do(switchsim.Move{Action: "clearcall", Call: r.Do(switchsim.Move{Action: "inbound", Device: "+19005551900", To: "1900"})})
+				r.Nodes["b"].Lead()
+				r.Await(time.Minute, "the claim of l2", func(v *fsm.State) bool { l, _ := v.Link("l2"); return l.Node == "b" && linktest.Ready(v) })
+				if got, gaps := r.Told(from)["1900"], r.ReportedGaps(from); !slices.Equal(got, []string{"delivered", "connectionCleared"}) || len(gaps) > 0 {
 					t.Errorf("1900 had the events %v, and there are gaps at %v", got, gaps)
 				}
 			})

@@ -1,23 +1,25 @@
-package links
+package links_test
 
 import (
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
 // Every link of a node is exported, in the state that it is in.
 func TestGauges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newDoors(t, []string{"a/2: normal", "b/1: normal"}, nil, "n1")
-		defer d.close()
+		d := linktest.NewDoors(t, []string{"a/2: normal", "b/1: normal"}, nil, "n1")
+		defer d.Close()
 		r := prometheus.NewPedanticRegistry()
-		n := d.nodes["n1"]
-		n.adjust = func(o *Options) { o.Metrics = r }
-		n.restart()
-		n.lead()
+		n := d.Nodes["n1"]
+		n.Adjust = func(o *links.Options) { o.Metrics = r }
+		n.Restart()
+		n.Lead()
 		time.Sleep(20 * time.Second)
 		synctest.Wait()
 		all, err := r.Gather()

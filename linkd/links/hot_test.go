@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"testing"
@@ -7,7 +7,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -15,15 +17,15 @@ import (
 )
 
 // kills is how often a leader is killed: in a soak, or in seconds.
-func kills() int { return inSoak(50, 3) }
+func kills() int { return linktest.InSoak(50, 3) }
 
 // passGap has a whole call and at least 20 events pass since a moment.
-func (r *rig) passGap(since uint64) {
-	r.t.Helper()
-	call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
-	r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
-	r.do(switchsim.Move{Action: "clearcall", Call: call})
-	for r.sim.Truth().Seq-since < 20 {
+func passGap(r *linktest.Rig, since uint64) {
+	r.T.Helper()
+	call := r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+	r.Do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
+	r.Do(switchsim.Move{Action: "clearcall", Call: call})
+	for r.Sim.Truth().Seq-since < 20 {
 		time.Sleep(50 * time.Millisecond)
 	}
 }
@@ -31,24 +33,24 @@ func (r *rig) passGap(since uint64) {
 // nothingLost checks, once the traffic is over, that no snapshot had to bring anybody into
 // line. total is how many events were compared; plain: the switch gives no linkage IDs, by
 // which calls are compared.
-func (r *rig) nothingLost(total int, plain bool) {
-	r.t.Helper()
-	r.sim.SetRate(0)
+func nothingLost(r *linktest.Rig, total int, plain bool) {
+	r.T.Helper()
+	r.Sim.SetRate(0)
 	time.Sleep(time.Second)
-	r.await(5*time.Second, "verified", ready)
+	r.Await(5*time.Second, "verified", linktest.Ready)
 	calls, parties := 0, 0
 	if !plain {
-		calls, parties = r.compare()
+		calls, parties = r.Compare()
 	}
-	n := r.state().Counters()
-	r.t.Logf("compared %d events, %d calls, %d parties; %d facts, %d illegal, %d unsynced", total, calls, parties, n.Facts, n.Illegal, n.Unsynced)
+	n := r.State().Counters()
+	r.T.Logf("compared %d events, %d calls, %d parties; %d facts, %d illegal, %d unsynced", total, calls, parties, n.Facts, n.Illegal, n.Unsynced)
 	if total < 20*kills() {
-		r.t.Errorf("compared %d events only", total)
+		r.T.Errorf("compared %d events only", total)
 	}
 	if n.Unsynced != 0 {
-		r.t.Errorf("%d parties had to be brought into line", n.Unsynced)
+		r.T.Errorf("%d parties had to be brought into line", n.Unsynced)
 	}
-	r.violations()
+	r.Violations()
 }
 
 // Leaders are killed one after the other, with at least 20 events and a whole call
@@ -72,39 +74,39 @@ func TestHotStandby_LosesNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, func(o *switchsim.Options) {
+				r := linktest.New(t, func(o *switchsim.Options) {
 					o.Agents, o.Rate, o.Speed, o.CSTA.Rename, o.Habits = 40, 10, 4, c.rename, c.habits
 					o.CSTA.NoLinkage = c.plain
 				}, "a", "b", "c")
-				defer r.close()
+				defer r.Close()
 				lag := func(d time.Duration) {
-					for _, n := range r.nodes {
+					for _, n := range r.Nodes {
 						n.Lag(d)
 					}
 					time.Sleep(time.Second)
 				}
-				r.begin("a")
+				r.Begin("a")
 				time.Sleep(3 * mirror.Quiet)
-				start := r.now()
+				start := r.Now()
 				leads, total := "a", 0
 				for i := range kills() {
 					lag(c.lag)
-					r.nodes[leads].kill()
-					gap := r.sim.Truth().Seq
-					r.passGap(gap)
+					r.Nodes[leads].Kill()
+					gap := r.Sim.Truth().Seq
+					passGap(r, gap)
 					next := map[string]string{"a": "b", "b": "c", "c": "a"}[leads]
-					r.nodes[next].lead()
-					r.await(5*time.Second, "the next leader", servedBy(next))
-					r.revive(leads)
+					r.Nodes[next].Lead()
+					r.Await(5*time.Second, "the next leader", linktest.ServedBy(next))
+					r.Revive(leads)
 					leads = next
 					time.Sleep(2*mirror.Quiet + time.Duration(i)*137*time.Millisecond)
-					r.sim.SetRate(0) // the switch remembers a part of its history only
+					r.Sim.SetRate(0) // the switch remembers a part of its history only
 					lag(0)
-					total += r.sameEvents(start)
-					start = r.now()
-					r.sim.SetRate(10)
+					total += r.SameEvents(start)
+					start = r.Now()
+					r.Sim.SetRate(10)
 				}
-				r.nothingLost(total, c.plain)
+				nothingLost(r, total, c.plain)
 			})
 		})
 	}
@@ -114,20 +116,20 @@ func TestHotStandby_LosesNothing(t *testing.T) {
 // switch says now: its standby is warm until it has come to its own beginning.
 func TestHotStandby_WaitsForTheState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a", "b")
-		defer r.close()
-		r.begin("a")
-		b := r.nodes["b"]
-		b.kill()
-		b.boot = "2"
-		r.revive("b")
+		r := linktest.New(t, nil, "a", "b")
+		defer r.Close()
+		r.Begin("a")
+		b := r.Nodes["b"]
+		b.Kill()
+		b.Boot = "2"
+		r.Revive("b")
 		time.Sleep(mirror.Quiet)
-		if l := b.link("l1"); l.State != StandingBy || l.Monitors != 0 {
+		if l := b.Link("l1"); l.State != links.StandingBy || l.Monitors != 0 {
 			t.Errorf("before it knows itself: %s with %d monitors", l.State, l.Monitors)
 		}
-		r.apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "b", BootId: "2"}}}})
+		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "b", BootId: "2"}}}})
 		time.Sleep(mirror.Quiet)
-		if l, want := b.link("l1"), len(r.sim.Truth().Devices); l.Monitors != want {
+		if l, want := b.Link("l1"), len(r.Sim.Truth().Devices); l.Monitors != want {
 			t.Errorf("then: %s with %d monitors, want %d", l.State, l.Monitors, want)
 		}
 	})
@@ -137,12 +139,12 @@ func TestHotStandby_WaitsForTheState(t *testing.T) {
 // leader's death the state is right all the same.
 func TestHotStandby_Divergence(t *testing.T) {
 	for name, c := range map[string]struct {
-		adjust  func(o *Options)           // of the standby's node
-		plant   func(t *testing.T, r *rig) // under traffic
+		adjust  func(o *links.Options)              // of the standby's node
+		plant   func(t *testing.T, r *linktest.Rig) // under traffic
 		counted bool
 	}{
 		// What took effect is seen in another order than the standby heard it.
-		"reordered": {adjust: func(o *Options) {
+		"reordered": {adjust: func(o *links.Options) {
 			applied := o.Applied
 			o.Applied = func(fn func(*fsmpb.Fact)) func() {
 				var held *fsmpb.Fact
@@ -163,7 +165,7 @@ func TestHotStandby_Divergence(t *testing.T) {
 			}
 		}, counted: true},
 		// The standby heard what never took effect.
-		"lost": {adjust: func(o *Options) {
+		"lost": {adjust: func(o *links.Options) {
 			applied := o.Applied
 			o.Applied = func(fn func(*fsmpb.Fact)) func() {
 				n := 0
@@ -174,59 +176,59 @@ func TestHotStandby_Divergence(t *testing.T) {
 				})
 			}
 		}, counted: true},
-		"renamed": {plant: func(_ *testing.T, r *rig) {
-			r.fault(switchsim.Fault{Kind: "rename", Rename: host.RenameDistinct})
+		"renamed": {plant: func(_ *testing.T, r *linktest.Rig) {
+			r.Fault(switchsim.Fault{Kind: "rename", Rename: host.RenameDistinct})
 			time.Sleep(5 * time.Second)
-			r.fault(switchsim.Fault{Kind: "rename", Rename: host.RenameSwapped})
+			r.Fault(switchsim.Fault{Kind: "rename", Rename: host.RenameSwapped})
 		}},
 		// The standby comes in the middle of cycles that look alike.
-		"joined midway": {plant: func(t *testing.T, r *rig) {
-			call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
-			r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
-			b := r.nodes["b"]
-			b.kill()
+		"joined midway": {plant: func(t *testing.T, r *linktest.Rig) {
+			call := r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+			r.Do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
+			b := r.Nodes["b"]
+			b.Kill()
 			for i := range 9 {
 				if i == 4 {
-					r.revive("b")
+					r.Revive("b")
 				}
-				r.do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
-				r.do(switchsim.Move{Action: "retrieve", Device: "1900", Call: call})
+				r.Do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
+				r.Do(switchsim.Move{Action: "retrieve", Device: "1900", Call: call})
 			}
-			r.do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
+			r.Do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := stillRig(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 10, 4 }, "a", "b")
-				defer r.close()
-				r.nodes["b"].adjust = c.adjust
-				for _, n := range r.nodes {
-					n.start()
+				r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 10, 4 }, "a", "b")
+				defer r.Close()
+				r.Nodes["b"].Adjust = c.adjust
+				for _, n := range r.Nodes {
+					n.Start()
 				}
-				r.begin("a")
+				r.Begin("a")
 				time.Sleep(2 * mirror.Quiet)
 				if c.plant != nil {
 					c.plant(t, r)
 				}
 				time.Sleep(2 * mirror.Quiet)
-				mismatches := r.nodes["b"].link("l1").Mismatches
-				r.nodes["a"].kill()
+				mismatches := r.Nodes["b"].Link("l1").Mismatches
+				r.Nodes["a"].Kill()
 				time.Sleep(time.Second)
-				r.nodes["b"].lead()
-				r.await(20*time.Second, "all is compared", ready)
+				r.Nodes["b"].Lead()
+				r.Await(20*time.Second, "all is compared", linktest.Ready)
 				// A guessed backlog can put a device without a gap into an ended call. Its snapshot is
 				// believed only when the difference has outlasted any lag.
 				time.Sleep(anchor.MaxLag)
-				r.sim.SetRate(0)
+				r.Sim.SetRate(0)
 				time.Sleep(2 * time.Second)
-				r.await(5*time.Second, "all is compared", ready)
-				if calls, parties := r.compare(); calls < 5 || parties < 10 {
+				r.Await(5*time.Second, "all is compared", linktest.Ready)
+				if calls, parties := r.Compare(); calls < 5 || parties < 10 {
 					t.Errorf("compared %d calls, %d parties", calls, parties)
 				}
 				if c.counted && mismatches == 0 {
 					t.Errorf("%d mismatches counted", mismatches)
 				}
-				r.violations()
+				r.Violations()
 			})
 		})
 	}
@@ -239,29 +241,29 @@ func TestTakeoverOfAnIdleSwitch(t *testing.T) {
 	for name, plain := range map[string]bool{"linkage": false, "no linkage": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, func(o *switchsim.Options) {
+				r := linktest.New(t, func(o *switchsim.Options) {
 					o.Agents, o.Rate, o.Speed, o.CSTA.Rename = 10, 0, 4, host.RenameOff
 					o.CSTA.NoLinkage = plain
 				}, "a", "b")
-				defer r.close()
-				r.begin("a")
+				defer r.Close()
+				r.Begin("a")
 				time.Sleep(3 * mirror.Quiet)
-				r.nodes["a"].kill()
-				call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
-				r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
+				r.Nodes["a"].Kill()
+				call := r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+				r.Do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
 				time.Sleep(time.Second)
-				r.revive("a")
+				r.Revive("a")
 				time.Sleep(time.Second)
-				r.nodes["a"].lead()
-				r.await(20*time.Second, "all is compared", ready)
+				r.Nodes["a"].Lead()
+				r.Await(20*time.Second, "all is compared", linktest.Ready)
 				time.Sleep(time.Minute)
-				at := r.state().Feed().Last()
-				r.nodes["a"].kill()
+				at := r.State().Feed().Last()
+				r.Nodes["a"].Kill()
 				time.Sleep(time.Second)
-				r.nodes["b"].lead()
-				r.await(20*time.Second, "all is compared", ready)
+				r.Nodes["b"].Lead()
+				r.Await(20*time.Second, "all is compared", linktest.Ready)
 				time.Sleep(10 * time.Second)
-				_ = r.state().Feed().After(at, func(k *fsm.Record) bool {
+				_ = r.State().Feed().After(at, func(k *fsm.Record) bool {
 					if e := k.GetCall(); e != nil {
 						t.Errorf("a client of the quiet call hears: call %d %s %s reconstructed=%v", e.Call, e.Type, e.Device, e.Reconstructed)
 					}

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"context"
@@ -8,24 +8,26 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
 // through checks through which nodes' sockets the switch has connections: the leader's way is via, and
 // others than the node that the switch names have none.
-func (r *rig) through(leader, via string) {
-	r.t.Helper()
+func through(r *linktest.Rig, leader, via string) {
+	r.T.Helper()
 	synctest.Wait()
-	for id, n := range r.nodes {
-		if n.dead {
+	for id, n := range r.Nodes {
+		if n.Dead {
 			continue
 		}
-		for _, l := range n.links.Status() {
-			if open := l.State == Active || l.State == Spare || l.State == StandingBy; open && id != leader && id != "c" {
-				r.t.Errorf("%s has link %s open itself", id, l.Name)
+		for _, l := range n.Links.Status() {
+			if open := l.State == links.Active || l.State == links.Spare || l.State == links.StandingBy; open && id != leader && id != "c" {
+				r.T.Errorf("%s has link %s open itself", id, l.Name)
 			}
-			if l.State == Active && (id != leader || l.Via != via) {
-				r.t.Errorf("link %s is driven by %s via %q, want %s via %q", l.Name, id, l.Via, leader, via)
+			if l.State == links.Active && (id != leader || l.Via != via) {
+				r.T.Errorf("link %s is driven by %s via %q, want %s via %q", l.Name, id, l.Via, leader, via)
 			}
 		}
 	}
@@ -35,61 +37,61 @@ func (r *rig) through(leader, via string) {
 // reaches: also when the switch gets one while it is driven. When that node is gone, nobody drives it.
 func TestOnlyThroughTheIslandsNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, func(o *switchsim.Options) { o.Rate, o.Speed = 5, 4 }, "a", "b", "c")
-		defer r.close()
-		r.reaching(true)
-		for _, n := range r.nodes {
-			n.start()
+		r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Rate, o.Speed = 5, 4 }, "a", "b", "c")
+		defer r.Close()
+		r.Reaching(true)
+		for _, n := range r.Nodes {
+			n.Start()
 		}
 		time.Sleep(5 * time.Second)
-		r.begin("a")
-		sw, _ := r.state().Switch("sw")
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "sw", Protocol: sw.Protocol, Settings: sw.Settings, Island: "c"}}}})
+		r.Begin("a")
+		sw, _ := r.State().Switch("sw")
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "sw", Protocol: sw.Protocol, Settings: sw.Settings, Island: "c"}}}})
 		time.Sleep(10 * time.Second)
-		r.await(20*time.Second, "the other way", ready)
-		r.through("a", "c")
+		r.Await(20*time.Second, "the other way", linktest.Ready)
+		through(r, "a", "c")
 
-		r.nodes["a"].resign()
-		r.nodes["b"].lead()
+		r.Nodes["a"].Resign()
+		r.Nodes["b"].Lead()
 		time.Sleep(10 * time.Second)
-		r.await(20*time.Second, "the next leader", ready)
-		r.through("b", "c")
+		r.Await(20*time.Second, "the next leader", linktest.Ready)
+		through(r, "b", "c")
 
-		r.nodes["c"].kill()
+		r.Nodes["c"].Kill()
 		time.Sleep(time.Minute)
-		if sw, _ := r.state().Switch("sw"); sw.LinkUp {
+		if sw, _ := r.State().Switch("sw"); sw.LinkUp {
 			t.Error("it is driven past the only node that may")
 		}
-		r.revive("c")
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "c", BootId: "2", Level: fsm.MaxLevel}}}})
-		r.await(time.Second, "a link as soon as the node is back", func(v *fsm.State) bool { sw, _ := v.Switch("sw"); return sw.LinkUp })
-		r.through("b", "c")
+		r.Revive("c")
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "c", BootId: "2", Level: fsm.MaxLevel}}}})
+		r.Await(time.Second, "a link as soon as the node is back", func(v *fsm.State) bool { sw, _ := v.Switch("sw"); return sw.LinkUp })
+		through(r, "b", "c")
 
-		r.nodes["b"].resign()
-		r.nodes["c"].lead()
+		r.Nodes["b"].Resign()
+		r.Nodes["c"].Lead()
 		time.Sleep(10 * time.Second)
-		r.through("c", "")
-		r.violations()
+		through(r, "c", "")
+		r.Violations()
 	})
 }
 
 // When a node's links end, so do those that others have through it.
 func TestRelaysEndWithTheLinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newDoors(t, []string{"a/2: normal"}, nil, "n1")
-		defer d.close()
+		d := linktest.NewDoors(t, []string{"a/2: normal"}, nil, "n1")
+		defer d.Close()
 		synctest.Wait()
-		n := d.nodes["n1"]
-		c, err := n.links.DialFor(d.ctx, "n2", "a door:a")
+		n := d.Nodes["n1"]
+		c, err := n.Links.DialFor(d.Context, "n2", "a door:a")
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.stop()
+		n.Stop()
 		synctest.Wait()
 		if _, err := c.Write([]byte("x")); err == nil {
 			t.Error("another node still reaches the switch")
 		}
-		if _, err := n.links.DialFor(d.ctx, "n2", "a door:a"); err == nil {
+		if _, err := n.Links.DialFor(d.Context, "n2", "a door:a"); err == nil {
 			t.Error("a link is relayed by a node whose links have ended")
 		}
 	})
@@ -98,22 +100,22 @@ func TestRelaysEndWithTheLinks(t *testing.T) {
 // A leader's switches have no links until somebody has looked at the state: it must not tell the log that theirs are lost.
 func TestALeaderWaitsForItsLinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, nil, "a")
-		defer r.close()
-		n := r.nodes["a"]
-		var options Options
-		n.adjust = func(o *Options) { options = *o }
-		n.start()
+		r := linktest.NewUnstarted(t, nil, "a")
+		defer r.Close()
+		n := r.Nodes["a"]
+		var options links.Options
+		n.Adjust = func(o *links.Options) { options = *o }
+		n.Start()
 		time.Sleep(time.Second)
-		r.begin("a")
-		n.kill()
-		r.revive("a")
-		early, cancel := context.WithCancel(r.ctx)
-		r.work.Go(func() { _ = New(options).Lead(early, r.log.NextTerm()) })
+		r.Begin("a")
+		n.Kill()
+		r.Revive("a")
+		early, cancel := context.WithCancel(r.Context)
+		r.Work.Go(func() { _ = links.New(options).Lead(early, r.Log.NextTerm()) })
 		time.Sleep(time.Second)
 		synctest.Wait()
 		cancel()
-		if sw, _ := r.state().Switch("sw"); !sw.LinkUp {
+		if sw, _ := r.State().Switch("sw"); !sw.LinkUp {
 			t.Errorf("nobody looked for a link, and the log has that there is none: %s", sw.DownReason)
 		}
 	})

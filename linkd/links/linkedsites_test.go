@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"slices"
@@ -8,22 +8,24 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
 // eastAndWest has node a and link l1 at east, and node b and link l2 at west. Only a runs, and it keeps no spare.
-func eastAndWest(t *testing.T) *rig {
-	r := stillRig(t, nil, "a", "b")
-	r.configure("spares", "0")
+func eastAndWest(t *testing.T) *linktest.Rig {
+	r := linktest.NewUnstarted(t, nil, "a", "b")
+	r.Configure("spares", "0")
 	for _, at := range []struct{ site, node, link string }{{"east", "a", "l1"}, {"west", "b", "l2"}} {
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: at.node, Site: at.site, Level: fsm.MaxLevel}}}})
-		l, _ := r.state().Link(at.link)
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: at.node, Site: at.site, Level: fsm.MaxLevel}}}})
+		l, _ := r.State().Link(at.link)
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{
 			Name: l.Name, Switch: "sw", Address: l.Address, Priority: l.Priority, Settings: []*fsmpb.Option{{Name: "site", Value: at.site}},
 		}}}})
 	}
-	r.nodes["a"].start()
-	r.begin("a")
+	r.Nodes["a"].Start()
+	r.Begin("a")
 	return r
 }
 
@@ -35,42 +37,42 @@ func linkedAt(sites ...string) func(*fsm.State) bool {
 }
 
 // stayLinked fails if the linked sites change within three grace times.
-func (r *rig) stayLinked(sites ...string) {
-	r.t.Helper()
-	for range 3 * linkedSiteGrace / linkedSitesEvery {
-		time.Sleep(linkedSitesEvery)
-		r.await(0, "the same linked sites", linkedAt(sites...))
+func stayLinked(r *linktest.Rig, sites ...string) {
+	r.T.Helper()
+	for range 3 * links.LinkedSiteGrace / links.LinkedSitesEvery {
+		time.Sleep(links.LinkedSitesEvery)
+		r.Await(0, "the same linked sites", linkedAt(sites...))
 	}
 }
 
 func TestSiteWithoutNodesIsLinkedWhileItsLinkWorks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := eastAndWest(t)
-		defer r.close()
-		r.await(time.Second, "both sites", linkedAt("east", "west"))
-		active, _ := r.state().Link("l1")
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: &fsmpb.NodesReached{Term: active.Term, Lost: []string{"b"}}}})
-		r.stayLinked("east", "west")
+		defer r.Close()
+		r.Await(time.Second, "both sites", linkedAt("east", "west"))
+		active, _ := r.State().Link("l1")
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: &fsmpb.NodesReached{Term: active.Term, Lost: []string{"b"}}}})
+		stayLinked(r, "east", "west")
 
-		r.nodes["a"].resign()
-		r.nodes["a"].lead()
-		r.stayLinked("east", "west")
+		r.Nodes["a"].Resign()
+		r.Nodes["a"].Lead()
+		stayLinked(r, "east", "west")
 
-		r.fault(switchsim.Fault{Kind: "refuse", Link: 2, Seconds: 20})
-		r.fault(switchsim.Fault{Kind: "drop", Link: 2})
-		r.await(linkedSiteGrace+2*time.Second, "the loss of west", linkedAt("east"))
-		r.await(time.Minute, "its return", linkedAt("east", "west"))
+		r.Fault(switchsim.Fault{Kind: "refuse", Link: 2, Seconds: 20})
+		r.Fault(switchsim.Fault{Kind: "drop", Link: 2})
+		r.Await(links.LinkedSiteGrace+2*time.Second, "the loss of west", linkedAt("east"))
+		r.Await(time.Minute, "its return", linkedAt("east", "west"))
 	})
 }
 
 func TestLinkWithoutASiteIsReportedOnlyAtItsLevel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRigAt(t, fsm.LevelReachableSignOns-1, nil, "a")
-		defer r.close()
-		r.nodes["a"].start()
-		r.begin("a")
-		r.stayLinked()
-		r.raise(fsm.LevelReachableSignOns)
-		r.await(time.Second, "any site", linkedAt(""))
+		r := linktest.NewUnstartedAt(t, fsm.LevelReachableSignOns-1, nil, "a")
+		defer r.Close()
+		r.Nodes["a"].Start()
+		r.Begin("a")
+		stayLinked(r)
+		r.Raise(fsm.LevelReachableSignOns)
+		r.Await(time.Second, "any site", linkedAt(""))
 	})
 }

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"sync/atomic"
@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -15,26 +17,26 @@ import (
 // of the switch again.
 func TestSwitchForgetsMonitors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")
-		defer r.close()
-		r.begin("a")
+		r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")
+		defer r.Close()
+		r.Begin("a")
 		time.Sleep(3 * mirror.Quiet)
-		epoch := r.epoch()
-		for _, x := range r.sim.CSTA.Associations() {
+		epoch := r.Epoch()
+		for _, x := range r.Sim.CSTA.Associations() {
 			if x.Peer == "node:a" {
-				r.fault(switchsim.Fault{Kind: "deafen", Link: x.Link, Association: x.ID})
+				r.Fault(switchsim.Fault{Kind: "deafen", Link: x.Link, Association: x.ID})
 			}
 		}
 		time.Sleep(45 * time.Second) // the spare is deaf, too
-		if r.epoch() == epoch {
+		if r.Epoch() == epoch {
 			t.Fatal("the link is still driven")
 		}
-		r.sim.SetRate(0)
+		r.Sim.SetRate(0)
 		time.Sleep(time.Second)
-		r.compare()
-		epoch = r.epoch()
+		r.Compare()
+		epoch = r.Epoch()
 		time.Sleep(time.Minute) // nothing happens: no link is to blame for that
-		if r.epoch() != epoch {
+		if r.Epoch() != epoch {
 			t.Error("a link was left though nothing happens")
 		}
 	})
@@ -44,27 +46,27 @@ func TestSwitchForgetsMonitors(t *testing.T) {
 // It hears what the log doesn't bring it, and no link is to blame for that.
 func TestCutOffStandbyBlamesNoLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")
-		defer r.close()
-		b := r.nodes["b"]
+		r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")
+		defer r.Close()
+		b := r.Nodes["b"]
 		var follows atomic.Bool
 		follows.Store(true)
-		b.adjust = func(o *Options) { o.Follows = follows.Load }
-		r.nodes["a"].start()
-		b.start()
-		r.begin("a")
+		b.Adjust = func(o *links.Options) { o.Follows = follows.Load }
+		r.Nodes["a"].Start()
+		b.Start()
+		r.Begin("a")
 		time.Sleep(3 * mirror.Quiet)
-		epoch := r.epoch()
+		epoch := r.Epoch()
 		b.Deafen()
 		follows.Store(false)
 		time.Sleep(5 * time.Second)
-		r.sim.SetRate(0)
+		r.Sim.SetRate(0)
 		time.Sleep(55 * time.Second)
 		follows.Store(true)
 		time.Sleep(2 * time.Second) // until the log is read
 		b.Hear()
 		time.Sleep(time.Minute)
-		if r.epoch() != epoch {
+		if r.Epoch() != epoch {
 			t.Error("a link was left that brings everything")
 		}
 	})

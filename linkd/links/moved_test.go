@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -21,48 +22,48 @@ func TestMovedLinks_LoseNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := stillRig(t, func(o *switchsim.Options) {
+				r := linktest.NewUnstarted(t, func(o *switchsim.Options) {
 					o.Agents, o.Rate, o.Speed, o.CSTA.Rename, o.CSTA.NoLinkage = 40, 10, 4, host.RenameDistinct, true
 				}, "a", "b")
-				defer r.close()
-				r.configure("resync_rate", "20") // so that calls aren't named by snapshots at once
-				for _, n := range r.nodes {
-					n.start()
+				defer r.Close()
+				r.Configure("resync_rate", "20") // so that calls aren't named by snapshots at once
+				for _, n := range r.Nodes {
+					n.Start()
 				}
-				r.begin("a")
+				r.Begin("a")
 				time.Sleep(3 * mirror.Quiet)
-				start, total := r.now(), 0
+				start, total := r.Now(), 0
 				for i := range 2 {
 					if apart > 0 { // an answer is waited for before the link is left
-						r.slowly(2 * apart)
-						r.quiet(1)
+						slowly(r, 2*apart)
+						quiet(r, 1)
 					}
-					driven, _ := r.state().Switch("sw")
+					driven, _ := r.State().Switch("sw")
 					first, second := "l1", "l2"
 					if driven.Link == second {
 						first, second = second, first
 					}
-					r.move(first)
+					move(r, first)
 					time.Sleep(apart)
-					r.move(second)
+					move(r, second)
 					time.Sleep(3*mirror.Quiet + time.Duration(i)*137*time.Millisecond)
-					r.sim.SetRate(0) // the switch remembers a part of its history only
+					r.Sim.SetRate(0) // the switch remembers a part of its history only
 					time.Sleep(time.Second)
-					total += r.sameEvents(start)
-					start = r.now()
-					r.sim.SetRate(10)
+					total += r.SameEvents(start)
+					start = r.Now()
+					r.Sim.SetRate(10)
 				}
-				r.nothingLost(total, true)
+				nothingLost(r, total, true)
 			})
 		})
 	}
 }
 
 // move gives a link the address of the other one.
-func (r *rig) move(link string) {
-	r.t.Helper()
-	l, _ := r.state().Link(link)
+func move(r *linktest.Rig, link string) {
+	r.T.Helper()
+	l, _ := r.State().Link(link)
 	l = proto.CloneOf(l)
 	l.Address = map[string]string{"switch:1": "switch:2", "switch:2": "switch:1"}[l.Address]
-	r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: l}}})
+	r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: l}}})
 }

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"testing"
@@ -6,26 +6,27 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
 func TestBufferedEventsKeepTheirTimeOfReceipt(t *testing.T) {
-	for name, protocol := range map[string]func(*switchsim.Options){"csta": func(*switchsim.Options) {}, "asterisk": asterisk} {
+	for name, protocol := range map[string]func(*switchsim.Options){"csta": func(*switchsim.Options) {}, "asterisk": linktest.Asterisk} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, protocol, "a", "b")
-				defer r.close()
-				r.begin("a")
-				r.sim.SetRate(5)
+				r := linktest.New(t, protocol, "a", "b")
+				defer r.Close()
+				r.Begin("a")
+				r.Sim.SetRate(5)
 				time.Sleep(20 * time.Second)
-				r.nodes["a"].kill()
-				killed, from := time.Now(), r.state().Feed().Last()
+				r.Nodes["a"].Kill()
+				killed, from := time.Now(), r.State().Feed().Last()
 				time.Sleep(5 * time.Second)
-				r.nodes["b"].lead()
+				r.Nodes["b"].Lead()
 				time.Sleep(time.Second)
 
 				seconds := make(map[time.Duration]int)
-				_ = r.state().Feed().After(from, func(x *fsm.Record) bool {
+				_ = r.State().Feed().After(from, func(x *fsm.Record) bool {
 					if x.GetCall() != nil {
 						seconds[time.UnixMilli(fsm.RecordWallMS(x)).Sub(killed).Truncate(time.Second)]++
 					}

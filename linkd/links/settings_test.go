@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"reflect"
@@ -9,17 +9,19 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 )
 
 func TestSettings(t *testing.T) {
 	option := func(name, value string) *fsmpb.Option { return &fsmpb.Option{Name: name, Value: value} }
 	sw := &fsm.Switch{Name: "s", Settings: []*fsmpb.Option{option("edition", "6"), option("user", "cti"), option("request_timeout", "3s")}}
-	s, err := settingsOf(drivers, sw, &fsm.Link{Name: "l", Settings: []*fsmpb.Option{option("request_timeout", "700ms"), option("standby", "cold")}})
+	s, err := links.SettingsOf(linktest.Drivers, sw, &fsm.Link{Name: "l", Settings: []*fsmpb.Option{option("request_timeout", "700ms"), option("standby", "cold")}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.RequestTimeout != 700*time.Millisecond || s.Standby != Cold {
+	if s.RequestTimeout != 700*time.Millisecond || s.Standby != links.Cold {
 		t.Errorf("settings %+v", s)
 	}
 }
@@ -29,11 +31,11 @@ func TestSettingsThatCantBeUsed(t *testing.T) {
 		"edition": "7", "keepalive": "10", "max_outstanding": "0", "resync_rate": "NaN", "retry_min": "-1s",
 		"request_timeout": "2h", "filter": "none", "no_such": "1", "system_register": "maybe", "linger": "1.5s", "failback": "yes",
 	} {
-		s, err := settingsOf(drivers, &fsm.Switch{Name: "s", Settings: []*fsmpb.Option{{Name: name, Value: value}}}, &fsm.Link{Name: "l"})
+		s, err := links.SettingsOf(linktest.Drivers, &fsm.Switch{Name: "s", Settings: []*fsmpb.Option{{Name: name, Value: value}}}, &fsm.Link{Name: "l"})
 		if err == nil || !strings.Contains(err.Error(), "switch s, link l") || !strings.Contains(err.Error(), name) {
 			t.Errorf("error %v", err)
 		}
-		if want, _ := settingsOf(drivers, &fsm.Switch{}, &fsm.Link{}); !reflect.DeepEqual(s, want) {
+		if want, _ := links.SettingsOf(linktest.Drivers, &fsm.Switch{}, &fsm.Link{}); !reflect.DeepEqual(s, want) {
 			t.Errorf("%s = %s changed something", name, value)
 		}
 	}
@@ -42,23 +44,23 @@ func TestSettingsThatCantBeUsed(t *testing.T) {
 // The active link keeps its settings and says so, but it does not stay unencrypted.
 func TestActiveLinkAfterChangedSettings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, asterisk, "n1")
-		defer r.close()
-		r.begin("n1")
-		active := func() (n LinkInfo) {
+		r := linktest.New(t, linktest.Asterisk, "n1")
+		defer r.Close()
+		r.Begin("n1")
+		active := func() (n links.LinkInfo) {
 			time.Sleep(time.Minute)
-			for _, l := range r.nodes["n1"].links.Status() {
-				if l.State == Active {
+			for _, l := range r.Nodes["n1"].Links.Status() {
+				if l.State == links.Active {
 					n = l
 				}
 			}
 			return n
 		}
-		if r.configure("ami_context", "other"); !active().Outdated {
+		if r.Configure("ami_context", "other"); !active().Outdated {
 			t.Error("the active link is not reported as outdated")
 		}
-		r.configure("csta_tls", "true")
-		if r.configure(driver.TLSApplied, "true"); active().Name != "" {
+		r.Configure("csta_tls", "true")
+		if r.Configure(driver.TLSApplied, "true"); active().Name != "" {
 			t.Error("an unencrypted link is still active")
 		}
 	})

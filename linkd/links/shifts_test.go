@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"context"
@@ -13,6 +13,8 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/deadlines"
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -20,14 +22,14 @@ import (
 // leader was elected, until it has looked for the time of isolation.
 func TestNoHurryWhileTheIslandsNodeIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, func(o *switchsim.Options) { o.Rate, o.Speed = 5, 4 }, "a", "b", "c")
-		defer r.close()
-		r.reaching(true)
+		r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Rate, o.Speed = 5, 4 }, "a", "b", "c")
+		defer r.Close()
+		r.Reaching(true)
 		var count atomic.Int64
 		var since atomic.Pointer[time.Time]
-		for _, n := range r.nodes {
-			adjust := n.adjust
-			n.adjust = func(o *Options) {
+		for _, n := range r.Nodes {
+			adjust := n.Adjust
+			n.Adjust = func(o *links.Options) {
 				adjust(o)
 				relay := o.Relay
 				o.Relay = func(ctx context.Context, node, link string) (net.Conn, error) {
@@ -41,20 +43,20 @@ func TestNoHurryWhileTheIslandsNodeIsCutOff(t *testing.T) {
 					return relay(ctx, node, link)
 				}
 			}
-			n.start()
+			n.Start()
 		}
 		time.Sleep(5 * time.Second)
-		r.begin("a")
-		sw, _ := r.state().Switch("sw")
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "sw", Protocol: sw.Protocol, Settings: sw.Settings, Island: "c"}}}})
+		r.Begin("a")
+		sw, _ := r.State().Switch("sw")
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "sw", Protocol: sw.Protocol, Settings: sw.Settings, Island: "c"}}}})
 		time.Sleep(10 * time.Second)
-		r.await(20*time.Second, "the other way", ready)
-		r.through("a", "c")
+		r.Await(20*time.Second, "the other way", linktest.Ready)
+		through(r, "a", "c")
 		now := time.Now()
 		since.Store(&now)
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: &fsmpb.NodesReached{Term: r.state().Term(), Lost: []string{"c"}}}})
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: &fsmpb.NodesReached{Term: r.State().Term(), Lost: []string{"c"}}}})
 		time.Sleep(4500 * time.Millisecond)
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: &fsmpb.NodesReached{Term: r.state().Term(), Back: []string{"c"}}}})
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: &fsmpb.NodesReached{Term: r.State().Term(), Back: []string{"c"}}}})
 		time.Sleep(5 * time.Second)
 	})
 }
@@ -63,27 +65,27 @@ func TestNoHurryWhileTheIslandsNodeIsCutOff(t *testing.T) {
 // begins on the same island: with new links, in the same term.
 func TestLeadingTwiceInATermAsksOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a")
-		defer r.close()
-		r.begin("a")
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: fsm.DefaultSettings()}}})
-		n := r.nodes["a"]
-		term := r.state().Term()
+		r := linktest.New(t, nil, "a")
+		defer r.Close()
+		r.Begin("a")
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: fsm.DefaultSettings()}}})
+		n := r.Nodes["a"]
+		term := r.State().Term()
 		n.Mute(true) // what the switch says from now on is in the network still when the connection ends
-		r.request(makeCall("1900", "1901"))
+		r.Request(linktest.MakeCall("1900", "1901"))
 		time.Sleep(20 * time.Millisecond)
-		n.resign() // the others are heard
-		n.stop()
-		r.do(switchsim.Move{Action: "clear", Device: "1900"}) // the call is over before the others are lost again
+		n.Resign() // the others are heard
+		n.Stop()
+		r.Do(switchsim.Move{Action: "clear", Device: "1900"}) // the call is over before the others are lost again
 		n.Mute(false)
-		duty, over := context.WithCancel(r.ctx) // an island's deadlines go on
+		duty, over := context.WithCancel(r.Context) // an island's deadlines go on
 		defer over()
-		r.work.Go(func() { _ = deadlines.Run(duty, n, n.Replica, n.NowMS, hclog.NewNullLogger()) })
+		r.Work.Go(func() { _ = deadlines.Run(duty, n, n.Replica, n.NowMS, hclog.NewNullLogger()) })
 		time.Sleep(4600 * time.Millisecond) // and lost again
-		n.start()
-		r.work.Go(func() { _ = n.links.Lead(duty, term) })
+		n.Start()
+		r.Work.Go(func() { _ = n.Links.Lead(duty, term) })
 		time.Sleep(5 * time.Second)
-		asked, done := r.asked("MakeCall")
+		asked, done := r.Asked("MakeCall")
 		if asked > 1 {
 			t.Errorf("the switch was asked %d times for one call, and did it %d times", asked, done)
 		}

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -17,27 +18,27 @@ func TestHandoverAfterASnapshot(t *testing.T) {
 	for _, wait := range []time.Duration{100 * time.Millisecond, 4 * time.Second} {
 		t.Run(fmt.Sprint(wait), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")
-				defer r.close()
-				r.begin("a")
+				r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")
+				defer r.Close()
+				r.Begin("a")
 				time.Sleep(3 * mirror.Quiet)
-				start, b := r.now(), r.nodes["b"]
+				start, b := r.Now(), r.Nodes["b"]
 				b.Deafen()
 				time.Sleep(30 * time.Second)
-				if err := b.Rejoin(r.nodes["a"].Member); err != nil {
+				if err := b.Rejoin(r.Nodes["a"].Member); err != nil {
 					t.Error(err)
 				}
 				time.Sleep(wait)
-				r.nodes["a"].resign()
+				r.Nodes["a"].Resign()
 				time.Sleep(50 * time.Millisecond)
-				b.lead()
-				r.await(30*time.Second, "the next leader", func(v *fsm.State) bool {
+				b.Lead()
+				r.Await(30*time.Second, "the next leader", func(v *fsm.State) bool {
 					l, ok := v.Link("l1")
-					return ok && l.Node == "b" && ready(v)
+					return ok && l.Node == "b" && linktest.Ready(v)
 				})
-				r.sim.SetRate(0)
+				r.Sim.SetRate(0)
 				time.Sleep(time.Second)
-				r.sameEvents(start)
+				r.SameEvents(start)
 			})
 		})
 	}

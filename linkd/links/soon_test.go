@@ -1,10 +1,11 @@
-package links
+package links_test
 
 import (
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -13,29 +14,29 @@ import (
 // takes over has heard all the same what the switch says meanwhile.
 func TestHotStandby_SoonAfter(t *testing.T) {
 	for name, c := range map[string]struct {
-		before func(r *rig) (leader string)
+		before func(r *linktest.Rig) (leader string)
 		next   string
 	}{
 		"another death": { // the node that takes over came back a second ago
-			before: func(r *rig) string {
-				r.nodes["a"].kill()
-				r.leads("b")
-				r.revive("a")
+			before: func(r *linktest.Rig) string {
+				r.Nodes["a"].Kill()
+				r.Leads("b")
+				r.Revive("a")
 				return "b"
 			},
 			next: "a",
 		},
 		"a setting of the leader's": {
-			before: func(r *rig) string {
-				r.configure("stuck_calls", "ignore")
-				r.configure("failback_after", "2m")
+			before: func(r *linktest.Rig) string {
+				r.Configure("stuck_calls", "ignore")
+				r.Configure("failback_after", "2m")
 				return "a"
 			},
 			next: "b",
 		},
 		"a setting for which the standbys are opened anew": { // b's first
-			before: func(r *rig) string {
-				r.configure("keepalive", "9s")
+			before: func(r *linktest.Rig) string {
+				r.Configure("keepalive", "9s")
 				return "a"
 			},
 			next: "c",
@@ -43,19 +44,19 @@ func TestHotStandby_SoonAfter(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 10, 4 }, "a", "b", "c")
-				defer r.close()
-				r.begin("a")
+				r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 10, 4 }, "a", "b", "c")
+				defer r.Close()
+				r.Begin("a")
 				time.Sleep(3 * mirror.Quiet)
 				leader := c.before(r)
 				time.Sleep(1100 * time.Millisecond)
-				start := r.now()
-				r.nodes[leader].kill()
-				r.passGap(start.seq)
-				r.leads(c.next)
-				r.sim.SetRate(0)
+				start := r.Now()
+				r.Nodes[leader].Kill()
+				passGap(r, start.Seq)
+				r.Leads(c.next)
+				r.Sim.SetRate(0)
 				time.Sleep(time.Second)
-				r.sameEvents(start)
+				r.SameEvents(start)
 			})
 		})
 	}
@@ -64,18 +65,18 @@ func TestHotStandby_SoonAfter(t *testing.T) {
 // A node that has just come back stands behind one that has heard all the time.
 func TestStanding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a", "b", "c")
-		defer r.close()
-		r.begin("a")
+		r := linktest.New(t, nil, "a", "b", "c")
+		defer r.Close()
+		r.Begin("a")
 		time.Sleep(2 * mirror.Quiet)
-		r.nodes["b"].kill()
-		r.revive("b")
+		r.Nodes["b"].Kill()
+		r.Revive("b")
 		time.Sleep(time.Second)
-		if b, c := r.nodes["b"].links.Standing(), r.nodes["c"].links.Standing(); b == 0 || b >= c {
+		if b, c := r.Nodes["b"].Links.Standing(), r.Nodes["c"].Links.Standing(); b == 0 || b >= c {
 			t.Errorf("b stands at %d, c at %d", b, c)
 		}
 		time.Sleep(2 * mirror.Quiet)
-		if b, c := r.nodes["b"].links.Standing(), r.nodes["c"].links.Standing(); b != c+1 {
+		if b, c := r.Nodes["b"].Links.Standing(), r.Nodes["c"].Links.Standing(); b != c+1 {
 			t.Errorf("later b stands at %d on the link in use, and c at %d on the other", b, c)
 		}
 	})
@@ -84,24 +85,17 @@ func TestStanding(t *testing.T) {
 // While probes are committed late, a restarted node cannot anchor its standby, however old its monitors are.
 func TestUnprovenStandbyRanksLower(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a", "b", "c")
-		defer r.close()
-		r.begin("a")
+		r := linktest.New(t, nil, "a", "b", "c")
+		defer r.Close()
+		r.Begin("a")
 		time.Sleep(2 * mirror.Quiet)
-		r.nodes["a"].Lag(time.Minute)
-		r.nodes["b"].kill()
-		r.revive("b")
+		r.Nodes["a"].Lag(time.Minute)
+		r.Nodes["b"].Kill()
+		r.Revive("b")
 		time.Sleep(2 * mirror.Quiet)
-		b, c := r.nodes["b"].links, r.nodes["c"].links
+		b, c := r.Nodes["b"].Links, r.Nodes["c"].Links
 		if !b.HealthOf("l1").Mature() || b.Standing() >= c.Standing() {
 			t.Errorf("b is aligned: %t, and stands at %d; want that, and less than c at %d", b.HealthOf("l1").Mature(), b.Standing(), c.Standing())
 		}
 	})
-}
-
-// leads has a node lead, and waits until all is compared.
-func (r *rig) leads(node string) {
-	r.t.Helper()
-	r.nodes[node].lead()
-	r.await(5*time.Second, node+" leads", servedBy(node))
 }

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"testing"
@@ -7,6 +7,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -37,40 +39,40 @@ func TestSpare_LosesNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := stillRig(t, func(o *switchsim.Options) {
+				r := linktest.NewUnstarted(t, func(o *switchsim.Options) {
 					o.Agents, o.Rate, o.Speed, o.CSTA.Rename, o.Habits = 40, 10, 4, c.rename, c.habits
 					o.CSTA.NoLinkage = c.plain
 				}, "a", "b")
-				defer r.close()
-				r.configure("keepalive", "1s")
-				r.configure("failback", "manual")
-				r.configure("edition", "6") // who says the first word after a hang settles it else
-				for _, n := range r.nodes {
-					n.start()
+				defer r.Close()
+				r.Configure("keepalive", "1s")
+				r.Configure("failback", "manual")
+				r.Configure("edition", "6") // who says the first word after a hang settles it else
+				for _, n := range r.Nodes {
+					n.Start()
 				}
-				r.begin("a")
+				r.Begin("a")
 				time.Sleep(3 * mirror.Quiet)
-				start := r.now()
+				start := r.Now()
 				total := 0
-				for i := range inSoak(kills(), 2) { // each link is lost
-					r.nodes["a"].Lag(c.lag)
+				for i := range linktest.InSoak(kills(), 2) { // each link is lost
+					r.Nodes["a"].Lag(c.lag)
 					time.Sleep(time.Second)
 					from, to := 1+i%2, 2-i%2
-					gap := r.sim.Truth().Seq
+					gap := r.Sim.Truth().Seq
 					c.fault.Link = from
-					r.fault(c.fault)
-					r.passGap(gap)
-					r.await(10*time.Second, "the other link", linkUp(names[to]))
-					r.standsBy("a", names[from])
+					r.Fault(c.fault)
+					passGap(r, gap)
+					r.Await(10*time.Second, "the other link", linktest.LinkUp(names[to]))
+					standsBy(r, "a", names[from])
 					time.Sleep(2*mirror.Quiet + time.Duration(i)*137*time.Millisecond)
-					r.sim.SetRate(0) // the switch remembers a part of its history only
-					r.nodes["a"].Lag(0)
+					r.Sim.SetRate(0) // the switch remembers a part of its history only
+					r.Nodes["a"].Lag(0)
 					time.Sleep(time.Second)
-					total += r.sameEvents(start)
-					start = r.now()
-					r.sim.SetRate(10)
+					total += r.SameEvents(start)
+					start = r.Now()
+					r.Sim.SetRate(10)
 				}
-				r.nothingLost(total, c.plain)
+				nothingLost(r, total, c.plain)
 			})
 		})
 	}
@@ -80,26 +82,26 @@ func TestSpare_LosesNothing(t *testing.T) {
 // call that was up before counts, too, as all that the lost one brought is known.
 func TestSpare_LostSoonAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, nil, "a")
-		defer r.close()
-		r.configure("keepalive", "1s")
-		r.configure("edition", "6")
-		r.nodes["a"].start()
-		r.begin("a")
-		call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
-		r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
-		r.fault(switchsim.Fault{Kind: "drop", Link: 1})
-		r.await(time.Second, "the other link", linkUp("l2"))
-		r.standsBy("a", "l1")
+		r := linktest.NewUnstarted(t, nil, "a")
+		defer r.Close()
+		r.Configure("keepalive", "1s")
+		r.Configure("edition", "6")
+		r.Nodes["a"].Start()
+		r.Begin("a")
+		call := r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+		r.Do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
+		r.Fault(switchsim.Fault{Kind: "drop", Link: 1})
+		r.Await(time.Second, "the other link", linktest.LinkUp("l2"))
+		standsBy(r, "a", "l1")
 		time.Sleep(time.Second)
-		from := r.state().Feed().Last()
-		r.fault(switchsim.Fault{Kind: "hang", Link: 2, Seconds: 10})
+		from := r.State().Feed().Last()
+		r.Fault(switchsim.Fault{Kind: "hang", Link: 2, Seconds: 10})
 		want := []string{"held", "retrieved", "held"}
 		for _, action := range []string{"hold", "retrieve", "hold"} {
-			r.do(switchsim.Move{Action: action, Device: "1901", Call: call})
+			r.Do(switchsim.Move{Action: action, Device: "1901", Call: call})
 		}
-		r.await(10*time.Second, "the first link", linkUp("l1"))
-		if d := cmp.Diff(want, r.told(from)["1901"]); d != "" {
+		r.Await(10*time.Second, "the first link", linktest.LinkUp("l1"))
+		if d := cmp.Diff(want, r.Told(from)["1901"]); d != "" {
 			t.Errorf("what 1901 did (-switch +told):\n%s", d)
 		}
 	})
@@ -109,21 +111,21 @@ func TestSpare_LostSoonAgain(t *testing.T) {
 // opened again.
 func TestAllLinksLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a")
-		defer r.close()
-		r.begin("a")
+		r := linktest.New(t, nil, "a")
+		defer r.Close()
+		r.Begin("a")
 		time.Sleep(time.Minute)
-		epoch := r.epoch()
-		r.fault(switchsim.Fault{Kind: "drop"})
-		r.await(50*time.Millisecond, "a link is driven again", func(*fsm.State) bool { return r.epoch() != epoch })
+		epoch := r.Epoch()
+		r.Fault(switchsim.Fault{Kind: "drop"})
+		r.Await(50*time.Millisecond, "a link is driven again", func(*fsm.State) bool { return r.Epoch() != epoch })
 	})
 }
 
 // standsBy waits until a node has a link open and monitors every device there.
-func (r *rig) standsBy(node, link string) {
-	r.t.Helper()
-	r.await(time.Minute, link+" stands by", func(*fsm.State) bool {
-		l := r.nodes[node].link(link)
-		return l.State == Spare && l.Monitors == len(r.sim.Truth().Devices)
+func standsBy(r *linktest.Rig, node, link string) {
+	r.T.Helper()
+	r.Await(time.Minute, link+" stands by", func(*fsm.State) bool {
+		l := r.Nodes[node].Link(link)
+		return l.State == links.Spare && l.Monitors == len(r.Sim.Truth().Devices)
 	})
 }

@@ -1,4 +1,4 @@
-package links
+package links_test
 
 import (
 	"fmt"
@@ -12,26 +12,12 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
-// reportedGaps lists the devices with messagesLost after a position. An empty key is the whole switch.
-func (r *rig) reportedGaps(from fsm.Position) map[string]bool {
-	r.t.Helper()
-	reported := make(map[string]bool)
-	if err := r.state().Feed().After(from, func(rec *fsm.Record) bool {
-		if s := rec.GetStatus(); s.GetStatus() == fsm.StatusMessagesLost {
-			reported[s.Device] = true
-		}
-		return true
-	}); err != nil {
-		r.t.Fatal(err)
-	}
-	return reported
-}
-
 // countInitiated counts a device's ServiceInitiated events that the node applies from now on.
-func (n *rigNode) countInitiated(device string) *atomic.Int32 {
+func countInitiated(n *linktest.Node, device string) *atomic.Int32 {
 	count := new(atomic.Int32)
 	n.WatchFacts(func(f *fsmpb.Fact) {
 		if f.GetCall().GetType() == fsmpb.EventType_SERVICE_INITIATED && anchor.Device(f) == device {
@@ -46,26 +32,26 @@ func TestClaimKeepsUnreportedGaps(t *testing.T) {
 	for _, lacking := range []int{anchor.MaxExcept, anchor.MaxExcept + 1} {
 		t.Run(fmt.Sprint("standby lacks ", lacking), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := stillRig(t, func(o *switchsim.Options) { o.Agents = 600 }, "a", "b")
-				defer r.close()
-				r.configure("resync_rate", "200")
-				for _, n := range r.nodes {
-					n.start()
+				r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Agents = 600 }, "a", "b")
+				defer r.Close()
+				r.Configure("resync_rate", "200")
+				for _, n := range r.Nodes {
+					n.Start()
 				}
-				r.begin("a")
+				r.Begin("a")
 				time.Sleep(2 * anchor.MaxLag)
-				devices := r.sim.Truth().Devices
+				devices := r.Sim.Truth().Devices
 				for _, d := range devices[:lacking] {
-					r.nodes["b"].dropStandbyMonitor(d.ID)
+					dropStandbyMonitor(r.Nodes["b"], d.ID)
 				}
-				from := r.state().Feed().Last()
-				sink := r.nodes["a"].links.SinkOf("l1")
+				from := r.State().Feed().Last()
+				sink := r.Nodes["a"].Links.SinkOf("l1")
 				sink.Fact(driver.LostFact("", "the switch did not respond to a keepalive"))
 				time.Sleep(1500 * time.Millisecond)
-				r.nodes["a"].kill()
-				r.takeOver("b", from)
+				r.Nodes["a"].Kill()
+				takeOver(r, "b", from)
 				time.Sleep(time.Minute)
-				reported, silent := r.reportedGaps(from), 0
+				reported, silent := r.ReportedGaps(from), 0
 				for _, d := range devices {
 					if !reported[d.ID] && !reported[""] {
 						silent++
@@ -82,11 +68,11 @@ func TestClaimKeepsUnreportedGaps(t *testing.T) {
 // A reader that waited would hold the connection's turn, which the MonitorStart requests before the claim need.
 func TestFullBufferDoesNotBlockItsReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, nil, "a")
-		defer r.close()
-		r.nodes["a"].start()
+		r := linktest.NewUnstarted(t, nil, "a")
+		defer r.Close()
+		r.Nodes["a"].Start()
 		synctest.Wait() // a sink needs a running manager
-		s, proof := r.nodes["a"].links.IdleSink(t.Context(), "l1", 1)
+		s, proof := r.Nodes["a"].Links.IdleSink(t.Context(), "l1", 1)
 		defer s.Close()
 		proof.Start(s.Context(), false)
 		s.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1905", Up: true}}})
@@ -108,32 +94,32 @@ func TestFullBufferDoesNotBlockItsReader(t *testing.T) {
 // The standby's node applies a new link, its claim and its events in one batch.
 func TestStandbyPairsEventsOfANewLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a", "b")
-		defer r.close()
-		a, b := r.nodes["a"], r.nodes["b"]
-		r.begin("a")
+		r := linktest.New(t, nil, "a", "b")
+		defer r.Close()
+		a, b := r.Nodes["a"], r.Nodes["b"]
+		r.Begin("a")
 		time.Sleep(2 * anchor.MaxLag)
-		from, initiated := r.state().Feed().Last(), b.countInitiated("1900")
+		from, initiated := r.State().Feed().Last(), countInitiated(b, "1900")
 		b.Deafen()
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{Name: "l3", Switch: "sw", Address: "switch:2", Priority: 1}}}})
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{Name: "l3", Switch: "sw", Address: "switch:2", Priority: 1}}}})
 		time.Sleep(time.Second)
-		if err := a.links.Switch("l3"); err != nil {
+		if err := a.Links.Switch("l3"); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(8 * time.Second)
 		if sw, _ := a.View().Switch("sw"); sw.Link != "l3" {
 			t.Fatalf("link %s is active", sw.Link)
 		}
-		r.do(switchsim.Move{Action: "clearcall", Call: r.do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})})
+		r.Do(switchsim.Move{Action: "clearcall", Call: r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})})
 		time.Sleep(100 * time.Millisecond)
 		b.Wake() // the manager now pauses for provisionGap
 		synctest.Wait()
 		b.Hear()
 		time.Sleep(6 * time.Second)
-		a.kill()
-		b.lead()
+		a.Kill()
+		b.Lead()
 		time.Sleep(30 * time.Second)
-		if n, gaps := initiated.Load(), r.reportedGaps(from); n != 1 && !gaps["1900"] && !gaps[""] {
+		if n, gaps := initiated.Load(), r.ReportedGaps(from); n != 1 && !gaps["1900"] && !gaps[""] {
 			t.Errorf("ServiceInitiated was committed %d times, without messagesLost", n)
 		}
 	})
@@ -143,26 +129,26 @@ func TestStandbyPairsEventsOfANewLink(t *testing.T) {
 // its own claim. The proposer forwards a claim like any other command.
 func TestResumedClaimAfterAnotherNodesClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a", "b")
-		defer r.close()
-		a, b := r.nodes["a"], r.nodes["b"]
-		r.begin("a")
+		r := linktest.New(t, nil, "a", "b")
+		defer r.Close()
+		a, b := r.Nodes["a"], r.Nodes["b"]
+		r.Begin("a")
 		time.Sleep(2 * anchor.MaxLag)
-		from, initiated := r.state().Feed().Last(), a.countInitiated("1900")
-		a.resign()
+		from, initiated := r.State().Feed().Last(), countInitiated(a, "1900")
+		a.Resign()
 		time.Sleep(100 * time.Millisecond)
 		b.Mute(true)
-		b.lead() // proposes its claim, and does not learn that its term is over
+		b.Lead() // proposes its claim, and does not learn that its term is over
 		time.Sleep(time.Second)
 		a.Lag(200 * time.Millisecond)
-		a.lead()
+		a.Lead()
 		time.Sleep(20 * time.Millisecond)
-		r.do(switchsim.Move{Action: "clearcall", Call: r.do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})})
+		r.Do(switchsim.Move{Action: "clearcall", Call: r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})})
 		b.Mute(false)
 		time.Sleep(100 * time.Millisecond)
-		b.resign()
+		b.Resign()
 		time.Sleep(30 * time.Second)
-		if n, gaps := initiated.Load(), r.reportedGaps(from); n != 1 && !gaps["1900"] && !gaps[""] {
+		if n, gaps := initiated.Load(), r.ReportedGaps(from); n != 1 && !gaps["1900"] && !gaps[""] {
 			t.Errorf("ServiceInitiated was committed %d times, without messagesLost", n)
 		}
 	})
@@ -171,22 +157,22 @@ func TestResumedClaimAfterAnotherNodesClaim(t *testing.T) {
 // The leader loses its lease while commits are slow, and is elected again. No other connection has the events.
 func TestReelectedLeaderWaitsForItsSlowCommits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a")
-		defer r.close()
-		a := r.nodes["a"]
-		r.configure("standby", "warm")
-		r.begin("a")
-		before := r.epoch()
+		r := linktest.New(t, nil, "a")
+		defer r.Close()
+		a := r.Nodes["a"]
+		r.Configure("standby", "warm")
+		r.Begin("a")
+		before := r.Epoch()
 		a.Lag(2 * factsink.FlushLimit)
-		r.do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})
+		r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})
 		time.Sleep(100 * time.Millisecond)
-		a.resign()
+		a.Resign()
 		time.Sleep(100 * time.Millisecond)
-		a.lead()
+		a.Lead()
 		time.Sleep(2 * factsink.FlushLimit)
 		a.Lag(0)
-		r.await(time.Minute, "the next epoch", func(v *fsm.State) bool { return r.epoch() > before && ready(v) })
-		if sw, _ := r.state().Switch("sw"); fsm.MonitorEpoch(sw) != before {
+		r.Await(time.Minute, "the next epoch", func(v *fsm.State) bool { return r.Epoch() > before && linktest.Ready(v) })
+		if sw, _ := r.State().Switch("sw"); fsm.MonitorEpoch(sw) != before {
 			t.Errorf("the monitors are of epoch %d, want those of %d: the connection was closed", fsm.MonitorEpoch(sw), before)
 		}
 	})
