@@ -6,8 +6,11 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/setting"
 )
+
+var _, _ contract.State = driverState{}, serverState{}
 
 // driverState is the state as a link's driver may ask for it.
 type driverState struct {
@@ -17,7 +20,7 @@ type driverState struct {
 
 func (s driverState) view() *fsm.State { return s.m.o.Replica.View() }
 
-// Cluster is for callgraph.Neighbours.
+// Cluster implements contract.Tenant.
 func (s driverState) Cluster() (v *fsm.State, sw string) { return s.view(), s.sw }
 
 func (s driverState) device(id string) *fsm.Device {
@@ -34,10 +37,10 @@ func (s driverState) Aliases(device string) []string { return s.device(device).G
 // DN implements driver.Directory.
 func (s driverState) DN(name string) string { return s.device(name).GetId() }
 
-// Routes is for driver.Routes.
+// Routes implements contract.State.
 func (s driverState) Routes() bool { return s.view().Emulates(s.sw) }
 
-// Level is for driver.Level.
+// Level implements contract.State.
 func (s driverState) Level() uint32 { return s.view().Level() }
 
 // HasJournal implements driver.Scope.
@@ -168,3 +171,9 @@ func (s driverState) Heard(event string) (some, all bool) {
 	parts, whole := s.view().Heard(s.sw, event)
 	return parts > 0, whole
 }
+
+// A switch with one server has no others: see serverState.
+
+func (driverState) IsSeparateServer() bool                   { return false }
+func (driverState) OtherServers() map[string]driver.Notebook { return nil }
+func (driverState) ReachableServers() []string               { return nil }

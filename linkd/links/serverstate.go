@@ -72,7 +72,10 @@ func (s serverState) Notes() map[string]string {
 	return notes
 }
 
-// OtherServers implements callgraph.Servers.
+// IsSeparateServer implements contract.State.
+func (serverState) IsSeparateServer() bool { return true }
+
+// OtherServers implements contract.OtherServers.
 func (s serverState) OtherServers() map[string]driver.Notebook {
 	sw, _ := s.view().Switch(s.sw)
 	others := make(map[string]driver.Notebook)

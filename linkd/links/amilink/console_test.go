@@ -14,6 +14,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
+	"github.com/holdline/holdline/linkd/links/internal/contract/contracttest"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -33,7 +35,7 @@ type console struct {
 
 func newConsole(t *testing.T) *console { return newConsoleOf(t, recordedState{}) }
 
-func newConsoleOf(t *testing.T, state driver.State) *console {
+func newConsoleOf(t *testing.T, state contract.State) *console {
 	k := &console{t: t, out: make(chan string, 1024), values: make(map[string]string)}
 	here, there := net.Pipe()
 	var work sync.WaitGroup
@@ -165,12 +167,8 @@ func (k *console) Last() uint64         { return uint64(len(k.facts)) }
 func (k *console) Settled(f func(bool)) { f(true) }
 
 // recordedState monitors the devices of the recorded PBX, and has no calls.
-type recordedState struct{ driver.State }
+type recordedState struct{ contracttest.State }
 
 func (recordedState) Wanted(device string) bool           { return everybody.Wanted(device) }
 func (recordedState) Kind(device string) fsmpb.DeviceKind { return everybody.Kind(device) }
-func (recordedState) Aliases(string) []string             { return nil }
-func (recordedState) Parts(string) []driver.Part          { return nil }
-func (recordedState) Led() (uint64, bool)                 { return 1, false }
-func (recordedState) Compared(uint64) bool                { return false }
-func (recordedState) Level() uint32                       { return newestLevel() }
+func (recordedState) DN(name string) string               { return everybody.DN(name) }

@@ -67,7 +67,7 @@ var neighbourFlows = map[string]string{
 
 // tenantState is the state of one of the two tenants.
 type tenantState struct {
-	driver.State
+	recordedState
 	scope
 	v     *fsm.State
 	sw    string

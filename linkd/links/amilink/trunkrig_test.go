@@ -25,7 +25,7 @@ var trunkServers = []string{"east", "west"}
 // serverState is the state of one of two servers.
 type serverState struct{ followingState }
 
-func (serverState) OtherServers() map[string]driver.Notebook { return nil }
+func (serverState) IsSeparateServer() bool { return true }
 
 // callIDSource is how a link learns the Call-IDs of a recording.
 type callIDSource string

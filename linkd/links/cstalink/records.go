@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/transport/csta"
 )
 
@@ -46,8 +47,8 @@ type records struct {
 
 // readRecords reads the notes once per claim. It reports false if the feature level has none.
 func (c *Conn) readRecords() bool {
-	book, ok := c.o.State.(driver.Notebook)
-	if !ok || !book.KeepsNotes() {
+	book := contract.StateOf(c.o.State)
+	if !book.KeepsNotes() {
 		return false
 	}
 	r := &c.records
@@ -69,14 +70,13 @@ func (c *Conn) readRecords() bool {
 // noteRecord reports whether a session's client already has the report being dispatched. If not, it
 // returns the note to commit with it.
 func (c *Conn) noteRecord(invoke uint16, session uint64) (notes []*fsmpb.Note, repeated bool) {
-	sessions, ok := c.o.State.(driver.Sessions)
-	if !ok || !c.readRecords() {
+	if !c.readRecords() {
 		return nil, false
 	}
 	r := &c.records
 	m, _ := (&relay.Cutter{Handle: relay.RecordsRef}).Cut(c.frame, relay.CutSecrets) // it has been cut before
 	sum := sha256.Sum256(fmt.Appendf(m.Text, "%d %q", session, m.Calls))
-	n := recordNote{Number: r.last + 1, Attachment: sessions.Attachment(session), Hash: [16]byte(sum[:])}
+	n := recordNote{Number: r.last + 1, Attachment: contract.StateOf(c.o.State).Attachment(session), Hash: [16]byte(sum[:])}
 	delivered := func(o recordNote) bool {
 		return o.Hash == n.Hash && (o.Attachment == 0 || o.Attachment == n.Attachment)
 	}

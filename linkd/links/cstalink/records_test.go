@@ -7,13 +7,13 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract/contracttest"
 	"github.com/holdline/holdline/linkd/secret"
 )
 
 // notebook is a state that has only notes and one session.
 type notebook struct {
-	driver.State
-	driver.Notebook
+	contracttest.State
 	notes      map[string]string
 	attachment uint64
 	replaced   bool // another link is active
@@ -22,7 +22,6 @@ type notebook struct {
 func newNotebook() *notebook { return &notebook{notes: make(map[string]string), attachment: 1} }
 
 func (n *notebook) Led() (uint64, bool)      { return 1, n.replaced }
-func (*notebook) KeepsNotes() bool           { return true }
 func (n *notebook) Notes() map[string]string { return n.notes }
 func (n *notebook) Attachment(uint64) uint64 { return n.attachment }
 

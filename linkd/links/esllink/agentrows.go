@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/esl"
 )
 
@@ -54,7 +53,7 @@ func (r *outdatedRows) take() []string {
 
 // agentPeers returns the connections whose changes of agents this one follows.
 func (c *Conn) agentPeers() []*Conn {
-	if driver.Level(c.o.State) < levelSharedAgents {
+	if c.tenant.state.Level() < levelSharedAgents {
 		return nil
 	}
 	return c.peers.others(c)

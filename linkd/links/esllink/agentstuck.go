@@ -186,7 +186,7 @@ func (r *request) onAnyServer(a *agent, test agentTest) (bool, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), peerPatience)
 	defer cancel()
-	untested := r.reachableServers()
+	untested := r.tenant.state.ReachableServers()
 	for _, peer := range r.peers.others(r.Conn) {
 		holds, err = test.on(ctx, peer, a)
 		if holds {

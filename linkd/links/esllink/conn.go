@@ -69,7 +69,7 @@ func (c *Conn) start(ctx context.Context) error {
 		return fmt.Errorf("read FreeSWITCH's lists: %w", err)
 	}
 	c.peers.add(c)
-	if c.tenant.servers != nil {
+	if c.tenant.state.IsSeparateServer() {
 		c.Go(c.followPeers)
 	}
 	c.Go(func() {
@@ -148,7 +148,7 @@ func (c *Conn) event(e esl.Event) {
 // recovery is graphlink.Traits.Recovery. Calls wait for sofia recover as long as they would for a link.
 // With separate servers they do not, because another one may be recovering them.
 func (c *Conn) recovery(eventID string) time.Duration {
-	if c.tenant.servers != nil || strings.HasPrefix(eventID, c.last["Core-UUID"]+"/") {
+	if c.tenant.state.IsSeparateServer() || strings.HasPrefix(eventID, c.last["Core-UUID"]+"/") {
 		return 0
 	}
 	linger := setting.Of[struct {
@@ -238,7 +238,7 @@ func (c socket) fence(moves bool, passed func(error)) {
 
 func (c socket) Read(whole bool, done func(lists, error)) {
 	calls, resync := make(map[string]string), false
-	if whole && c.Notebook != nil {
+	if whole {
 		calls = callgraph.NotedChannels(c.Notebook.Notes())
 	}
 	c.InTurn(func() {

@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/esl"
 )
@@ -64,8 +65,7 @@ func variables(names ...string) (list []string) {
 type tenant struct {
 	names           callgraph.Directory
 	domain, context string
-	scope           driver.Scope      // may be nil
-	servers         callgraph.Servers // nil: the switch has one server
+	state           contract.State
 }
 
 // wholeGraph is the scope of a graph that has only its tenant's channels.
@@ -79,11 +79,9 @@ func newTenant(state driver.State, own *Settings) *tenant {
 		Parse: parseName, IsEndpoint: func(string) bool { return true }, Compare: strings.Compare, Predates: func(_, _ string) bool { return false },
 		Namespace: "urn:holdline:freeswitch", ListsHolds: true, ListsRegistered: true,
 	})}
-	t.servers, _ = state.(callgraph.Servers)
+	t.state = contract.StateOf(state)
 	t.names.Owner, t.names.Neighbours = t.ownerOf, callgraph.NewNeighbours(state, contextOf)
-	if t.names.Variables, t.scope = own.Variables.Items(), t.names.Scope; t.scope != nil {
-		t.names.Scope = wholeGraph{t.scope}
-	}
+	t.names.Variables, t.names.Scope = own.Variables.Items(), wholeGraph{t.state}
 	return t
 }
 
@@ -96,8 +94,8 @@ func (t *tenant) isNamedBy(e esl.Event) bool {
 	if domain := e[variable+"domain_name"]; domain != "" || isOutbound(e) {
 		return domain == t.domain
 	}
-	if t.scope != nil && e["Caller-Context"] != t.context {
-		for _, numbers := range t.scope.PublicNumbers() {
+	if e["Caller-Context"] != t.context {
+		for _, numbers := range t.state.PublicNumbers() {
 			if setting.HasNumber(numbers, dialled(e)) {
 				return true
 			}

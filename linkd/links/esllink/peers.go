@@ -18,7 +18,7 @@ type peers struct {
 type peersKey struct{ sw string }
 
 func peersOf(l *driver.Link, t *tenant) *peers {
-	if t.servers == nil || l.Shared == nil {
+	if !t.state.IsSeparateServer() || l.Shared == nil {
 		return new(peers)
 	}
 	stored, _ := l.Shared.LoadOrStore(peersKey{l.Switch}, new(peers))
@@ -44,12 +44,4 @@ func (p *peers) others(c *Conn) []*Conn {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(p.conns), func(x *Conn) bool { return x == c || x.Err() != nil })
-}
-
-// reachableServers returns the links of the other servers that may have calls, whether connected or not.
-func (c *Conn) reachableServers() []string {
-	if state, ok := c.o.State.(interface{ ReachableServers() []string }); ok {
-		return state.ReachableServers()
-	}
-	return nil
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract/contracttest"
 )
 
 // recording is a stream from FreeSWITCH 1.11.1. "Mark: x" is a place for checks, and "Restart: true" a crash.
@@ -219,7 +220,7 @@ var dns = []string{"101", "102", "103", "104", "105", "111", "600", "601", "602"
 
 // cluster is the replicated state of one switch: the facts, each once, and their notes.
 type cluster struct {
-	driver.State
+	contracttest.State
 	mu    sync.Mutex
 	facts []*fsmpb.Fact
 	heard map[string]*fsmpb.Fact // the last fact of each event
@@ -242,17 +243,20 @@ func locked[T any](k *cluster, f func() T) T {
 }
 
 func (k *cluster) Wanted(device string) bool { return slices.Contains(dns, device) }
-func (k *cluster) Aliases(string) []string   { return nil }
-func (k *cluster) Compared(uint64) bool      { return false }
 func (k *cluster) Level() uint32             { return k.level }
-func (k *cluster) KeepsNotes() bool          { return true }
 func (k *cluster) HasJournal() bool          { return true }
-func (k *cluster) PublicNumbers() []string   { return nil }
 func (k *cluster) ServerSharedWith() string  { return "beta" }
 func (k *cluster) Led() (uint64, bool)       { return locked(k, func() uint64 { return k.epoch }), false }
 func (k *cluster) Note(key string) string    { return locked(k, func() string { return k.notes[key] }) }
 func (k *cluster) Notes() map[string]string {
 	return locked(k, func() map[string]string { return maps.Clone(k.notes) })
+}
+
+func (k *cluster) DN(name string) string {
+	if k.Wanted(name) {
+		return name
+	}
+	return ""
 }
 
 func (k *cluster) Parts(device string) []driver.Part {

@@ -28,10 +28,10 @@ func (c socket) ReadCallID(channel string) string {
 
 // takeRecovered continues the call of a channel that sofia recover has taken from another server.
 func (p *picture) takeRecovered(e esl.Event) {
-	if p.servers == nil || e[variable+"recovered"] != "true" {
+	if !p.state.IsSeparateServer() || e[variable+"recovered"] != "true" {
 		return
 	}
 	if id := e[channelID]; p.Channels[id] == nil && !p.HasEnded(id) && !hasEnded(e) {
-		p.TakeRecovered(id, p.servers, recoveredPeerWait)
+		p.TakeRecovered(id, p.state, recoveredPeerWait)
 	}
 }

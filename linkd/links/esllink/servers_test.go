@@ -16,6 +16,7 @@ func (o otherServer) OtherServers() map[string]driver.Notebook {
 	return map[string]driver.Notebook{"east": o.cluster}
 }
 
+func (otherServer) IsSeparateServer() bool       { return true }
 func (o otherServer) ReachableServers() []string { return slices.Clone(o.reachable) }
 
 func TestCallsThatAnotherServerRecoversDoNotBeginAgain(t *testing.T) {
@@ -26,7 +27,7 @@ func TestCallsThatAnotherServerRecoversDoNotBeginAgain(t *testing.T) {
 	for _, e := range events[:crash] {
 		east.Take(e)
 	}
-	checkpoint.notes, west.servers = east.Notes(), otherServer{checkpoint}
+	checkpoint.notes, west.state = east.Notes(), otherServer{checkpoint}
 	moved := make(map[string]bool)
 	west.Emit = func(f *fsmpb.Fact) {
 		if r := f.GetRecovered(); r.GetFromServer() == "east" {

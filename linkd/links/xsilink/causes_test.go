@@ -19,12 +19,7 @@ type userEvent struct {
 }
 
 // callWith is a state in which every call has the parties 1000 and 6000.
-type callWith struct {
-	known
-	Replicated
-}
-
-func (callWith) KeepsOffers() bool { return false }
+type callWith struct{ known }
 
 func (callWith) Call(string) (driver.Part, bool) {
 	return driver.Part{Parties: []driver.Party{{Device: "1000"}, {Device: "6000"}}}, true
@@ -33,7 +28,7 @@ func (callWith) Call(string) (driver.Part, bool) {
 // subscribedRig has two users and a route point whose first snapshots were empty, and a function that numbers their events.
 func subscribedRig(t *testing.T) (*rig, func(userEvent)) {
 	r, numbers := newRig(t), map[string]int{}
-	r.c.o.State = callWith{known: known{r}}
+	r.c.o.State = callWith{known: known{r: r}}
 	for _, user := range []string{"1000", "1001", "6000"} {
 		r.watch(user)
 		r.c.views.of(user).whole = true

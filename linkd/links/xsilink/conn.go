@@ -83,6 +83,7 @@ func newConn(o Options) *Conn {
 	if o.Throttle == nil {
 		o.Throttle = new(xsi.Throttle)
 	}
+	o.State = o.state() // adapts it once
 	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}}
 	c.desks = desks{guests: make(map[string]guest), hosts: make(map[string]string), changing: make(map[string]bool)}
 	c.service.doubts = make(chan struct{}, 1)

@@ -86,8 +86,8 @@ func (l *link) guest(agent string) guest {
 
 // inheritGuests reads the associations that earlier leaders made.
 func (l *link) inheritGuests() {
-	if s, ok := l.o.State.(Replicated); ok && l.o.Hoteling && l.o.GenesysConnector {
-		for host, agent := range s.Guests() {
+	if l.o.Hoteling && l.o.GenesysConnector {
+		for host, agent := range l.o.state().Guests() {
 			l.desks.set(host, l.guest(agent))
 		}
 	}

@@ -150,7 +150,7 @@ func (i *inbox) notesOf(device string) *deviceNotes {
 	return i.written[device]
 }
 
-func (i *inbox) keepsNotes() bool { return driver.Level(i.o.State) >= fsm.LevelUserViews }
+func (i *inbox) keepsNotes() bool { return i.o.state().Level() >= fsm.LevelUserViews }
 
 // withNotes adds to an event's facts the changes of its device, and of as many others as fit.
 func (i *inbox) withNotes(device string, facts []*fsmpb.Fact) []*fsmpb.Fact {
@@ -276,11 +276,10 @@ func (i *inbox) headOf(device string, v *view) headNote {
 
 // restoreNotes takes the views and orders of earlier leaders. It must precede the first event, in turn.
 func (i *inbox) restoreNotes() {
-	notebook, ok := i.o.State.(driver.Notebook)
-	if !ok || !i.keepsNotes() {
+	if !i.keepsNotes() {
 		return
 	}
-	for key, value := range notebook.Notes() {
+	for key, value := range i.o.state().Notes() {
 		var n halfNote
 		if device, ok := strings.CutPrefix(key, headKey); ok {
 			i.notesOf(device).head = value

@@ -22,13 +22,12 @@ type notebook struct {
 	notes map[string]string
 }
 
-func (notebook) KeepsNotes() bool           { return true }
 func (n notebook) Note(key string) string   { return n.notes[key] }
 func (n notebook) Notes() map[string]string { return maps.Clone(n.notes) }
 
 func notingRig(t *testing.T) *rig {
 	r := newRig(t)
-	r.c.link.o.State = notebook{known{r}, make(map[string]string)}
+	r.c.link.o.State = notebook{known{r: r}, make(map[string]string)}
 	return r
 }
 

@@ -90,7 +90,7 @@ func (r *request) isOffered(ctx context.Context, entry xsi.RoutePointEntry, o *o
 	if entry.AnsweringUser != "" || now.state != offerUnknown {
 		return entry.AnsweringUser != "" || now.state == offered, nil
 	}
-	if s, ok := r.o.State.(Replicated); ok && now.agent == "" && s.Offered(entry.CallID) {
+	if now.agent == "" && r.o.state().Offered(entry.CallID) {
 		return true, nil
 	}
 	agents := []string{now.agent, r.station(r.Request.Destination)} // an earlier leader may have sent this request

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/xsi"
 )
@@ -43,11 +44,13 @@ type Replicated interface {
 	Guests() map[string]string
 }
 
+var _ Replicated = contract.State(nil)
+
+func (o *Options) state() contract.State { return contract.StateOf(o.State) }
+
 // liveCall returns the state's call with a tracking ID; it has no parties if there is none.
 func (o *Options) liveCall(tracking string) (call driver.Part) {
-	if s, ok := o.State.(Replicated); ok {
-		call, _ = s.Call(tracking)
-	}
+	call, _ = o.state().Call(tracking)
 	return call
 }
 

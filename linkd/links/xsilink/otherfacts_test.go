@@ -42,7 +42,7 @@ func TestRoutePoint(t *testing.T) {
 	r := newRig(t)
 	entry := xsi.RoutePointEntry{CallID: "q1", ExtTrackingID: "t1", RemoteParty: xsi.Party{Address: xsi.Address{URI: "tel:+15550100"}}}
 	r.want(r.say("6000", &xsi.RoutePointEvent{Type: xsi.RoutePointCallAdded, Entry: entry}), "queued t1/6000 calling=+15550100 called=6000")
-	r.want(r.say("6000", &xsi.RoutePointEvent{Type: xsi.RoutePointTreatmentStarted, Entry: entry}), "")
+	r.want(r.say("6000", &xsi.RoutePointEvent{Type: xsi.RoutePointTreatmentStarted, Entry: entry}), "play t1/6000 message=4 normal")
 	for kind, number := range map[xsi.EventType]string{
 		xsi.RoutePointBusyCompleted: "0", xsi.RoutePointMOHCompleted: "1", xsi.RoutePointRingbackCompleted: "2",
 		xsi.RoutePointSilenceCompleted: "3", xsi.RoutePointTreatmentCompleted: "4",

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract/contracttest"
 	"github.com/holdline/holdline/transport/xsi"
 	"go.uber.org/goleak"
 )
@@ -34,7 +34,7 @@ func newRig(t *testing.T) *rig {
 	r.c = newConn(Options{
 		Link: "l", Servers: []string{"http://xsp:80"}, Limits: driver.Limits{MaxOutstanding: 8, RequestTimeout: time.Second},
 		Settings: Settings{Domain: "pbx.example", Packages: []xsi.Package{xsi.PackageAdvancedCall}},
-		State:    known{r},
+		State:    known{r: r},
 		Logger:   hclog.NewNullLogger(),
 	})
 	r.c.Sink, r.c.inbox.ledAt = r, time.Now()
@@ -45,17 +45,15 @@ func newRig(t *testing.T) *rig {
 }
 
 // known is the state as the rig has it.
-type known struct{ r *rig }
+type known struct {
+	contracttest.State
+	r *rig
+}
 
 func (k known) Kind(device string) fsmpb.DeviceKind {
 	return map[byte]fsmpb.DeviceKind{'7': fsmpb.DeviceKind_ACD, '6': fsmpb.DeviceKind_ROUTE_POINT}[device[0]]
 }
 func (k known) Wanted(device string) bool           { return device[0] != '+' }
-func (k known) Level() uint32                       { return fsm.MaxLevel }
-func (k known) Known() string                       { return "" }
-func (k known) Led() (claim uint64, others bool)    { return 1, false }
-func (k known) Aliases(string) []string             { return nil }
-func (k known) Compared(uint64) bool                { return false }
 func (k known) Last(device string) driver.Place     { return k.r.places[device] }
 func (k known) Parts(device string) []driver.Part   { return k.r.parts[device] }
 func (k known) Heard(event string) (some, all bool) { return k.r.heard[event], k.r.whole[event] }

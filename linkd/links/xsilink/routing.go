@@ -17,7 +17,7 @@ import (
 
 // Route implements driver.Conn. The route point's subscription brings its calls.
 func (c *Conn) Route(device string, done func(up, answered bool), aborted func()) {
-	if !driver.Routes(c.o.State) {
+	if !c.o.state().Routes() {
 		c.Line.Route(device, done, aborted)
 		return
 	}
@@ -47,14 +47,14 @@ func (vs *views) routePointFacts(point string, e *xsi.RoutePointEvent) []*fsmpb.
 	switch {
 	case treatments[e.Type] != "":
 		return w.treated(e)
-	case !driver.Routes(vs.o.State):
+	case !vs.o.state().Routes():
 	case starts[e.Type] != "":
 		w.tell(fsmpb.EventType_PLAY, point, "normal").Message = starts[e.Type]
 		return w.facts
 	case e.Type == xsi.RoutePointCallAdded:
 		return append(w.happens(change{typ: e.Type}), vs.routeRequests(point, e.Entry)...)
 	case e.Type == xsi.RoutePointCallOfferedToAgent:
-		if s, ok := vs.o.State.(Replicated); ok && s.KeepsOffers() {
+		if vs.o.state().KeepsOffers() {
 			report(&fsmpb.RouteEnded{Offered: true})
 		}
 	case e.Type == xsi.RoutePointCallAnsweredByAgent:
@@ -70,7 +70,7 @@ func (vs *views) routePointFacts(point string, e *xsi.RoutePointEvent) []*fsmpb.
 // routeRequests asks for routes for the incoming calls. A call that already has a dialogue keeps it.
 func (vs *views) routeRequests(point string, entries ...xsi.RoutePointEntry) (facts []*fsmpb.Fact) {
 	for _, x := range entries {
-		if x.AnsweringUser == "" && !x.Outgoing && driver.Routes(vs.o.State) {
+		if x.AnsweringUser == "" && !x.Outgoing && vs.o.state().Routes() {
 			facts = append(facts, &fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: &fsmpb.RouteRequested{
 				SwitchRoute: strings.Clone(x.CallID), Device: point, Call: &fsmpb.SwitchConn{Call: strings.Clone(x.ExtTrackingID), Device: point},
 				Calling: vs.party(x.RemoteParty), Current: named(point), Durable: true,

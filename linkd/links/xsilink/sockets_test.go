@@ -96,7 +96,7 @@ func TestSockets(t *testing.T) {
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		},
-		State:  known{new(rig)},
+		State:  known{r: new(rig)},
 		Logger: hclog.NewNullLogger(),
 	})
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/linkd/internal/userid"
-	"github.com/holdline/holdline/linkd/links/driver"
 )
 
 // A DN's BroadWorks user is its user_id, if it has one. Otherwise it is NUMBER@domain or, where
@@ -68,15 +67,13 @@ func (l *link) device(userID string) string {
 	if l.o.Domain != "" {
 		short = strings.TrimSuffix(userID, "@"+l.o.Domain)
 	}
-	if names, ok := l.o.State.(driver.Directory); ok {
-		for _, alias := range [...]string{userid.Alias(userID), userid.Alias(short), userID} {
-			if dn := names.DN(alias); dn != "" && dn != alias && slices.Contains(l.candidates(dn), userID) {
-				return dn
-			}
+	for _, alias := range [...]string{userid.Alias(userID), userid.Alias(short), userID} {
+		if dn := l.dn(alias); dn != "" && dn != alias && slices.Contains(l.candidates(dn), userID) {
+			return dn
 		}
-		if !slices.Contains(l.candidates(short), userID) {
-			short = userID // the DN of that number is another user
-		}
+	}
+	if !slices.Contains(l.candidates(short), userID) {
+		short = userID // the DN of that number is another user
 	}
 	return strings.Clone(short)
 }
@@ -90,12 +87,7 @@ func (l *link) partyDevice(userID string) string {
 }
 
 // dn is the device that has a name as its ID or as an alias; empty if there is none.
-func (l *link) dn(name string) string {
-	if names, ok := l.o.State.(driver.Directory); ok {
-		return names.DN(name)
-	}
-	return ""
-}
+func (l *link) dn(name string) string { return l.o.state().DN(name) }
 
 // targets are the users to which a device may be subscribed, in the order in which they are tried.
 // A guest's own DN has none, because the guest's events belong to the host.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 )
 
 // A PBX names endpoints, queues and queue members; clients name DNs. The graph stores and reports DNs
@@ -64,25 +65,12 @@ type NameParts struct {
 
 // NewDirectory returns the directory of a switch's state.
 func NewDirectory(state driver.State, of Dialect) Directory {
-	d := Directory{Dialect: of, Aliases: state.Aliases, Kind: state.Kind}
-	d.Wanted = func(device string) bool { return !isForeign(device) && state.Wanted(device) }
-	d.Scope, _ = state.(driver.Scope)
-	d.Level = func() uint32 { return driver.Level(state) }
-	d.Routes = func() bool { return driver.Routes(state) }
-	if notebook, ok := state.(driver.Notebook); ok {
-		d.Released = func() bool { return !notebook.KeepsNotes() }
+	s := contract.StateOf(state)
+	return Directory{
+		Dialect: of, Aliases: s.Aliases, Kind: s.Kind, DN: s.DN, Scope: s, Level: s.Level, Routes: s.Routes,
+		Wanted:   func(device string) bool { return !isForeign(device) && s.Wanted(device) },
+		Released: func() bool { return contract.PredatesNotes(s) },
 	}
-	if names, ok := state.(driver.Directory); ok {
-		d.DN = names.DN
-		return d
-	}
-	d.DN = func(name string) string {
-		if state.Wanted(name) {
-			return name
-		}
-		return ""
-	}
-	return d
 }
 
 // AsReleased reports whether nodes of an earlier release may stand by. They must derive the same calls

@@ -10,20 +10,16 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/setting"
 )
 
 // Neighbours finds the owners of names among the switches that have a link to the same address. Its
 // methods return NoSide if the switch has no such neighbour, and on a nil receiver.
 type Neighbours struct {
-	state     clusterState
+	state     contract.Tenant
 	contextOf func(settings []*fsmpb.Option) string
 	cached    atomic.Pointer[neighbourhood]
-}
-
-// clusterState is a driver.State that returns the whole state, and the name of its switch.
-type clusterState interface {
-	Cluster() (v *fsm.State, sw string)
 }
 
 // neighbourhood has the tenants of one server, for one version of the configuration.
@@ -105,8 +101,8 @@ func (t *tenants) hasDevice(v *fsm.State, name string, orMonitored bool) bool {
 
 // NewNeighbours returns the neighbours of a state's switch. contextOf reads a switch's dialplan context.
 func NewNeighbours(state driver.State, contextOf func(settings []*fsmpb.Option) string) *Neighbours {
-	cluster, ok := state.(clusterState)
-	if !ok {
+	cluster := contract.StateOf(state)
+	if v, _ := cluster.Cluster(); v == nil {
 		return nil
 	}
 	return &Neighbours{state: cluster, contextOf: contextOf}

@@ -6,14 +6,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 )
-
-// Servers is implemented by the state of one of a switch's separate servers.
-type Servers interface {
-	// OtherServers returns the checkpoints of the others, by link.
-	OtherServers() map[string]driver.Notebook
-}
 
 // IsRequestedPause reports whether a membership has a pause that a request can set, and not one of the PBX's own.
 func IsRequestedPause(m *fsmpb.Membership) bool {
@@ -28,7 +22,7 @@ func (g *Graph) Registered(device string) bool {
 
 // TakeRecovered precedes the first event of a channel that the PBX has recovered. If another server's
 // checkpoint has the channel, its calls move here, and their channels are dormant for wait.
-func (g *Graph) TakeRecovered(id string, from Servers, wait time.Duration) {
+func (g *Graph) TakeRecovered(id string, from contract.OtherServers, wait time.Duration) {
 	others := from.OtherServers()
 	for _, server := range slices.Sorted(maps.Keys(others)) {
 		if others[server].Note(channelKey+id) != "" {

@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/iolock"
@@ -73,3 +74,91 @@ type orderedSink struct {
 }
 
 func (s orderedSink) Fact(f *fsmpb.Fact) { s.conn.InTurn(func() { s.Sink.Fact(f) }) }
+
+// StateOf completes the state that a driver was given. The parts that it lacks are empty, and at feature
+// level 0. s may be nil for a driver that then reads only those parts.
+func StateOf(s driver.State) State {
+	if own, ok := s.(State); ok {
+		return own
+	}
+	none := absent{s}
+	return &adaptedState{
+		State:     s,
+		Directory: partOf[driver.Directory](s, none),
+		Notebook:  partOf[driver.Notebook](s, none),
+		Scope:     partOf[driver.Scope](s, none),
+		Sessions:  partOf[driver.Sessions](s, none),
+		Tenant:    partOf[Tenant](s, none),
+		Calls:     partOf[Calls](s, none),
+	}
+}
+
+// PredatesNotes reports whether a state's feature level is too low for notes. One that has no notebook at
+// all does not belong to a cluster with older nodes.
+func PredatesNotes(s State) bool {
+	if adapted, ok := s.(*adaptedState); ok {
+		if _, lacks := adapted.Notebook.(absent); lacks {
+			return false
+		}
+	}
+	return !s.KeepsNotes()
+}
+
+func partOf[Part any](s driver.State, fallback Part) Part {
+	if part, ok := s.(Part); ok {
+		return part
+	}
+	return fallback
+}
+
+type adaptedState struct {
+	driver.State
+	driver.Directory
+	driver.Notebook
+	driver.Scope
+	driver.Sessions
+	Tenant
+	Calls
+}
+
+func (s *adaptedState) Level() uint32 { return driver.Level(s.State) }
+func (s *adaptedState) Routes() bool  { return driver.Routes(s.State) }
+
+func (s *adaptedState) IsSeparateServer() bool {
+	_, ok := s.State.(OtherServers)
+	return ok
+}
+
+func (s *adaptedState) OtherServers() map[string]driver.Notebook {
+	return partOf[OtherServers](s.State, absent{}).OtherServers()
+}
+
+func (s *adaptedState) ReachableServers() []string {
+	return partOf[ReachableServers](s.State, absent{}).ReachableServers()
+}
+
+// absent stands in for each part that a state lacks.
+type absent struct{ state driver.State }
+
+// DN knows only the monitored devices, and no aliases.
+func (a absent) DN(name string) string {
+	if a.state.Wanted(name) {
+		return name
+	}
+	return ""
+}
+
+func (absent) KeepsNotes() bool                         { return false }
+func (absent) Note(string) string                       { return "" }
+func (absent) Notes() map[string]string                 { return map[string]string{} }
+func (absent) HasJournal() bool                         { return false }
+func (absent) PublicNumbers() []string                  { return nil }
+func (absent) ServerSharedWith() string                 { return "" }
+func (absent) Attachment(uint64) uint64                 { return 0 }
+func (absent) Cluster() (*fsm.State, string)            { return nil, "" }
+func (absent) Call(string) (driver.Part, bool)          { return driver.Part{}, false }
+func (absent) KeepsOffers() bool                        { return false }
+func (absent) Offered(string) bool                      { return false }
+func (absent) Guests() map[string]string                { return nil }
+func (absent) OtherServers() map[string]driver.Notebook { return nil }
+func (absent) ReachableServers() []string               { return nil }

@@ -63,3 +63,23 @@ func TestAdapterFindsTheMethodsThatAWrapperAdds(t *testing.T) {
 		t.Errorf("abilities %+v, want %+v", got, want)
 	}
 }
+
+// bareState has the methods of driver.State, and a feature level.
+type bareState struct{ driver.State }
+
+func (bareState) Wanted(device string) bool { return device == "1000" }
+func (bareState) Level() uint32             { return 13 }
+func (bareState) Attachment(uint64) uint64  { return 7 }
+
+func TestAdapterKeepsThePartsOfAStateAndSuppliesTheRest(t *testing.T) {
+	s := StateOf(bareState{})
+	if s.Level() != 13 || s.Attachment(1) != 7 {
+		t.Errorf("level %d and attachment %d, want the state's 13 and 7", s.Level(), s.Attachment(1))
+	}
+	if s.KeepsNotes() || s.Routes() || s.HasJournal() || s.IsSeparateServer() {
+		t.Error("the state has a part that it does not implement")
+	}
+	if s.DN("1000") != "1000" || s.DN("1001") != "" {
+		t.Error("the DNs are not the monitored devices")
+	}
+}

@@ -129,7 +129,7 @@ func (c *Conn[E, L, P]) awaitCheckpoint() {
 
 // TakeCheckpoint completes the picture with the state's notes, once.
 func (c *Conn[E, L, P]) TakeCheckpoint() {
-	if !c.checkpoint.taken && c.Notebook != nil {
+	if !c.checkpoint.taken {
 		c.applyCheckpoint(c.Notebook.Notes())
 	}
 	c.checkpoint.origin.Store(nil) // of a revision
@@ -198,7 +198,7 @@ func (c *Conn[E, L, P]) commit(facts []*fsmpb.Fact, fence bool) {
 
 // checkpointSoon writes the picture's changes, unless a fact carries them first.
 func (c *Conn[E, L, P]) checkpointSoon() {
-	if c.checkpoint.pending || c.Sink == nil || !c.graph().HasChanged() || c.Notebook == nil || !c.Notebook.KeepsNotes() {
+	if c.checkpoint.pending || c.Sink == nil || !c.graph().HasChanged() || !c.Notebook.KeepsNotes() {
 		return
 	}
 	delay, pending := foreignDelay, &c.checkpoint.pendingForeign
@@ -225,10 +225,10 @@ func (c *Conn[E, L, P]) checkpointSoon() {
 // only the position would change, it does so on request.
 func (c *Conn[E, L, P]) NextCheckpoint(move bool) [][]*fsmpb.Note {
 	k := &c.checkpoint
-	if c.Notebook == nil || k.last == nil || !c.Notebook.KeepsNotes() {
+	if k.last == nil || !c.Notebook.KeepsNotes() {
 		return nil
 	}
-	position, revised := c.pbx.EventID(*k.last), k.revised && driver.Level(c.o.State) >= fsm.LevelRevisions
+	position, revised := c.pbx.EventID(*k.last), k.revised && c.state.Level() >= fsm.LevelRevisions
 	if revised {
 		k.revised, k.revision = false, position
 	}

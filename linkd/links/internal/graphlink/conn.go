@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 )
 
 // Picture is a graph with a driver's translation of events E. P is the implementing type.
@@ -59,12 +60,13 @@ type Conn[E, L any, P Picture[E, P]] struct {
 	*driver.Line
 	Picture  P
 	Tasks    Tasks
-	Notebook driver.Notebook // nil: the state has none
-	Heard    time.Time       // when the last event arrived
+	Notebook driver.Notebook
+	Heard    time.Time // when the last event arrived
 	Clock    Clock
 
 	pbx        PBX[E, L, P]
 	traits     Traits
+	state      contract.State
 	o          *driver.Link
 	log        hclog.Logger
 	monitors   *driver.Monitors
@@ -86,8 +88,9 @@ type Conn[E, L any, P Picture[E, P]] struct {
 func New[E, L any, P Picture[E, P]](l *driver.Link, pbx PBX[E, L, P], empty P, t Traits) *Conn[E, L, P] {
 	c := &Conn[E, L, P]{Line: driver.NewLine(l.Limits), pbx: pbx, traits: t, o: l, log: l.Logger.With("link", l.Name), monitors: driver.NewMonitors()}
 	c.Tasks = Tasks{line: c.Line, timeout: l.RequestTimeout, turns: make(map[string]chan struct{})}
-	c.Notebook, _ = l.State.(driver.Notebook)
-	if _, ok := l.State.(callgraph.Servers); ok {
+	c.state = contract.StateOf(l.State)
+	c.Notebook = c.state
+	if c.state.IsSeparateServer() {
 		c.dialogs = &dialogs{server: l.Name, byLeg: make(map[uint64]*dialog), read: c.readDialog, learnt: c.reportDialog}
 	}
 	c.use(empty)
@@ -217,7 +220,7 @@ func (c *Conn[E, L, P]) LeadThen(sink driver.Sink, active func()) {
 // listFollowedCalls sends the list of the followed calls behind a fence, so that it is not older than
 // the state.
 func (c *Conn[E, L, P]) listFollowedCalls() {
-	if driver.Level(c.o.State) < fsm.LevelFollowedCalls {
+	if c.state.Level() < fsm.LevelFollowedCalls {
 		return
 	}
 	c.Go(func() {

@@ -100,7 +100,7 @@ func (c *Conn[E, L, P]) ChangeAgents(change func()) {
 // has the events from their request to their fence. With revises, a standby takes the checkpoint again.
 func (c *Conn[E, L, P]) TakeLists(l L, span []E, revises bool) {
 	first := !c.IsDrawn()
-	if (first || revises && c.Sink == nil) && c.Notebook != nil {
+	if first || revises && c.Sink == nil {
 		c.checkpoint.origin.Store(c.newOrigin(l, span))
 	}
 	drawn := c.pbx.Draw(l, span)

@@ -9,7 +9,7 @@ import "github.com/holdline/holdline/linkd/links/internal/callgraph"
 // followRevision calls done once the picture includes the last revision, or the lists could not be read.
 func (c *Conn[E, L, P]) followRevision(done func()) {
 	k := &c.checkpoint
-	if c.Notebook == nil || !k.taken || c.Sink != nil || c.Notebook.Note(callgraph.RevisionKey) == k.revision {
+	if !k.taken || c.Sink != nil || c.Notebook.Note(callgraph.RevisionKey) == k.revision {
 		done()
 		return
 	}

@@ -136,7 +136,7 @@ func (c *Conn[E, L, P]) Overlapped() bool {
 	k := &c.kept
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if !k.overlapped && c.Notebook != nil {
+	if !k.overlapped {
 		o := c.checkpoint.origin.Load()
 		k.overlapped = o != nil && o.has(c.Notebook.Note(callgraph.PositionKey)) ||
 			slices.ContainsFunc(k.facts, func(x keptFact) bool { return x.isCommitted(c.o.State) })

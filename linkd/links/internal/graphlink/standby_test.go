@@ -6,20 +6,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract/contracttest"
 )
 
 // log is a state that has heard some events.
 type log struct {
-	driver.State
+	contracttest.State
 	claim    uint64
 	heard    []string
 	compared bool
 }
-
-func (l *log) Level() uint32 { return fsm.MaxLevel }
 
 func (l *log) Led() (uint64, bool) { return l.claim, true }
 

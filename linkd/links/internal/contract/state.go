@@ -1,0 +1,46 @@
+package contract
+
+import (
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// State is all that Holdline's drivers read of the replicated state.
+type State interface {
+	driver.State
+	driver.Directory
+	driver.Notebook
+	driver.Scope
+	driver.Sessions
+	Tenant
+	Calls
+	OtherServers
+	ReachableServers
+	// Level and Routes are driver.Level and driver.Routes.
+	Level() uint32
+	Routes() bool
+	// IsSeparateServer reports whether the state is that of one of a switch's separate servers.
+	IsSeparateServer() bool
+}
+
+// Tenant lets a driver find the other switches of its server.
+type Tenant interface {
+	// Cluster returns the whole state, and the name of the driver's switch. The state is nil if it is unknown.
+	Cluster() (v *fsm.State, sw string)
+}
+
+// Calls has what BroadWorks' snapshots do not show. xsilink.Replicated documents it.
+type Calls interface {
+	Call(tracking string) (driver.Part, bool)
+	KeepsOffers() bool
+	Offered(callID string) bool
+	Guests() map[string]string
+}
+
+// OtherServers gives a separate server the notes of the others, by link.
+type OtherServers interface {
+	OtherServers() map[string]driver.Notebook
+}
+
+// ReachableServers gives a separate server the links of the others that have not been reported as lost.
+type ReachableServers interface{ ReachableServers() []string }
