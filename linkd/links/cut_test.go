@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -145,7 +146,7 @@ func TestLeaderDiesAfterEachFact(t *testing.T) {
 		habits["callee first"], habits["IDs again"] = model.Habits{CalleeFirst: true}, model.Habits{ReuseIDs: true}
 		habits["caller's"], habits["trunks"] = model.Habits{CallersConnection: true, KeepCaller: true}, model.Habits{TrunkConnections: true}
 	}
-	for name, scene := range scenes {
+	for name, scene := range short.FirstNamed(scenes) {
 		for habit, h := range habits {
 			for _, noLinkage := range []bool{false, true} {
 				if h.ReuseIDs && noLinkage {

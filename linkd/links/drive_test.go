@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -167,9 +168,9 @@ func TestTakeoverOfAnOverloadedSwitch(t *testing.T) {
 
 // Leadership is handed over under load: no event is lost, none is doubled.
 func TestHandover(t *testing.T) {
-	for name, lag := range map[string]time.Duration{
+	for name, lag := range short.FirstNamed(map[string]time.Duration{
 		"prompt log": 0, "usual log": 5 * time.Millisecond, "slow log": 50 * time.Millisecond, "slow monitors": 6 * time.Millisecond,
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")

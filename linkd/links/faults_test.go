@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -74,6 +75,7 @@ func portOf(link int) string { return "switch:" + string(rune('0'+link)) }
 // each the state is the switch's; no call ended that the switch still had, as the
 // calls linger; and no request went out on a connection that had been left.
 func TestRandomLinkFaults(t *testing.T) {
+	short.Skip(t)
 	rounds, rate := 20, 5.0
 	if os.Getenv("HOLDLINE_SOAK") != "" {
 		rounds, rate = 200, 50

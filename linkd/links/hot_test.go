@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
@@ -17,7 +18,7 @@ import (
 )
 
 // kills is how often a leader is killed: in a soak, or in seconds.
-func kills() int { return linktest.InSoak(50, 3) }
+func kills() int { return linktest.InSoak(50, short.Or(1, 3)) }
 
 // passGap has a whole call and at least 20 events pass since a moment.
 func passGap(r *linktest.Rig, since uint64) {
@@ -57,7 +58,7 @@ func nothingLost(r *linktest.Rig, total int, plain bool) {
 // in each gap: no event is lost, none is doubled, and the order is kept.
 func TestHotStandby_LosesNothing(t *testing.T) {
 	t.Parallel() // it takes a core for long
-	for name, c := range map[string]struct {
+	for name, c := range short.FirstNamed(map[string]struct {
 		rename host.Rename
 		lag    time.Duration // of the log
 		habits model.Habits
@@ -71,7 +72,7 @@ func TestHotStandby_LosesNothing(t *testing.T) {
 		"hidden callers": {rename: host.RenameOff, habits: model.Habits{HideCallers: true}},
 		"no linkage":     {rename: host.RenameOff, plain: true},
 		"IDs used again": {rename: host.RenameOff, habits: model.Habits{ReuseIDs: true}},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := linktest.New(t, func(o *switchsim.Options) {
@@ -138,7 +139,7 @@ func TestHotStandby_WaitsForTheState(t *testing.T) {
 // Where the two connections don't bring the same, that is counted, and after the
 // leader's death the state is right all the same.
 func TestHotStandby_Divergence(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, c := range short.FirstNamed(map[string]struct {
 		adjust  func(o *links.Options)              // of the standby's node
 		plant   func(t *testing.T, r *linktest.Rig) // under traffic
 		counted bool
@@ -196,7 +197,7 @@ func TestHotStandby_Divergence(t *testing.T) {
 			}
 			r.Do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
 		}},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 10, 4 }, "a", "b")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -16,10 +17,10 @@ import (
 // Both links of a switch that gives no linkage IDs get another address, again and again:
 // the one that is driven isn't left before the other one knows the calls.
 func TestMovedLinks_LoseNothing(t *testing.T) {
-	for name, apart := range map[string]time.Duration{
+	for name, apart := range short.FirstNamed(map[string]time.Duration{
 		"at once":                         0,
 		"while the link is being changed": 150 * time.Millisecond,
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := linktest.NewUnstarted(t, func(o *switchsim.Options) {

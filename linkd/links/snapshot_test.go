@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -15,7 +16,7 @@ import (
 // A follower was cut off from the others, and not from the switch. It comes back with a
 // snapshot, and leads soon after: what it heard meanwhile took effect long ago.
 func TestHandoverAfterASnapshot(t *testing.T) {
-	for _, wait := range []time.Duration{100 * time.Millisecond, 4 * time.Second} {
+	for _, wait := range short.First([]time.Duration{100 * time.Millisecond, 4 * time.Second}) {
 		t.Run(fmt.Sprint(wait), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 8, 4 }, "a", "b")

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -13,7 +14,7 @@ import (
 // A leader dies soon after something that may have touched the standbys: the one that
 // takes over has heard all the same what the switch says meanwhile.
 func TestHotStandby_SoonAfter(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, c := range short.FirstNamed(map[string]struct {
 		before func(r *linktest.Rig) (leader string)
 		next   string
 	}{
@@ -41,7 +42,7 @@ func TestHotStandby_SoonAfter(t *testing.T) {
 			},
 			next: "c",
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := linktest.New(t, func(o *switchsim.Options) { o.Agents, o.Rate, o.Speed = 40, 10, 4 }, "a", "b", "c")

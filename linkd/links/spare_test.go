@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/links/mirror"
@@ -22,7 +23,7 @@ func TestSpare_LosesNothing(t *testing.T) {
 	t.Parallel() // it takes a core for long
 	drop, hang := switchsim.Fault{Kind: "drop"}, switchsim.Fault{Kind: "hang", Seconds: 10}
 	names := map[int]string{1: "l1", 2: "l2"}
-	for name, c := range map[string]struct {
+	for name, c := range short.FirstNamed(map[string]struct {
 		fault  switchsim.Fault
 		rename host.Rename
 		lag    time.Duration // of the log
@@ -36,7 +37,7 @@ func TestSpare_LosesNothing(t *testing.T) {
 		"no linkage":      {fault: hang, rename: host.RenameDistinct, plain: true},
 		"other habits": {fault: hang, rename: host.RenameOff,
 			habits: model.Habits{KeepCaller: true, CalleeFirst: true, CallersConnection: true}},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := linktest.NewUnstarted(t, func(o *switchsim.Options) {

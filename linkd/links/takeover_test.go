@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
@@ -29,6 +30,7 @@ func countInitiated(n *linktest.Node, device string) *atomic.Int32 {
 
 // The leader crashes during a resync. The standby has anchored again after the gap, but lacks monitors.
 func TestClaimKeepsUnreportedGaps(t *testing.T) {
+	short.Skip(t)
 	for _, lacking := range []int{anchor.MaxExcept, anchor.MaxExcept + 1} {
 		t.Run(fmt.Sprint("standby lacks ", lacking), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

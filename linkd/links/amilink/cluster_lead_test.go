@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -129,7 +130,7 @@ func TestAsteriskClearsACall(t *testing.T) {
 		r := linktest.New(t, linktest.Asterisk, "n1")
 		defer r.Close()
 		r.Begin("n1")
-		p := linktest.Phones{r}
+		p := linktest.Phones{Rig: r}
 		for _, state := range []string{"alerting", "connected"} {
 			call := r.Do(switchsim.Move{Action: "inbound", Device: "+19005551900", To: "1900"})
 			if state == "connected" {
@@ -150,7 +151,7 @@ func TestAsteriskToldAsByOneLeader(t *testing.T) {
 	for seed := 0; os.Getenv("HOLDLINE_SOAK") != "" && seed < 100; seed++ {
 		seeds = append(seeds, seed)
 	}
-	for _, seed := range seeds {
+	for _, seed := range short.First(seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			want, got := toldByDevice(t, uint64(seed), false), toldByDevice(t, uint64(seed), true)
 			for _, d := range slices.Sorted(maps.Keys(want)) {

@@ -116,7 +116,7 @@ func TestAsteriskUnknownDestination(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := installed(t, amiface.Aliases, "n1")
 		defer r.Close()
-		p := linktest.Phones{r}
+		p := linktest.Phones{Rig: r}
 		call := r.Reply(r.Request(linktest.MakeCall("1900", "1901")), 6*time.Second).GetDone().GetConnection().GetCall()
 		time.Sleep(time.Second)
 		refused := func(s fsmpb.Service, parties string) {

@@ -115,7 +115,7 @@ func TestAsteriskRequests(t *testing.T) {
 		r := linktest.New(t, linktest.Asterisk, "n1")
 		defer r.Close()
 		r.Begin("n1")
-		p := linktest.Phones{r}
+		p := linktest.Phones{Rig: r}
 		ask := func(q *fsmpb.Request) *fsmpb.Reply {
 			t.Helper()
 			got := r.Reply(r.Request(q), 6*time.Second)

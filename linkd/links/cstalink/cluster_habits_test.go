@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
@@ -214,6 +215,7 @@ func TestSwitchThatIgnoresServices(t *testing.T) {
 
 // A switch with few call IDs gives them to other calls at once: each device is told what happened there.
 func TestCallIDsUsedAgain(t *testing.T) {
+	short.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.New(t, func(o *switchsim.Options) {
 			o.Agents, o.Rate, o.Speed, o.CSTA.NoLinkage, o.Habits.ReuseIDs = 40, 5, 4, true, true

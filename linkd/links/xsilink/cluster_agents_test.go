@@ -33,7 +33,7 @@ func wantAgents(r *linktest.Rig, device, want string) {
 // Xsi §4.2.4.6: the event package list is from release 23.
 func TestBroadWorksSubscribesToEachPackageBeforeRelease23(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &linktest.Router{Phones: linktest.Phones{linktest.New(t, func(o *switchsim.Options) {
+		r := &linktest.Router{Phones: linktest.Phones{Rig: linktest.New(t, func(o *switchsim.Options) {
 			linktest.BroadWorks(o)
 			o.Xsi.Release, o.Xsi.SubscriptionExpires, o.Agents = 22, 200, 2
 		}, "n1", "n2")}}
@@ -90,7 +90,7 @@ func withConnector(t *testing.T, release int, test func(*linktest.Router)) {
 			n.Start()
 		}
 		r.Begin("n1")
-		test(&linktest.Router{Phones: linktest.Phones{r}})
+		test(&linktest.Router{Phones: linktest.Phones{Rig: r}})
 		r.Violations()
 	})
 }

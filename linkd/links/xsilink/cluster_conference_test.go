@@ -77,7 +77,7 @@ func TestBroadWorksConferenceAtATakeover(t *testing.T) {
 		r.Do(switchsim.Move{Action: "answer", Device: "1901", Call: second})
 		call := r.Do(switchsim.Move{Action: "conference", Device: "1900", Call: first, Other: second})
 		time.Sleep(time.Second)
-		p, at := linktest.Phones{r}, r.End()
+		p, at := linktest.Phones{Rig: r}, r.End()
 		p.Want(p.CallAt("1900", "connected"), "+19005550100 connected, 1900 connected, 1901 connected")
 
 		r.Fault(switchsim.Fault{Kind: "answer", Services: []string{"refresh"}, HTTPStatus: 503, Seconds: 5}) // no snapshots

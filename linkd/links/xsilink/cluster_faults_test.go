@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -16,7 +17,7 @@ import (
 // switch has it, and each subscription is there once.
 func TestBroadWorksFaults(t *testing.T) {
 	t.Parallel() // it takes a core for long
-	for _, c := range []struct {
+	for _, c := range short.First([]struct {
 		name  string
 		fault switchsim.Fault
 	}{
@@ -35,7 +36,7 @@ func TestBroadWorksFaults(t *testing.T) {
 		{"a subscription that vanishes", switchsim.Fault{Kind: "forgetsubscription", Device: "1001"}},
 		{"channels that an administrator ends", switchsim.Fault{Kind: "terminate", Reason: "ExplicitDelete"}},
 		{"channels that expire", switchsim.Fault{Kind: "terminate", Reason: "Expired"}},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := linktest.New(t, func(o *switchsim.Options) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/internal/userid"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
@@ -21,7 +22,7 @@ import (
 // Whatever class of request is throttled during traffic, few are sent, and the state recovers.
 func TestBroadWorksBacksOff(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	for _, c := range short.First([]struct {
 		services   string
 		retryAfter int
 		seconds    float64
@@ -34,7 +35,7 @@ func TestBroadWorksBacksOff(t *testing.T) {
 		{"heartbeat", 50, 49, 6},
 		{"refresh", 50, 49, 8},
 		{"", 40, 39, 50}, // everything
-	} {
+	}) {
 		t.Run(c.services, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := linktest.New(t, linktest.BroadWorks, "n1", "n2")

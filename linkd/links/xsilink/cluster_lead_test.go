@@ -116,7 +116,7 @@ func TestBroadWorksTakeoverKeepsCalls(t *testing.T) {
 				r.Begin("n1")
 				r.Script()
 				// A conference in which everybody is told something else.
-				p := linktest.Phones{r}
+				p := linktest.Phones{Rig: r}
 				p.Call("1907", "1908")
 				p.Ask(fsmpb.Service_ANSWER_CALL, "1908", "alerting", "", "")
 				p.Ask(fsmpb.Service_CONSULTATION_CALL, "1907", "connected", "", "1909")

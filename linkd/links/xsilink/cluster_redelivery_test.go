@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -31,6 +32,7 @@ var moved = []struct {
 // BroadWorks to the log and their answers on the way back, 50 times, and then hands
 // leadership over as often: nothing is lost and nothing is told twice.
 func TestBroadWorksLeaderChanges(t *testing.T) {
+	short.Skip(t)
 	t.Run("killed", func(t *testing.T) { changeLeaders(t, (*linktest.Node).Kill) })
 	t.Run("handed over", func(t *testing.T) { changeLeaders(t, func(n *linktest.Node) { n.Resign() }) })
 }

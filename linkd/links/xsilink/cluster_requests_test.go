@@ -109,7 +109,7 @@ func TestBroadWorksCallControl(t *testing.T) {
 					defer r.Close()
 					r.Begin("n1")
 					r.Fault(switchsim.Fault{Kind: "nohold", Percent: percent})
-					script(linktest.Phones{r})
+					script(linktest.Phones{Rig: r})
 					c := r.State().Counters()
 					if c.Unsynced != 0 || c.Illegal != 0 || c.Ambiguous != 0 {
 						t.Errorf("unsynced %d, illegal %d, ambiguous %d", c.Unsynced, c.Illegal, c.Ambiguous)
@@ -128,7 +128,7 @@ func TestBroadWorksRefusals(t *testing.T) {
 		r := linktest.New(t, linktest.BroadWorks, "n1")
 		defer r.Close()
 		r.Begin("n1")
-		p := linktest.Phones{r}
+		p := linktest.Phones{Rig: r}
 		p.Call("1900", "1901")
 		p.Ask(fsmpb.Service_ANSWER_CALL, "1901", "alerting", "", "")
 		call := p.CallAt("1900", "connected")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -31,12 +32,12 @@ type serverFailover struct {
 // compared first.
 func TestServerFailover(t *testing.T) {
 	t.Parallel() // it takes a core for long
-	for _, f := range []serverFailover{
+	for _, f := range short.First([]serverFailover{
 		{rate: 100, kept: 30, notice: host.NoticeResync, users: 1000, calls: 500},
 		{rate: 200, kept: 30, notice: host.NoticeUnsolicited, users: 1000, calls: 500},
 		{rate: 5000, kept: 30, notice: host.NoticeResync, users: 1000, calls: 500},
 		{rate: 200, kept: 30, notice: host.NoticeResync, users: 1000, calls: 500, newCall: true},
-	} {
+	}) {
 		if f.rate < 5000 { // the highest rate needs all users to last at all
 			f.users, f.calls = linktest.InSoak(f.users, 200), linktest.InSoak(f.calls, 100)
 		}
@@ -240,6 +241,7 @@ func (f serverFailover) order(r *linktest.Rig, before map[part]bool, asked int) 
 // The leader dies at a random moment while the users are compared, and new calls come
 // meanwhile: still everybody is told once, and nothing is stuck.
 func TestServerFailoverAndLeaderKilled(t *testing.T) {
+	short.Skip(t)
 	t.Parallel() // it takes a core for long
 	rng := rand.New(rand.NewPCG(3, 4))
 	for round := range linktest.InSoak(20, 3) {

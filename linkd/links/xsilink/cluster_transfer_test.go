@@ -34,7 +34,7 @@ func transferOnce(t *testing.T, farFirst, renumber float64, called bool) {
 	r.Begin("n1")
 	r.Fault(switchsim.Fault{Kind: "farfirst", Percent: farFirst})
 	r.Fault(switchsim.Fault{Kind: "renumber", Percent: renumber})
-	p := linktest.Phones{r}
+	p := linktest.Phones{Rig: r}
 	for round := range 4 { // the switch keeps the one call's ID or the other's
 		by, first := "1900", "1901"
 		if called {
@@ -160,7 +160,7 @@ func TestBroadWorksConsultationWithAuthCode(t *testing.T) {
 		r.Nodes["n1"].Adjust = func(o *links.Options) { o.Secrets = new(oneSecret) }
 		r.Nodes["n1"].Start()
 		r.Begin("n1")
-		p := linktest.Phones{r}
+		p := linktest.Phones{Rig: r}
 		p.Call("1900", "1901")
 		p.Ask(fsmpb.Service_ANSWER_CALL, "1901", "alerting", "", "")
 		q := &fsmpb.Request{

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/active"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -130,7 +131,7 @@ func TestAudit_Off(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := forgetting(t, nil, "stuck_calls", "ignore")
 		defer r.Close()
-		time.Sleep(3 * time.Hour)
+		time.Sleep(short.Or(10*time.Minute, 3*time.Hour))
 		synctest.Wait()
 		if n := stuck(r); n != 3 {
 			t.Errorf("%d calls are stuck", n)

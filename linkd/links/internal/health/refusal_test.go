@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
@@ -75,7 +76,7 @@ func wantClaims(r *linktest.Rig, since uint64, want int) {
 }
 
 func TestRefusingLinkIsLeftUntilItWorksAgain(t *testing.T) {
-	for name, c := range refusalCases {
+	for name, c := range short.FirstNamed(refusalCases) {
 		t.Run(name, func(t *testing.T) {
 			c.run(t, func(r *linktest.Rig) {
 				epoch := r.Epoch()
@@ -141,7 +142,7 @@ func TestLinkThatKeepsEndingItsMonitorsIsLeft(t *testing.T) {
 }
 
 func TestSwitchThatRefusesWorkOnAllLinksIsDownUntilItReturns(t *testing.T) {
-	for name, c := range refusalCases {
+	for name, c := range short.FirstNamed(refusalCases) {
 		t.Run(name, func(t *testing.T) {
 			c.run(t, func(r *linktest.Rig) {
 				epoch := r.Epoch()
@@ -221,10 +222,10 @@ func TestRefusingStandbyLinkIsDownAndCoversNothing(t *testing.T) {
 }
 
 func TestRefusalsThatAreNoFailureCauseNoClaim(t *testing.T) {
-	for _, err := range []string{
+	for _, err := range short.First([]string{
 		"systemResourceAvailibility/overallMonitorLimitExceeded", "subscribedResourceAvailability/generic",
 		"operation/privilegeViolationSpecifiedDevice", "security/generic",
-	} {
+	}) {
 		for _, name := range []string{"hot", "warm", "cold"} {
 			t.Run(err+" "+name, func(t *testing.T) {
 				refusalCases[name].run(t, func(r *linktest.Rig) {

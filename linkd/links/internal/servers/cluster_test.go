@@ -187,8 +187,8 @@ func TestSurvivingServerLosesNoEventWithTheOtherSite(t *testing.T) {
 		p.Nodes["n2"].Lead()
 		p.Await(5*time.Second, "failover", linktest.ServedBy("n2"))
 		p.wantCalls(map[uint64]string{east: "l1", west: "l2"})
-		linktest.Phones{p.Rig}.Want(east, "+19005551900 connected, 1900 hold")
-		linktest.Phones{p.Rig}.Want(west, "+19005551901 connected, 1901 hold")
+		linktest.Phones{Rig: p.Rig}.Want(east, "+19005551900 connected, 1900 hold")
+		linktest.Phones{Rig: p.Rig}.Want(west, "+19005551901 connected, 1901 hold")
 		p.AllInLine()
 		time.Sleep(35 * time.Second)
 		p.wantCalls(map[uint64]string{west: "l2"})
@@ -206,7 +206,7 @@ func TestCallFoundAfterLingerGetsALinkedRecord(t *testing.T) {
 		p.wantCalls(map[uint64]string{west: "l2"})
 		p.editLink("l1", func(l *fsmpb.Link) { l.Disabled = false })
 		time.Sleep(5 * time.Second)
-		found := p.record(linktest.Phones{p.Rig}.CallAt("1900", "connected"))
+		found := p.record(linktest.Phones{Rig: p.Rig}.CallAt("1900", "connected"))
 		if found.Continues != east || !slices.Equal(found.SwitchCallIds, ids) || strings.Contains(ids[0], "l1") {
 			t.Errorf("record %v does not continue %d with the IDs %q", found, east, ids)
 		}
@@ -297,7 +297,7 @@ func TestChangingSeparateServersKeepsTheCallsOfTheLinkInUse(t *testing.T) {
 		p.wantCalls(map[uint64]string{east: ""})
 		p.Configure("separate_servers", "true")
 		time.Sleep(10 * time.Second)
-		p.wantCalls(map[uint64]string{east: "l1", linktest.Phones{p.Rig}.CallAt("1901", "connected"): "l2"})
+		p.wantCalls(map[uint64]string{east: "l1", linktest.Phones{Rig: p.Rig}.CallAt("1901", "connected"): "l2"})
 	})
 }
 
