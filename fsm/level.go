@@ -28,9 +28,11 @@ const (
 	LevelTokenRenewal = state.LevelTokenRenewal // a token can be renewed
 	LevelDisplayNames = state.LevelDisplayNames // a device can have a display name
 	LevelLoginRetries = state.LevelLoginRetries // links count the logins that the switch rejects without a reason
-	LevelNotes        = state.LevelNotes        // a link driver can replicate notes
-	LevelUserViews    = state.LevelUserViews    // the BroadWorks driver replicates each user's calls and event order
-	LevelRevisions    = state.LevelRevisions    // the Asterisk driver notes when the switch's lists have corrected its channels
+
+	LevelEventlessLinks = state.LevelEventlessLinks // a link is marked if it sends no events while another does
+	LevelNotes          = state.LevelNotes          // a link driver can replicate notes
+	LevelUserViews      = state.LevelUserViews      // the BroadWorks driver replicates each user's calls and event order
+	LevelRevisions      = state.LevelRevisions      // the Asterisk driver notes when the switch's lists have corrected its channels
 
 	LevelFollowedCalls = state.LevelFollowedCalls // a softswitch's driver begins and ends its calls
 	LevelFreeSWITCH    = state.LevelFreeSWITCH    // a switch can have the protocol freeswitch

@@ -2125,14 +2125,17 @@ func (x *ClaimLink) GetServers() bool {
 
 // LinkReport is what the leader saw of its own link in its epoch.
 type LinkReport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Link          string                 `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Up            bool                   `protobuf:"varint,3,opt,name=up,proto3" json:"up,omitempty"` // false: the epoch is over
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Closed        bool                   `protobuf:"varint,5,opt,name=closed,proto3" json:"closed,omitempty"`                     // the connection was seen closed: nothing more can be executed through it
-	OldEpoch      uint64                 `protobuf:"varint,6,opt,name=old_epoch,json=oldEpoch,proto3" json:"old_epoch,omitempty"` // if set, the report says that this earlier epoch's connection was seen closed
-	Rejected      bool                   `protobuf:"varint,7,opt,name=rejected,proto3" json:"rejected,omitempty"`                 // level 12: the report says only that the switch rejected a login without a reason
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Link     string                 `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"`
+	Epoch    uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Up       bool                   `protobuf:"varint,3,opt,name=up,proto3" json:"up,omitempty"` // false: the epoch is over
+	Reason   string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Closed   bool                   `protobuf:"varint,5,opt,name=closed,proto3" json:"closed,omitempty"`                     // the connection was seen closed: nothing more can be executed through it
+	OldEpoch uint64                 `protobuf:"varint,6,opt,name=old_epoch,json=oldEpoch,proto3" json:"old_epoch,omitempty"` // if set, the report says that this earlier epoch's connection was seen closed
+	Rejected bool                   `protobuf:"varint,7,opt,name=rejected,proto3" json:"rejected,omitempty"`                 // level 12: the report says only that the switch rejected a login without a reason
+	// Level 16. A report with one of these says nothing else: it sets or clears Link.eventless.
+	Eventless     *FactPosition `protobuf:"bytes,30,opt,name=eventless,proto3" json:"eventless,omitempty"`
+	Delivers      bool          `protobuf:"varint,31,opt,name=delivers,proto3" json:"delivers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2212,6 +2215,20 @@ func (x *LinkReport) GetOldEpoch() uint64 {
 func (x *LinkReport) GetRejected() bool {
 	if x != nil {
 		return x.Rejected
+	}
+	return false
+}
+
+func (x *LinkReport) GetEventless() *FactPosition {
+	if x != nil {
+		return x.Eventless
+	}
+	return nil
+}
+
+func (x *LinkReport) GetDelivers() bool {
+	if x != nil {
+		return x.Delivers
 	}
 	return false
 }
@@ -5079,7 +5096,7 @@ const file_command_proto_rawDesc = "" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x18\n" +
-	"\aservers\x18\x05 \x01(\bR\aservers\"\xaf\x01\n" +
+	"\aservers\x18\x05 \x01(\bR\aservers\"\x88\x02\n" +
 	"\n" +
 	"LinkReport\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
@@ -5088,7 +5105,9 @@ const file_command_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06closed\x18\x05 \x01(\bR\x06closed\x12\x1b\n" +
 	"\told_epoch\x18\x06 \x01(\x04R\boldEpoch\x12\x1a\n" +
-	"\brejected\x18\a \x01(\bR\brejected\";\n" +
+	"\brejected\x18\a \x01(\bR\brejected\x12;\n" +
+	"\teventless\x18\x1e \x01(\v2\x1d.holdline.fsm.v1.FactPositionR\teventless\x12\x1a\n" +
+	"\bdelivers\x18\x1f \x01(\bR\bdelivers\";\n" +
 	"\vSwitchReady\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\":\n" +
@@ -5377,127 +5396,129 @@ var file_command_proto_goTypes = []any{
 	(*CallData)(nil),             // 73: holdline.fsm.v1.CallData
 	(*Relay)(nil),                // 74: holdline.fsm.v1.Relay
 	(*VariableSet)(nil),          // 75: holdline.fsm.v1.VariableSet
-	(OutcomeResult)(0),           // 76: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 77: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 78: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 79: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 80: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 81: holdline.fsm.v1.Node
-	(*Client)(nil),               // 82: holdline.fsm.v1.Client
-	(*Step)(nil),                 // 83: holdline.fsm.v1.Step
-	(*Action)(nil),               // 84: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 85: holdline.fsm.v1.Alarm
-	(*Failover)(nil),             // 86: holdline.fsm.v1.Failover
-	(AgentState)(0),              // 87: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 88: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 89: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 90: holdline.fsm.v1.Position
+	(*FactPosition)(nil),         // 76: holdline.fsm.v1.FactPosition
+	(OutcomeResult)(0),           // 77: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 78: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 79: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 80: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 81: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 82: holdline.fsm.v1.Node
+	(*Client)(nil),               // 83: holdline.fsm.v1.Client
+	(*Step)(nil),                 // 84: holdline.fsm.v1.Step
+	(*Action)(nil),               // 85: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 86: holdline.fsm.v1.Alarm
+	(*Failover)(nil),             // 87: holdline.fsm.v1.Failover
+	(AgentState)(0),              // 88: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 89: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 90: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 91: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
-	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
-	61, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
-	7,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
-	15, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
-	16, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
-	17, // 5: holdline.fsm.v1.Command.switch_ready:type_name -> holdline.fsm.v1.SwitchReady
-	19, // 6: holdline.fsm.v1.Command.intent_resolved:type_name -> holdline.fsm.v1.IntentResolved
-	18, // 7: holdline.fsm.v1.Command.intent_sent:type_name -> holdline.fsm.v1.IntentSent
-	20, // 8: holdline.fsm.v1.Command.request_resync:type_name -> holdline.fsm.v1.RequestResync
-	21, // 9: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
-	22, // 10: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
-	23, // 11: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
-	25, // 12: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
-	24, // 13: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
-	26, // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
-	27, // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
-	28, // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
-	29, // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
-	30, // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
-	31, // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
-	32, // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
-	33, // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
-	34, // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
-	35, // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
-	36, // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
-	37, // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
-	38, // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
-	39, // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
-	40, // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
-	43, // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
-	41, // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
-	42, // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
-	44, // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
-	45, // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
-	50, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
-	47, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
-	48, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
-	49, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
-	46, // 38: holdline.fsm.v1.Command.renew_token:type_name -> holdline.fsm.v1.RenewToken
-	52, // 39: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
-	54, // 40: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
-	55, // 41: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
-	53, // 42: holdline.fsm.v1.Command.linked_sites:type_name -> holdline.fsm.v1.LinkedSites
-	56, // 43: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
-	62, // 44: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
-	57, // 45: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
-	51, // 46: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
-	63, // 47: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
-	64, // 48: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
-	6,  // 49: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
-	5,  // 50: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
-	3,  // 51: holdline.fsm.v1.Command.restore:type_name -> holdline.fsm.v1.Restore
-	65, // 52: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
-	66, // 53: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
-	65, // 54: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
-	67, // 55: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
-	4,  // 56: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
-	68, // 57: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
-	69, // 58: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
-	70, // 59: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
-	11, // 60: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	8,  // 61: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
-	9,  // 62: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
-	10, // 63: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
-	70, // 64: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
-	12, // 65: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
-	13, // 66: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
-	14, // 67: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
-	11, // 68: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	71, // 69: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
-	72, // 70: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
-	73, // 71: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
-	0,  // 72: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	74, // 73: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
-	75, // 74: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
-	76, // 75: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	22, // 76: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	59, // 77: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	77, // 78: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	78, // 79: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	79, // 80: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	80, // 81: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	58, // 82: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	81, // 83: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	78, // 84: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	82, // 85: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	66, // 86: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	83, // 87: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	84, // 88: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	85, // 89: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	85, // 90: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	86, // 91: holdline.fsm.v1.ChangeAlarms.failovers:type_name -> holdline.fsm.v1.Failover
-	60, // 92: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	87, // 93: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	88, // 94: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	89, // 95: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	90, // 96: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	90, // 97: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
-	89, // 98: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	99, // [99:99] is the sub-list for method output_type
-	99, // [99:99] is the sub-list for method input_type
-	99, // [99:99] is the sub-list for extension type_name
-	99, // [99:99] is the sub-list for extension extendee
-	0,  // [0:99] is the sub-list for field type_name
+	2,   // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
+	61,  // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
+	7,   // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
+	15,  // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
+	16,  // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
+	17,  // 5: holdline.fsm.v1.Command.switch_ready:type_name -> holdline.fsm.v1.SwitchReady
+	19,  // 6: holdline.fsm.v1.Command.intent_resolved:type_name -> holdline.fsm.v1.IntentResolved
+	18,  // 7: holdline.fsm.v1.Command.intent_sent:type_name -> holdline.fsm.v1.IntentSent
+	20,  // 8: holdline.fsm.v1.Command.request_resync:type_name -> holdline.fsm.v1.RequestResync
+	21,  // 9: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
+	22,  // 10: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
+	23,  // 11: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
+	25,  // 12: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
+	24,  // 13: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
+	26,  // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
+	27,  // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
+	28,  // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
+	29,  // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
+	30,  // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
+	31,  // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
+	32,  // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
+	33,  // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
+	34,  // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
+	35,  // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
+	36,  // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
+	37,  // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
+	38,  // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
+	39,  // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
+	40,  // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
+	43,  // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
+	41,  // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
+	42,  // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
+	44,  // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
+	45,  // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
+	50,  // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
+	47,  // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
+	48,  // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
+	49,  // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
+	46,  // 38: holdline.fsm.v1.Command.renew_token:type_name -> holdline.fsm.v1.RenewToken
+	52,  // 39: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
+	54,  // 40: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
+	55,  // 41: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
+	53,  // 42: holdline.fsm.v1.Command.linked_sites:type_name -> holdline.fsm.v1.LinkedSites
+	56,  // 43: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
+	62,  // 44: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
+	57,  // 45: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
+	51,  // 46: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
+	63,  // 47: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
+	64,  // 48: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
+	6,   // 49: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
+	5,   // 50: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
+	3,   // 51: holdline.fsm.v1.Command.restore:type_name -> holdline.fsm.v1.Restore
+	65,  // 52: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
+	66,  // 53: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
+	65,  // 54: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
+	67,  // 55: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
+	4,   // 56: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
+	68,  // 57: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
+	69,  // 58: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
+	70,  // 59: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
+	11,  // 60: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	8,   // 61: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
+	9,   // 62: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
+	10,  // 63: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
+	70,  // 64: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
+	12,  // 65: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
+	13,  // 66: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
+	14,  // 67: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
+	11,  // 68: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	71,  // 69: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
+	72,  // 70: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
+	73,  // 71: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
+	0,   // 72: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
+	74,  // 73: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
+	75,  // 74: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
+	76,  // 75: holdline.fsm.v1.LinkReport.eventless:type_name -> holdline.fsm.v1.FactPosition
+	77,  // 76: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	22,  // 77: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	59,  // 78: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	78,  // 79: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	79,  // 80: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	80,  // 81: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	81,  // 82: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	58,  // 83: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	82,  // 84: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	79,  // 85: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	83,  // 86: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	66,  // 87: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	84,  // 88: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	85,  // 89: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	86,  // 90: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	86,  // 91: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	87,  // 92: holdline.fsm.v1.ChangeAlarms.failovers:type_name -> holdline.fsm.v1.Failover
+	60,  // 93: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	88,  // 94: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	89,  // 95: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	90,  // 96: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	91,  // 97: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	91,  // 98: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	90,  // 99: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	100, // [100:100] is the sub-list for method output_type
+	100, // [100:100] is the sub-list for method input_type
+	100, // [100:100] is the sub-list for extension type_name
+	100, // [100:100] is the sub-list for extension extendee
+	0,   // [0:100] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

@@ -2260,6 +2260,30 @@ func (m *LinkReport) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Delivers {
+		i--
+		if m.Delivers {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xf8
+	}
+	if m.Eventless != nil {
+		size, err := m.Eventless.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xf2
+	}
 	if m.Rejected {
 		i--
 		if m.Rejected {
@@ -5933,6 +5957,13 @@ func (m *LinkReport) SizeVT() (n int) {
 	}
 	if m.Rejected {
 		n += 2
+	}
+	if m.Eventless != nil {
+		l = m.Eventless.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Delivers {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n

@@ -577,7 +577,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67, 0}
+	return file_state_proto_rawDescGZIP(), []int{68, 0}
 }
 
 // Position is a place in the feed.
@@ -1539,16 +1539,17 @@ type Link struct {
 	Disabled bool                   `protobuf:"varint,5,opt,name=disabled,proto3" json:"disabled,omitempty"`
 	Settings []*Option              `protobuf:"bytes,6,rep,name=settings,proto3" json:"settings,omitempty"`
 	// State.
-	Epoch         uint64 `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	LastOrdinal   uint64 `protobuf:"varint,11,opt,name=last_ordinal,json=lastOrdinal,proto3" json:"last_ordinal,omitempty"`
-	LastEventMs   int64  `protobuf:"varint,40,opt,name=last_event_ms,json=lastEventMs,proto3" json:"last_event_ms,omitempty"` // level 16: the wall time at which it received its last committed call event
-	Node          string `protobuf:"bytes,12,opt,name=node,proto3" json:"node,omitempty"`
-	Term          uint64 `protobuf:"varint,13,opt,name=term,proto3" json:"term,omitempty"`
-	Up            bool   `protobuf:"varint,14,opt,name=up,proto3" json:"up,omitempty"`
-	SinceMs       int64  `protobuf:"varint,15,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	Reason        string `protobuf:"bytes,16,opt,name=reason,proto3" json:"reason,omitempty"`
-	Rejections    uint32 `protobuf:"varint,20,opt,name=rejections,proto3" json:"rejections,omitempty"`                   // level 12: logins rejected without a reason since the switch's last claim
-	RejectedMs    int64  `protobuf:"varint,21,opt,name=rejected_ms,json=rejectedMs,proto3" json:"rejected_ms,omitempty"` // level 12: the last of them
+	Epoch         uint64        `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	LastOrdinal   uint64        `protobuf:"varint,11,opt,name=last_ordinal,json=lastOrdinal,proto3" json:"last_ordinal,omitempty"`
+	LastEventMs   int64         `protobuf:"varint,40,opt,name=last_event_ms,json=lastEventMs,proto3" json:"last_event_ms,omitempty"` // level 16: the wall time at which it received its last committed call event
+	Node          string        `protobuf:"bytes,12,opt,name=node,proto3" json:"node,omitempty"`
+	Term          uint64        `protobuf:"varint,13,opt,name=term,proto3" json:"term,omitempty"`
+	Up            bool          `protobuf:"varint,14,opt,name=up,proto3" json:"up,omitempty"`
+	SinceMs       int64         `protobuf:"varint,15,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	Reason        string        `protobuf:"bytes,16,opt,name=reason,proto3" json:"reason,omitempty"`
+	Rejections    uint32        `protobuf:"varint,20,opt,name=rejections,proto3" json:"rejections,omitempty"`                   // level 12: logins rejected without a reason since the switch's last claim
+	RejectedMs    int64         `protobuf:"varint,21,opt,name=rejected_ms,json=rejectedMs,proto3" json:"rejected_ms,omitempty"` // level 12: the last of them
+	Eventless     *FactPosition `protobuf:"bytes,30,opt,name=eventless,proto3" json:"eventless,omitempty"`                      // level 16: since that fact, it has sent no event although another link has
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1695,6 +1696,66 @@ func (x *Link) GetRejectedMs() int64 {
 	return 0
 }
 
+func (x *Link) GetEventless() *FactPosition {
+	if x != nil {
+		return x.Eventless
+	}
+	return nil
+}
+
+// FactPosition names one of a switch's facts.
+type FactPosition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Ordinal       uint64                 `protobuf:"varint,2,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FactPosition) Reset() {
+	*x = FactPosition{}
+	mi := &file_state_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FactPosition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FactPosition) ProtoMessage() {}
+
+func (x *FactPosition) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FactPosition.ProtoReflect.Descriptor instead.
+func (*FactPosition) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *FactPosition) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *FactPosition) GetOrdinal() uint64 {
+	if x != nil {
+		return x.Ordinal
+	}
+	return 0
+}
+
 type Node struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1721,7 +1782,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_state_proto_msgTypes[10]
+	mi := &file_state_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1733,7 +1794,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[10]
+	mi := &file_state_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1746,7 +1807,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{10}
+	return file_state_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Node) GetId() string {
@@ -1887,7 +1948,7 @@ type Island struct {
 
 func (x *Island) Reset() {
 	*x = Island{}
-	mi := &file_state_proto_msgTypes[11]
+	mi := &file_state_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1899,7 +1960,7 @@ func (x *Island) String() string {
 func (*Island) ProtoMessage() {}
 
 func (x *Island) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[11]
+	mi := &file_state_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1912,7 +1973,7 @@ func (x *Island) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Island.ProtoReflect.Descriptor instead.
 func (*Island) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{11}
+	return file_state_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Island) GetNode() string {
@@ -1958,7 +2019,7 @@ type IslandPart struct {
 
 func (x *IslandPart) Reset() {
 	*x = IslandPart{}
-	mi := &file_state_proto_msgTypes[12]
+	mi := &file_state_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1970,7 +2031,7 @@ func (x *IslandPart) String() string {
 func (*IslandPart) ProtoMessage() {}
 
 func (x *IslandPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[12]
+	mi := &file_state_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1983,7 +2044,7 @@ func (x *IslandPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IslandPart.ProtoReflect.Descriptor instead.
 func (*IslandPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{12}
+	return file_state_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *IslandPart) GetNode() string {
@@ -2088,7 +2149,7 @@ type IslandRecord struct {
 
 func (x *IslandRecord) Reset() {
 	*x = IslandRecord{}
-	mi := &file_state_proto_msgTypes[13]
+	mi := &file_state_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2100,7 +2161,7 @@ func (x *IslandRecord) String() string {
 func (*IslandRecord) ProtoMessage() {}
 
 func (x *IslandRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[13]
+	mi := &file_state_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2113,7 +2174,7 @@ func (x *IslandRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IslandRecord.ProtoReflect.Descriptor instead.
 func (*IslandRecord) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{13}
+	return file_state_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *IslandRecord) GetRecord() *CallRecord {
@@ -2151,7 +2212,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_state_proto_msgTypes[14]
+	mi := &file_state_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2163,7 +2224,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[14]
+	mi := &file_state_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2176,7 +2237,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{14}
+	return file_state_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Client) GetName() string {
@@ -2326,7 +2387,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_state_proto_msgTypes[15]
+	mi := &file_state_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2399,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[15]
+	mi := &file_state_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2412,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{15}
+	return file_state_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Device) GetSwitch() string {
@@ -2785,7 +2846,7 @@ type Doubt struct {
 
 func (x *Doubt) Reset() {
 	*x = Doubt{}
-	mi := &file_state_proto_msgTypes[16]
+	mi := &file_state_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2797,7 +2858,7 @@ func (x *Doubt) String() string {
 func (*Doubt) ProtoMessage() {}
 
 func (x *Doubt) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[16]
+	mi := &file_state_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2810,7 +2871,7 @@ func (x *Doubt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Doubt.ProtoReflect.Descriptor instead.
 func (*Doubt) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{16}
+	return file_state_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Doubt) GetObject() string {
@@ -2839,7 +2900,7 @@ type ServiceReturn struct {
 
 func (x *ServiceReturn) Reset() {
 	*x = ServiceReturn{}
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2851,7 +2912,7 @@ func (x *ServiceReturn) String() string {
 func (*ServiceReturn) ProtoMessage() {}
 
 func (x *ServiceReturn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2864,7 +2925,7 @@ func (x *ServiceReturn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceReturn.ProtoReflect.Descriptor instead.
 func (*ServiceReturn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{17}
+	return file_state_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ServiceReturn) GetEpoch() uint64 {
@@ -2908,7 +2969,7 @@ type SignOn struct {
 
 func (x *SignOn) Reset() {
 	*x = SignOn{}
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2920,7 +2981,7 @@ func (x *SignOn) String() string {
 func (*SignOn) ProtoMessage() {}
 
 func (x *SignOn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2933,7 +2994,7 @@ func (x *SignOn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOn.ProtoReflect.Descriptor instead.
 func (*SignOn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{18}
+	return file_state_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SignOn) GetSwitch() string {
@@ -3017,7 +3078,7 @@ type Typical struct {
 
 func (x *Typical) Reset() {
 	*x = Typical{}
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3090,7 @@ func (x *Typical) String() string {
 func (*Typical) ProtoMessage() {}
 
 func (x *Typical) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3103,7 @@ func (x *Typical) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typical.ProtoReflect.Descriptor instead.
 func (*Typical) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{19}
+	return file_state_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Typical) GetMs() int64 {
@@ -3101,7 +3162,7 @@ type Call struct {
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3113,7 +3174,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3126,7 +3187,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{20}
+	return file_state_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Call) GetId() uint64 {
@@ -3380,7 +3441,7 @@ type CallOrigin struct {
 
 func (x *CallOrigin) Reset() {
 	*x = CallOrigin{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3392,7 +3453,7 @@ func (x *CallOrigin) String() string {
 func (*CallOrigin) ProtoMessage() {}
 
 func (x *CallOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3405,7 +3466,7 @@ func (x *CallOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrigin.ProtoReflect.Descriptor instead.
 func (*CallOrigin) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CallOrigin) GetCalling() *Party {
@@ -3451,7 +3512,7 @@ type RelayedCall struct {
 
 func (x *RelayedCall) Reset() {
 	*x = RelayedCall{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3463,7 +3524,7 @@ func (x *RelayedCall) String() string {
 func (*RelayedCall) ProtoMessage() {}
 
 func (x *RelayedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3476,7 +3537,7 @@ func (x *RelayedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedCall.ProtoReflect.Descriptor instead.
 func (*RelayedCall) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RelayedCall) GetId() uint64 {
@@ -3588,7 +3649,7 @@ type RelayedPart struct {
 
 func (x *RelayedPart) Reset() {
 	*x = RelayedPart{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3600,7 +3661,7 @@ func (x *RelayedPart) String() string {
 func (*RelayedPart) ProtoMessage() {}
 
 func (x *RelayedPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3613,7 +3674,7 @@ func (x *RelayedPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPart.ProtoReflect.Descriptor instead.
 func (*RelayedPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RelayedPart) GetDevice() string {
@@ -3724,7 +3785,7 @@ type WaitingFact struct {
 
 func (x *WaitingFact) Reset() {
 	*x = WaitingFact{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3736,7 +3797,7 @@ func (x *WaitingFact) String() string {
 func (*WaitingFact) ProtoMessage() {}
 
 func (x *WaitingFact) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3749,7 +3810,7 @@ func (x *WaitingFact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingFact.ProtoReflect.Descriptor instead.
 func (*WaitingFact) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WaitingFact) GetSwitch() string {
@@ -3816,7 +3877,7 @@ type ClientCallID struct {
 
 func (x *ClientCallID) Reset() {
 	*x = ClientCallID{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3828,7 +3889,7 @@ func (x *ClientCallID) String() string {
 func (*ClientCallID) ProtoMessage() {}
 
 func (x *ClientCallID) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3841,7 +3902,7 @@ func (x *ClientCallID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCallID.ProtoReflect.Descriptor instead.
 func (*ClientCallID) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ClientCallID) GetCall() uint64 {
@@ -3898,7 +3959,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3910,7 +3971,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3923,7 +3984,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CallName) GetLink() string {
@@ -3976,7 +4037,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3988,7 +4049,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4001,7 +4062,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Connection) GetDevice() string {
@@ -4110,7 +4171,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4122,7 +4183,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4135,7 +4196,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Transition) GetType() EventType {
@@ -4203,7 +4264,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4215,7 +4276,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4228,7 +4289,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -4347,7 +4408,7 @@ type Departure struct {
 
 func (x *Departure) Reset() {
 	*x = Departure{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4359,7 +4420,7 @@ func (x *Departure) String() string {
 func (*Departure) ProtoMessage() {}
 
 func (x *Departure) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4372,7 +4433,7 @@ func (x *Departure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Departure.ProtoReflect.Descriptor instead.
 func (*Departure) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Departure) GetDestination() string {
@@ -4471,7 +4532,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4483,7 +4544,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4496,7 +4557,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Session) GetId() uint64 {
@@ -4732,7 +4793,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4744,7 +4805,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4757,7 +4818,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -4880,7 +4941,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4892,7 +4953,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4905,7 +4966,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -4961,7 +5022,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4973,7 +5034,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4986,7 +5047,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -5031,7 +5092,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5043,7 +5104,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5056,7 +5117,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Request) GetService() Service {
@@ -5203,7 +5264,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5215,7 +5276,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5228,7 +5289,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Relay) GetName() string {
@@ -5317,7 +5378,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5329,7 +5390,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5342,7 +5403,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -5515,7 +5576,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5527,7 +5588,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5540,7 +5601,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -5631,7 +5692,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5643,7 +5704,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5656,7 +5717,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Route) GetId() uint64 {
@@ -5828,7 +5889,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5840,7 +5901,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5853,7 +5914,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -5902,7 +5963,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5914,7 +5975,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5927,7 +5988,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -5973,7 +6034,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5985,7 +6046,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5998,7 +6059,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -6109,7 +6170,7 @@ type Failover struct {
 
 func (x *Failover) Reset() {
 	*x = Failover{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6121,7 +6182,7 @@ func (x *Failover) String() string {
 func (*Failover) ProtoMessage() {}
 
 func (x *Failover) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6134,7 +6195,7 @@ func (x *Failover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failover.ProtoReflect.Descriptor instead.
 func (*Failover) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Failover) GetNode() string {
@@ -6239,7 +6300,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6251,7 +6312,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6264,7 +6325,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -6555,7 +6616,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6567,7 +6628,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6580,7 +6641,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -6734,7 +6795,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6746,7 +6807,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6759,7 +6820,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -6789,7 +6850,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6801,7 +6862,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6814,7 +6875,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -6850,7 +6911,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6862,7 +6923,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6875,7 +6936,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -6941,7 +7002,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6953,7 +7014,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6966,7 +7027,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -7546,7 +7607,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7558,7 +7619,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7571,7 +7632,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -7625,7 +7686,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7637,7 +7698,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7650,7 +7711,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -7999,7 +8060,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8011,7 +8072,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8024,7 +8085,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -8088,7 +8149,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8100,7 +8161,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8113,7 +8174,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -8189,7 +8250,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8201,7 +8262,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8214,7 +8275,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -8524,7 +8585,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8536,7 +8597,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8549,7 +8610,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -8594,7 +8655,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8606,7 +8667,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8619,7 +8680,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -8682,7 +8743,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8694,7 +8755,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8707,7 +8768,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -8796,7 +8857,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8808,7 +8869,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8821,7 +8882,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -8895,7 +8956,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8907,7 +8968,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8920,7 +8981,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -8980,7 +9041,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8992,7 +9053,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9005,7 +9066,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -9072,7 +9133,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9084,7 +9145,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9097,7 +9158,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -9231,7 +9292,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9243,7 +9304,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9256,7 +9317,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -9340,7 +9401,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9352,7 +9413,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9365,7 +9426,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -9405,7 +9466,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9417,7 +9478,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9430,7 +9491,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -9498,7 +9559,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9510,7 +9571,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9523,7 +9584,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -9545,7 +9606,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9557,7 +9618,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9570,7 +9631,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -9615,7 +9676,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9627,7 +9688,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9640,7 +9701,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67}
+	return file_state_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -9695,7 +9756,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9707,7 +9768,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9720,7 +9781,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{68}
+	return file_state_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -9754,7 +9815,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9766,7 +9827,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9779,7 +9840,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{69}
+	return file_state_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -9861,7 +9922,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9873,7 +9934,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9886,7 +9947,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{70}
+	return file_state_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -9951,7 +10012,7 @@ type UnseenMerger struct {
 
 func (x *UnseenMerger) Reset() {
 	*x = UnseenMerger{}
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9963,7 +10024,7 @@ func (x *UnseenMerger) String() string {
 func (*UnseenMerger) ProtoMessage() {}
 
 func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9976,7 +10037,7 @@ func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
 func (*UnseenMerger) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{71}
+	return file_state_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *UnseenMerger) GetCall() uint64 {
@@ -10019,7 +10080,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10031,7 +10092,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10044,7 +10105,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{72}
+	return file_state_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -10093,7 +10154,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_state_proto_msgTypes[73]
+	mi := &file_state_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10105,7 +10166,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[73]
+	mi := &file_state_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10118,7 +10179,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{73}
+	return file_state_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Server) GetLink() string {
@@ -10198,7 +10259,7 @@ type ServerView struct {
 
 func (x *ServerView) Reset() {
 	*x = ServerView{}
-	mi := &file_state_proto_msgTypes[74]
+	mi := &file_state_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10210,7 +10271,7 @@ func (x *ServerView) String() string {
 func (*ServerView) ProtoMessage() {}
 
 func (x *ServerView) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[74]
+	mi := &file_state_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10223,7 +10284,7 @@ func (x *ServerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerView.ProtoReflect.Descriptor instead.
 func (*ServerView) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{74}
+	return file_state_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ServerView) GetServer() string {
@@ -10271,7 +10332,7 @@ type Failover_Gap struct {
 
 func (x *Failover_Gap) Reset() {
 	*x = Failover_Gap{}
-	mi := &file_state_proto_msgTypes[75]
+	mi := &file_state_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10283,7 +10344,7 @@ func (x *Failover_Gap) String() string {
 func (*Failover_Gap) ProtoMessage() {}
 
 func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[75]
+	mi := &file_state_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10296,7 +10357,7 @@ func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failover_Gap.ProtoReflect.Descriptor instead.
 func (*Failover_Gap) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43, 0}
+	return file_state_proto_rawDescGZIP(), []int{44, 0}
 }
 
 func (x *Failover_Gap) GetSwitch() string {
@@ -10417,7 +10478,7 @@ const file_state_proto_rawDesc = "" +
 	"\x11forgotten_clients\x18- \x01(\fR\x10forgottenClients\"2\n" +
 	"\x06Option\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xc2\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xff\x03\n" +
 	"\x04Link\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x18\n" +
@@ -10438,7 +10499,11 @@ const file_state_proto_rawDesc = "" +
 	"rejections\x18\x14 \x01(\rR\n" +
 	"rejections\x12\x1f\n" +
 	"\vrejected_ms\x18\x15 \x01(\x03R\n" +
-	"rejectedMs\"\xdb\x03\n" +
+	"rejectedMs\x12;\n" +
+	"\teventless\x18\x1e \x01(\v2\x1d.holdline.fsm.v1.FactPositionR\teventless\">\n" +
+	"\fFactPosition\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
+	"\aordinal\x18\x02 \x01(\x04R\aordinal\"\xdb\x03\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12!\n" +
@@ -11435,7 +11500,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -11455,311 +11520,313 @@ var file_state_proto_goTypes = []any{
 	(*Switch)(nil),            // 15: holdline.fsm.v1.Switch
 	(*Option)(nil),            // 16: holdline.fsm.v1.Option
 	(*Link)(nil),              // 17: holdline.fsm.v1.Link
-	(*Node)(nil),              // 18: holdline.fsm.v1.Node
-	(*Island)(nil),            // 19: holdline.fsm.v1.Island
-	(*IslandPart)(nil),        // 20: holdline.fsm.v1.IslandPart
-	(*IslandRecord)(nil),      // 21: holdline.fsm.v1.IslandRecord
-	(*Client)(nil),            // 22: holdline.fsm.v1.Client
-	(*Device)(nil),            // 23: holdline.fsm.v1.Device
-	(*Doubt)(nil),             // 24: holdline.fsm.v1.Doubt
-	(*ServiceReturn)(nil),     // 25: holdline.fsm.v1.ServiceReturn
-	(*SignOn)(nil),            // 26: holdline.fsm.v1.SignOn
-	(*Typical)(nil),           // 27: holdline.fsm.v1.Typical
-	(*Call)(nil),              // 28: holdline.fsm.v1.Call
-	(*CallOrigin)(nil),        // 29: holdline.fsm.v1.CallOrigin
-	(*RelayedCall)(nil),       // 30: holdline.fsm.v1.RelayedCall
-	(*RelayedPart)(nil),       // 31: holdline.fsm.v1.RelayedPart
-	(*WaitingFact)(nil),       // 32: holdline.fsm.v1.WaitingFact
-	(*ClientCallID)(nil),      // 33: holdline.fsm.v1.ClientCallID
-	(*CallName)(nil),          // 34: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 35: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 36: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 37: holdline.fsm.v1.Tombstone
-	(*Departure)(nil),         // 38: holdline.fsm.v1.Departure
-	(*Session)(nil),           // 39: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 40: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 41: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 42: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 43: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 44: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 45: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 46: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 47: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 48: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 49: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 50: holdline.fsm.v1.Alarm
-	(*Failover)(nil),          // 51: holdline.fsm.v1.Failover
-	(*Counters)(nil),          // 52: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 53: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 54: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 55: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 56: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 57: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 58: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 59: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 60: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 61: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 62: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 63: holdline.fsm.v1.CallContext
-	(*NewConnection)(nil),     // 64: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 65: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 66: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 67: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 68: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 69: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 70: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 71: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 72: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 73: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 74: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 75: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 76: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 77: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 78: holdline.fsm.v1.Unsynced
-	(*UnseenMerger)(nil),      // 79: holdline.fsm.v1.UnseenMerger
-	(*CallsRenamed)(nil),      // 80: holdline.fsm.v1.CallsRenamed
-	(*Server)(nil),            // 81: holdline.fsm.v1.Server
-	(*ServerView)(nil),        // 82: holdline.fsm.v1.ServerView
-	(*Failover_Gap)(nil),      // 83: holdline.fsm.v1.Failover.Gap
-	(*KeyedOutcome)(nil),      // 84: holdline.fsm.v1.KeyedOutcome
-	(*Note)(nil),              // 85: holdline.fsm.v1.Note
-	(*CallRecord)(nil),        // 86: holdline.fsm.v1.CallRecord
-	(*Agent)(nil),             // 87: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 88: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 89: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 90: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),       // 91: holdline.fsm.v1.QueueMember
-	(*Party)(nil),             // 92: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 93: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 94: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 95: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 96: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 97: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 98: holdline.fsm.v1.Verbatim
-	(*JoinedCall)(nil),        // 99: holdline.fsm.v1.JoinedCall
-	(*GapList)(nil),           // 100: holdline.fsm.v1.GapList
-	(*Subscriptions)(nil),     // 101: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 102: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 103: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 104: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 105: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 106: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 107: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 108: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 109: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 110: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 111: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 112: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 113: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 114: holdline.fsm.v1.OutcomeResult
+	(*FactPosition)(nil),      // 18: holdline.fsm.v1.FactPosition
+	(*Node)(nil),              // 19: holdline.fsm.v1.Node
+	(*Island)(nil),            // 20: holdline.fsm.v1.Island
+	(*IslandPart)(nil),        // 21: holdline.fsm.v1.IslandPart
+	(*IslandRecord)(nil),      // 22: holdline.fsm.v1.IslandRecord
+	(*Client)(nil),            // 23: holdline.fsm.v1.Client
+	(*Device)(nil),            // 24: holdline.fsm.v1.Device
+	(*Doubt)(nil),             // 25: holdline.fsm.v1.Doubt
+	(*ServiceReturn)(nil),     // 26: holdline.fsm.v1.ServiceReturn
+	(*SignOn)(nil),            // 27: holdline.fsm.v1.SignOn
+	(*Typical)(nil),           // 28: holdline.fsm.v1.Typical
+	(*Call)(nil),              // 29: holdline.fsm.v1.Call
+	(*CallOrigin)(nil),        // 30: holdline.fsm.v1.CallOrigin
+	(*RelayedCall)(nil),       // 31: holdline.fsm.v1.RelayedCall
+	(*RelayedPart)(nil),       // 32: holdline.fsm.v1.RelayedPart
+	(*WaitingFact)(nil),       // 33: holdline.fsm.v1.WaitingFact
+	(*ClientCallID)(nil),      // 34: holdline.fsm.v1.ClientCallID
+	(*CallName)(nil),          // 35: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 36: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 37: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 38: holdline.fsm.v1.Tombstone
+	(*Departure)(nil),         // 39: holdline.fsm.v1.Departure
+	(*Session)(nil),           // 40: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 41: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 42: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 43: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 44: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 45: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 46: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 47: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 48: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 49: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 50: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 51: holdline.fsm.v1.Alarm
+	(*Failover)(nil),          // 52: holdline.fsm.v1.Failover
+	(*Counters)(nil),          // 53: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 54: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 55: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 56: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 57: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 58: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 59: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 60: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 61: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 62: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 63: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 64: holdline.fsm.v1.CallContext
+	(*NewConnection)(nil),     // 65: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 66: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 67: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 68: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 69: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 70: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 71: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 72: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 73: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 74: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 75: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 76: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 77: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 78: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 79: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 80: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 81: holdline.fsm.v1.CallsRenamed
+	(*Server)(nil),            // 82: holdline.fsm.v1.Server
+	(*ServerView)(nil),        // 83: holdline.fsm.v1.ServerView
+	(*Failover_Gap)(nil),      // 84: holdline.fsm.v1.Failover.Gap
+	(*KeyedOutcome)(nil),      // 85: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 86: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 87: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 88: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 89: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 90: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 91: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),       // 92: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 93: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 94: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 95: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 96: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 97: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 98: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 99: holdline.fsm.v1.Verbatim
+	(*JoinedCall)(nil),        // 100: holdline.fsm.v1.JoinedCall
+	(*GapList)(nil),           // 101: holdline.fsm.v1.GapList
+	(*Subscriptions)(nil),     // 102: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 103: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 104: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 105: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 106: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 107: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 108: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 109: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 110: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 111: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 112: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 113: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 114: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 115: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
 	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	81,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
+	82,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
 	16,  // 4: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
-	28,  // 5: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
-	26,  // 6: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
-	26,  // 7: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	41,  // 8: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
-	23,  // 9: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	84,  // 10: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	33,  // 11: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	85,  // 12: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
-	21,  // 13: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
-	86,  // 14: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
-	0,   // 15: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
-	1,   // 16: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	2,   // 17: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	87,  // 18: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	88,  // 19: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	27,  // 20: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	27,  // 21: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	27,  // 22: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	27,  // 23: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	89,  // 24: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	65,  // 25: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	24,  // 26: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	25,  // 27: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
-	90,  // 28: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	91,  // 29: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
-	82,  // 30: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
-	43,  // 31: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
-	87,  // 32: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
-	34,  // 33: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	35,  // 34: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	92,  // 35: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	92,  // 36: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	92,  // 37: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	93,  // 38: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	36,  // 39: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	35,  // 40: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	62,  // 41: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	94,  // 42: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	29,  // 43: holdline.fsm.v1.Call.origin:type_name -> holdline.fsm.v1.CallOrigin
-	92,  // 44: holdline.fsm.v1.CallOrigin.calling:type_name -> holdline.fsm.v1.Party
-	92,  // 45: holdline.fsm.v1.CallOrigin.called:type_name -> holdline.fsm.v1.Party
-	34,  // 46: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	31,  // 47: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	62,  // 48: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	95,  // 49: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	96,  // 50: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	95,  // 51: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	97,  // 52: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	89,  // 53: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	96,  // 54: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	97,  // 55: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	34,  // 56: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	35,  // 57: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	93,  // 58: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	38,  // 59: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
-	34,  // 60: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
-	93,  // 61: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
-	8,   // 62: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 63: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 64: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 65: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 66: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 67: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 68: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 69: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	42,  // 70: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	42,  // 71: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	93,  // 72: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	44,  // 73: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	43,  // 74: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	92,  // 75: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	92,  // 76: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	93,  // 77: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	98,  // 78: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	43,  // 79: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 80: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	51,  // 81: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
-	83,  // 82: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
-	9,   // 83: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	52,  // 84: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 85: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	54,  // 86: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 87: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	56,  // 88: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	55,  // 89: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 90: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 91: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 92: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	23,  // 93: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	28,  // 94: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	37,  // 95: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	39,  // 96: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	40,  // 97: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	45,  // 98: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	46,  // 99: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	47,  // 100: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	49,  // 101: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	59,  // 102: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	58,  // 103: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	48,  // 104: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 105: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 106: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 107: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 108: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	22,  // 109: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	50,  // 110: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	26,  // 111: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 112: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	30,  // 113: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	41,  // 114: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	85,  // 115: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	33,  // 116: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	32,  // 117: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	99,  // 118: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
-	100, // 119: holdline.fsm.v1.Item.gap_list:type_name -> holdline.fsm.v1.GapList
-	101, // 120: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	102, // 121: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	103, // 122: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	86,  // 123: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	104, // 124: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	105, // 125: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	84,  // 126: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 127: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	62,  // 128: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	65,  // 129: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	66,  // 130: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	106, // 131: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	67,  // 132: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	69,  // 133: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	74,  // 134: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	75,  // 135: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	76,  // 136: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	77,  // 137: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	78,  // 138: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	80,  // 139: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	68,  // 140: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	60,  // 141: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	61,  // 142: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	107, // 143: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	62,  // 144: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	79,  // 145: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	97,  // 146: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	98,  // 147: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	62,  // 148: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	65,  // 149: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	108, // 150: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	98,  // 151: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	97,  // 152: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	96,  // 153: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	95,  // 154: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	92,  // 155: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	92,  // 156: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	92,  // 157: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	92,  // 158: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	92,  // 159: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	92,  // 160: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	64,  // 161: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	93,  // 162: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	92,  // 163: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	92,  // 164: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	92,  // 165: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	109, // 166: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	34,  // 167: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	110, // 168: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	111, // 169: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	63,  // 170: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	112, // 171: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	92,  // 172: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	92,  // 173: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	92,  // 174: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	96,  // 175: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	97,  // 176: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	113, // 177: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	97,  // 178: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	88,  // 179: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	70,  // 180: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	72,  // 181: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	73,  // 182: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	71,  // 183: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 184: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	40,  // 185: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	43,  // 186: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	114, // 187: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	42,  // 188: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	64,  // 189: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	98,  // 190: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 191: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	47,  // 192: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	92,  // 193: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	98,  // 194: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	96,  // 195: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	96,  // 196: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	2,   // 197: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
-	87,  // 198: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
-	90,  // 199: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
-	91,  // 200: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
-	201, // [201:201] is the sub-list for method output_type
-	201, // [201:201] is the sub-list for method input_type
-	201, // [201:201] is the sub-list for extension type_name
-	201, // [201:201] is the sub-list for extension extendee
-	0,   // [0:201] is the sub-list for field type_name
+	18,  // 5: holdline.fsm.v1.Link.eventless:type_name -> holdline.fsm.v1.FactPosition
+	29,  // 6: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
+	27,  // 7: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
+	27,  // 8: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
+	42,  // 9: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	24,  // 10: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
+	85,  // 11: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	34,  // 12: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	86,  // 13: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	22,  // 14: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
+	87,  // 15: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	0,   // 16: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
+	1,   // 17: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	2,   // 18: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
+	88,  // 19: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	89,  // 20: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	28,  // 21: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	28,  // 22: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	28,  // 23: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	28,  // 24: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	90,  // 25: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	66,  // 26: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	25,  // 27: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	26,  // 28: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
+	91,  // 29: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	92,  // 30: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	83,  // 31: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
+	44,  // 32: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
+	88,  // 33: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	35,  // 34: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	36,  // 35: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	93,  // 36: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	93,  // 37: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	93,  // 38: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	94,  // 39: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	37,  // 40: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	36,  // 41: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	63,  // 42: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	95,  // 43: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	30,  // 44: holdline.fsm.v1.Call.origin:type_name -> holdline.fsm.v1.CallOrigin
+	93,  // 45: holdline.fsm.v1.CallOrigin.calling:type_name -> holdline.fsm.v1.Party
+	93,  // 46: holdline.fsm.v1.CallOrigin.called:type_name -> holdline.fsm.v1.Party
+	35,  // 47: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	32,  // 48: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	63,  // 49: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	96,  // 50: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	97,  // 51: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	96,  // 52: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	98,  // 53: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	90,  // 54: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	97,  // 55: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	98,  // 56: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	35,  // 57: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	36,  // 58: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	94,  // 59: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	39,  // 60: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
+	35,  // 61: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
+	94,  // 62: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
+	8,   // 63: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 64: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 65: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 66: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 67: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 68: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 69: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 70: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	43,  // 71: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	43,  // 72: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	94,  // 73: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	45,  // 74: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	44,  // 75: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	93,  // 76: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	93,  // 77: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	94,  // 78: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	99,  // 79: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	44,  // 80: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 81: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	52,  // 82: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
+	84,  // 83: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
+	9,   // 84: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	53,  // 85: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 86: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	55,  // 87: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	20,  // 88: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	57,  // 89: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	56,  // 90: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 91: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 92: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	19,  // 93: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	24,  // 94: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	29,  // 95: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	38,  // 96: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	40,  // 97: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	41,  // 98: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	46,  // 99: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	47,  // 100: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	48,  // 101: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	50,  // 102: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	60,  // 103: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	59,  // 104: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	49,  // 105: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 106: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 107: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 108: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 109: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	23,  // 110: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	51,  // 111: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	27,  // 112: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	21,  // 113: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	31,  // 114: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	42,  // 115: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	86,  // 116: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	34,  // 117: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	33,  // 118: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	100, // 119: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
+	101, // 120: holdline.fsm.v1.Item.gap_list:type_name -> holdline.fsm.v1.GapList
+	102, // 121: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	103, // 122: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	104, // 123: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	87,  // 124: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	105, // 125: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	106, // 126: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	85,  // 127: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 128: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	63,  // 129: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	66,  // 130: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	67,  // 131: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	107, // 132: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	68,  // 133: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	70,  // 134: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	75,  // 135: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	76,  // 136: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	77,  // 137: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	78,  // 138: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	79,  // 139: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	81,  // 140: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	69,  // 141: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	61,  // 142: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	62,  // 143: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	108, // 144: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	63,  // 145: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	80,  // 146: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	98,  // 147: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	99,  // 148: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	63,  // 149: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	66,  // 150: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	109, // 151: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	99,  // 152: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	98,  // 153: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	97,  // 154: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	96,  // 155: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	93,  // 156: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	93,  // 157: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	93,  // 158: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	93,  // 159: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	93,  // 160: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	93,  // 161: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	65,  // 162: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	94,  // 163: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	93,  // 164: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	93,  // 165: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	93,  // 166: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	110, // 167: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	35,  // 168: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	111, // 169: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	112, // 170: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	64,  // 171: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	113, // 172: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	93,  // 173: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	93,  // 174: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	93,  // 175: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	97,  // 176: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	98,  // 177: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	114, // 178: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	98,  // 179: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	89,  // 180: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	71,  // 181: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	73,  // 182: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	74,  // 183: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	72,  // 184: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 185: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	41,  // 186: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	44,  // 187: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	115, // 188: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	43,  // 189: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	65,  // 190: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	99,  // 191: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 192: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	48,  // 193: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	93,  // 194: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	99,  // 195: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	97,  // 196: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	97,  // 197: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 198: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	88,  // 199: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	91,  // 200: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	92,  // 201: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	202, // [202:202] is the sub-list for method output_type
+	202, // [202:202] is the sub-list for method input_type
+	202, // [202:202] is the sub-list for extension type_name
+	202, // [202:202] is the sub-list for extension extendee
+	0,   // [0:202] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -11769,7 +11836,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[49].OneofWrappers = []any{
+	file_state_proto_msgTypes[50].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -11808,7 +11875,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[51].OneofWrappers = []any{
+	file_state_proto_msgTypes[52].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -11828,8 +11895,8 @@ func file_state_proto_init() {
 		(*Record_Unmonitored)(nil),
 		(*Record_UnseenMerger)(nil),
 	}
-	file_state_proto_msgTypes[54].OneofWrappers = []any{}
-	file_state_proto_msgTypes[61].OneofWrappers = []any{
+	file_state_proto_msgTypes[55].OneofWrappers = []any{}
+	file_state_proto_msgTypes[62].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -11841,7 +11908,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   76,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -113,6 +113,9 @@ func (t *Provisioning) putLink(c *fsmpb.PutLink) state.Result {
 	default:
 		l = &fsmpb.Link{Name: in.Name, Switch: in.Switch, SinceMs: t.TimeMS}
 	}
+	if l.Address != in.Address {
+		l.Eventless = nil // the mark was about another server
+	}
 	l.Address, l.Priority, l.Disabled, l.Settings = in.Address, in.Priority, in.Disabled, own
 	t.tables.Links.Put(l)
 	return state.Result{}

@@ -146,6 +146,10 @@ func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
 		t.table.Edit(l, func(l *fsmpb.Link) { l.Rejections, l.RejectedMs = l.Rejections+1, t.TimeMS })
 		return state.Result{}
 	}
+	if (c.Eventless != nil || c.Delivers) && t.Level >= state.LevelEventlessLinks {
+		t.table.Edit(l, func(l *fsmpb.Link) { l.Eventless = c.Eventless })
+		return state.Result{}
+	}
 	if c.OldEpoch != 0 || c.Closed {
 		t.intents.EpochClosed(l.Switch, cmp.Or(c.OldEpoch, c.Epoch))
 	}

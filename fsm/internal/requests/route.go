@@ -55,7 +55,20 @@ func (t *Routes) Requested(l *fsmpb.Link, q *fsmpb.RouteRequested) {
 		t.Counters.DataCut++
 	}
 	r.Verbatim = t.relay.Translate(false)
+	if t.isOverdue(q) {
+		t.selectDefault(r, reasonTimeout)
+		return
+	}
 	t.askNext(r, reasonTimeout)
+}
+
+// isOverdue reports whether a request has waited for its commit beyond its reply time, as in a quorum
+// loss. A router would reserve an agent for a call that has moved on.
+func (t *Routes) isOverdue(q *fsmpb.RouteRequested) bool {
+	if t.Level < state.LevelOverdueRoutes || t.ReceivedMS <= 0 {
+		return false
+	}
+	return t.SteadyMS(t.TimeMS)-t.ReceivedMS >= t.replyTime(q.ReplyTimeoutMs)
 }
 
 // replyTime is the switch's reply time if it names one, or else the configured one.

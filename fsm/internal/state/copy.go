@@ -45,7 +45,7 @@ func CopyLink(l *fsmpb.Link) *fsmpb.Link {
 	return &fsmpb.Link{
 		Name: l.Name, Switch: l.Switch, Address: l.Address, Priority: l.Priority, Disabled: l.Disabled, LastEventMs: l.LastEventMs,
 		Settings: l.Settings, Epoch: l.Epoch, LastOrdinal: l.LastOrdinal, Node: l.Node, Term: l.Term,
-		Up: l.Up, SinceMs: l.SinceMs, Reason: l.Reason, Rejections: l.Rejections, RejectedMs: l.RejectedMs,
+		Up: l.Up, SinceMs: l.SinceMs, Reason: l.Reason, Rejections: l.Rejections, RejectedMs: l.RejectedMs, Eventless: l.Eventless,
 	}
 }
 

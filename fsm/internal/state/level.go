@@ -368,6 +368,14 @@ const (
 	LevelEarlierParties = 15
 )
 
+const (
+	// LevelEventlessLinks: a link is marked if it sends no events while another does.
+	LevelEventlessLinks = 16
+
+	// LevelOverdueRoutes: no router receives a route request that is committed after its reply time.
+	LevelOverdueRoutes = 16
+)
+
 // CheckLevel fails if this build can't go on at a feature level.
 func CheckLevel(level uint32) error {
 	if level > MaxLevel {
