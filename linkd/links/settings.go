@@ -79,7 +79,7 @@ type Settings struct {
 	// TLSApplied is driver.TLSApplied. No file has it: reading a file sets it.
 	TLSApplied bool `option:"tls_applied"`
 	// MaxOutstanding are requests without an answer at once, a quarter of them clients' alone.
-	MaxOutstanding int `option:"max_outstanding" range:"1..4096" default:"32"`
+	MaxOutstanding int `hcl:"max_outstanding" range:"1..4096" default:"32" sparse:"true"`
 	// HandoverEvents are kept while an old leader still reads its link.
 	HandoverEvents int `option:"handover_events" range:"1..16777216" default:"65536"`
 }

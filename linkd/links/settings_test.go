@@ -2,6 +2,7 @@ package links_test
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/setting"
 )
 
 func TestSettings(t *testing.T) {
@@ -64,4 +66,17 @@ func TestActiveLinkAfterChangedSettings(t *testing.T) {
 			t.Error("an unencrypted link is still active")
 		}
 	})
+}
+
+// Release 0.15 stored no max_outstanding, and an unchanged file must not differ from its cluster.
+func TestMaxOutstandingIsStoredOnlyIfItDiffersFromItsDefault(t *testing.T) {
+	for limit, want := range map[int]bool{32: false, 1: true} {
+		s := setting.Of[links.Settings](nil)
+		s.MaxOutstanding = limit
+		stored := setting.Options(&s)
+		has := slices.ContainsFunc(stored, func(o *fsmpb.Option) bool { return o.Name == "max_outstanding" })
+		if read := setting.Of[links.Settings](stored).MaxOutstanding; has != want || read != limit {
+			t.Errorf("%d: stored %t, read as %d", limit, has, read)
+		}
+	}
 }

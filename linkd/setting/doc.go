@@ -6,6 +6,7 @@
 //	hcl      its name in the file; then block, label, required or inline: the settings of
 //	         the struct in it stand beside the others
 //	default  what it is if nobody sets it
+//	sparse   the log does not have its default, because an earlier release did not store it
 //	range    of a number or a length of time, both ends included
 //	off      zero is allowed outside of the range; a value other than "true" names its meaning
 //	oneof    the texts that it may be

@@ -26,6 +26,7 @@ func options(v reflect.Value) (out []*fsmpb.Option) {
 		switch {
 		case f.Block && f.Value.Kind() == reflect.Pointer && !f.Value.IsNil():
 			out = append(out, options(f.Value.Elem())...)
+		case f.Tag.Get("sparse") != "" && f.logged() == f.Tag.Get("default"):
 		case f.Name != "" && f.option() != "" && (always || !f.Value.IsZero()):
 			out = append(out, &fsmpb.Option{Name: f.option(), Value: f.logged()})
 		}

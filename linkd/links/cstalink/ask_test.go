@@ -3,6 +3,7 @@ package cstalink
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -119,9 +120,12 @@ func TestPaceAndOutstanding(t *testing.T) {
 			c.Execute(uint64(i+1), answerOrder(fmt.Sprint(i)), func(error) {})
 		}
 		var ids []string
-		for range 6 {
-			id, _ := f.read()
-			ids = append(ids, id)
+		for range 6 + 1 { // one is the probe for their slow responses
+			if id, body := f.read(); strings.Contains(body, "AnswerCall") {
+				ids = append(ids, id)
+			} else {
+				f.say(id, normalNow)
+			}
 		}
 		if d := time.Since(began); d != time.Second {
 			t.Errorf("6 requests at 2 a second, 4 of them at once, took %v, want 1s", d)
@@ -166,6 +170,7 @@ func TestOverloadHoldsResyncBack(t *testing.T) {
 		c.Execute(1, answerOrder("77"), func(error) {})
 		request := f.expect(`<AnswerCall NS><callToBeAnswered><callID>77</callID><deviceID>1001</deviceID></callToBeAnswered></AnswerCall>`)
 		f.say(first, `<SnapshotDeviceResponse NS><crossRefIDorSnapshotData><snapshotData/></crossRefIDorSnapshotData></SnapshotDeviceResponse>`)
+		f.say(f.expect(askStatus), strings.Replace(normalNow, "normal", "overloadReached", 1))
 		f.quiet(time.Second)
 		f.say(request, `<AnswerCallResponse NS/>`)
 		f.expect(`<SnapshotDevice NS><snapshotObject>1001</snapshotObject></SnapshotDevice>`)

@@ -2,7 +2,6 @@ package cstalink
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"sync/atomic"
@@ -17,8 +16,8 @@ import (
 
 var _ contract.Conn = (*Conn)(nil)
 
-// Conn is an associated connection to a switch. Until Lead it stands by: it
-// keeps the association alive and knows the switch's status.
+// Conn is an association with a switch. Until Lead, it only keeps the association alive and follows the
+// switch's status.
 type Conn struct {
 	*wire
 	*monitors
@@ -37,8 +36,8 @@ type Conn struct {
 	understood atomic.Bool       // the switch has sent a frame in the link's encoding
 }
 
-// Open associates on a fresh connection and returns when the switch told its
-// status. It owns nc from here on, and closes it if it fails.
+// Open associates on a new connection, and returns once the switch has reported its status. It owns nc,
+// and closes it after a failure.
 func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 	c := &Conn{wire: newWire(nc, o), confirmed: make(chan csta.Message, 1)}
 	c.late = lateReader{c, o.newCutter()}
@@ -57,7 +56,7 @@ func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 		return nil, fmt.Errorf("associate on link %s: %w", o.Link, c.associationError(err))
 	}
 	if o.Keepalive > 0 {
-		c.Go(c.mind)
+		c.Go(c.keepAlive)
 	}
 	if c.session != "" && c.o.Session > 0 {
 		c.Go(c.keepSession)
@@ -67,7 +66,7 @@ func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 
 // Abilities names the optional interfaces of the connection, for package links.
 func (c *Conn) Abilities() contract.Abilities {
-	return contract.Abilities{Conn: c, Querier: c, TickReader: c}
+	return contract.Abilities{Conn: c, Adviser: &c.window, Querier: c, TickReader: c}
 }
 
 // Close ends the connection and waits for its goroutines. An explicit
@@ -84,11 +83,11 @@ func (c *Conn) Close() {
 	c.Wait()
 }
 
-// farewellTime is how long the switch may take to answer StopApplicationSession.
+// farewellTime bounds the wait for the response to StopApplicationSession.
 const farewellTime = time.Second
 
-// farewell ends an explicit association, and waits until the switch knows: the
-// connection ends with a reset.
+// farewell ends an explicit association. It waits for the response, because the TCP reset that follows
+// would discard an unread request.
 func (c *Conn) farewell() {
 	ctx, cancel := context.WithTimeout(context.Background(), farewellTime)
 	defer cancel()
@@ -120,7 +119,8 @@ func (c *Conn) Query(intent uint64, order func() (*driver.Order, error), done fu
 func (c *Conn) execute(class driver.Class, intent uint64, order func() (*driver.Order, error), done func(error)) {
 	var o *driver.Order
 	var began uint64 // the last fact before a relayed request was written
-	r := &request{class: class}
+	var slow driver.Timer
+	r := &request{class: class, once: true}
 	outcome := func(m csta.Message) bool {
 		if o.Request.Relay != nil {
 			return c.relayResponse(o, began, m)
@@ -134,6 +134,9 @@ func (c *Conn) execute(class driver.Class, intent uint64, order func() (*driver.
 	r.build = func() (m csta.Message, err error) {
 		if o, err = order(); err != nil {
 			return nil, err
+		}
+		if o.Request.Service != fsmpb.Service_RELAYED { // a switch may ignore a service that it does not know
+			slow = c.probeIfSlow()
 		}
 		if o.Request.Relay != nil {
 			c.InTurn(func() {
@@ -150,16 +153,13 @@ func (c *Conn) execute(class driver.Class, intent uint64, order func() (*driver.
 		return m, nil
 	}
 	r.answered = func(m csta.Message, err error) {
-		// A switch may ignore a service that it does not know: that is no sign of lost events.
-		if (err == nil && !r.oneWay || errors.Is(err, driver.ErrTimeout)) && o.Request.Service != fsmpb.Service_RELAYED {
-			c.missesRequest(r, err != nil)
-		}
+		slow.Stop()
 		switch {
 		case err != nil:
 		case r.oneWay:
 			c.Tell(driver.OutcomeFact(&fsmpb.Outcome{Intent: intent, Result: fsmpb.OutcomeResult_DONE}))
 		case !outcome(m):
-			err = driver.ErrTimeout // an answer to something else is none
+			err = driver.ErrTimeout // the response is of another service
 		}
 		done(err)
 	}
@@ -170,8 +170,7 @@ func (c *Conn) execute(class driver.Class, intent uint64, order func() (*driver.
 	c.ask(r)
 }
 
-// oneWay tells the services that are never answered: RouteSelect and its
-// neighbours are requests of their own (ECMA-285).
+// oneWay reports whether a service has no response, as those of a routing dialogue (ECMA-285).
 func oneWay(s fsmpb.Service) bool {
 	switch s {
 	case fsmpb.Service_ROUTE_SELECT, fsmpb.Service_ROUTE_REJECT, fsmpb.Service_ROUTE_END:

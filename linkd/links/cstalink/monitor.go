@@ -107,13 +107,16 @@ func (m *monitors) Watch(device string, done func(answered bool)) {
 				Extensions:             extensions,
 			}, nil
 		},
+		unbuild: func() {
+			m.starting--
+			m.stopAwaiting(device)
+		},
 		answered: func(a csta.Message, err error) {
 			written := err == nil || errors.Is(err, driver.ErrTimeout)
 			if written {
 				m.starting--
 			}
-			m.slow[device].Stop()
-			delete(m.slow, device)
+			m.stopAwaiting(device)
 			m.Answered(device, errors.Is(err, errAlready) || err == nil && m.answer(device, data, a))
 			if written && m.starting == 0 {
 				m.waiting = nil
@@ -133,6 +136,11 @@ func (m *monitors) awaitAnswer(device string) {
 			}
 		})
 	})
+}
+
+func (m *monitors) stopAwaiting(device string) {
+	m.slow[device].Stop()
+	delete(m.slow, device)
 }
 
 // watched tells whether there is a monitor on a device, and the sink too.

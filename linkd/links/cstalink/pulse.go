@@ -12,8 +12,7 @@ import (
 	"github.com/holdline/holdline/transport/csta"
 )
 
-// pulse is what is known of how the switch does: the status that it told, whether it
-// answers, and whether it lost what it had to say.
+// pulse follows the switch's status, and finds out whether it hangs.
 type pulse struct {
 	*wire
 	monitors  *monitors
@@ -22,15 +21,17 @@ type pulse struct {
 
 	began  time.Time
 	heard  atomic.Int64 // last frame, after began
-	asks   atomic.Int64 // the first question since then, if it is later
-	lively atomic.Bool  // events came since the last question
+	asks   atomic.Int64 // the first probe since then, if it is later
+	probed atomic.Int64 // the last probe, after began
+	lively atomic.Bool  // events have arrived since the last keepalive
 
-	tells      bool            // it told its status when it was asked
-	device     bool            // it doesn't: it is asked about a device
-	missed     bool            // it left a question unanswered, and has not spoken since
-	unanswered map[string]bool // services of which it left a client's last request unanswered
-	polled     bool            // status is from a response, which may have overtaken the switch's own report of it
-	lost       time.Time       // when events were last taken for lost
+	reportsStatus bool // the switch responds to RequestSystemStatus
+	device        bool // it does not, so probes request a device snapshot
+	missed        bool // a probe has timed out, and nothing has arrived since it was sent
+	polled        bool // status is from a response, which may have overtaken the switch's own report of it
+
+	// Probes are numbered from 1. overdue is one that has timed out while other messages arrived, or 0.
+	lastSent, lastResponded, overdue uint64
 
 	mu     sync.Mutex
 	status string
@@ -40,7 +41,7 @@ type pulse struct {
 
 func newPulse(w *wire, m *monitors, r *routers, s *snapshots) *pulse {
 	return &pulse{
-		wire: w, monitors: m, routers: r, snapshots: s, began: time.Now(), unanswered: make(map[string]bool),
+		wire: w, monitors: m, routers: r, snapshots: s, began: time.Now(),
 		news: make(chan struct{}), spoke: make(chan struct{}),
 	}
 }
@@ -59,14 +60,14 @@ func (p *pulse) StatusChanged() <-chan struct{} {
 	return p.news
 }
 
-// Usable implements driver.Conn: the switch does its work as it says itself.
+// Usable implements driver.Conn, by the switch's own status.
 func (p *pulse) Usable() bool {
 	s := csta.SystemStatusValue(p.Status())
 	return p.Err() == nil && s != csta.StatusDisabled && s != csta.StatusInitializing
 }
 
-// setStatus notes the switch's status. An empty one is a heartbeat, and messages
-// are lost at a moment: what the switch said before still stands.
+// setStatus records the switch's status. An empty one is a heartbeat, and messagesLost does not replace
+// the previous status.
 func (p *pulse) setStatus(s string) {
 	if s == "" {
 		return
@@ -88,7 +89,8 @@ func (p *pulse) setStatus(s string) {
 	}
 	p.mu.Unlock()
 	polled := p.polled
-	if p.polled = false; was == s && is == csta.StatusEnabled && !polled {
+	p.polled = false
+	if was == s && is == csta.StatusEnabled && !polled {
 		// Another restart. The state machine would take the same status for a heartbeat.
 		was = string(csta.StatusNormal)
 		p.Tell(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: was}}})
@@ -105,30 +107,32 @@ func (p *pulse) setStatus(s string) {
 	p.Tell(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: s}}})
 }
 
-// question asks the switch whether it is there, and for its status. Any answer
-// proves that it is. Some switches don't know RequestSystemStatus: they refuse it,
-// perhaps past the events that they still have to send, or say nothing. Those are
-// asked about a device, which every switch knows, and whose answer has its place
-// among the events.
-type question struct {
+// statusProbe requests the switch's status. Any response shows that the switch is alive. Some switches
+// ignore RequestSystemStatus, or refuse it ahead of their queued events. They get a SnapshotDevice instead,
+// whose response keeps its place among the events.
+type statusProbe struct {
 	*pulse
 	passed func()
-	other  driver.Timer // asks in the other way
+	number uint64
+	sent   int64        // after began
+	other  driver.Timer // sends the device snapshot instead
 	over   bool
 }
 
-// AskStatus implements driver.Conn. The answer is taken like a status that the switch
-// tells by itself.
+// AskStatus implements driver.Conn. The response counts like an unsolicited status.
 func (p *pulse) AskStatus(passed func()) {
-	q := &question{pulse: p, passed: passed}
+	p.probed.Store(p.now())
+	q := &statusProbe{pulse: p, passed: passed}
 	q.put(func() (m csta.Message, err error) {
 		p.InTurn(func() { m = q.first() })
 		return m, nil
 	})
 }
 
-// first is the message to begin with.
-func (q *question) first() csta.Message {
+// first returns the probe's first request.
+func (q *statusProbe) first() csta.Message {
+	q.lastSent++
+	q.number, q.sent = q.lastSent, q.now()
 	if q.asks.Load() <= q.heard.Load() {
 		q.asks.Store(max(q.now(), q.heard.Load()+1))
 	}
@@ -137,7 +141,7 @@ func (q *question) first() csta.Message {
 			return m
 		}
 	}
-	if !q.tells {
+	if !q.reportsStatus {
 		q.other = q.After(statusWait, func() {
 			q.InTurn(func() {
 				if !q.over {
@@ -149,15 +153,15 @@ func (q *question) first() csta.Message {
 	return new(csta.RequestSystemStatus)
 }
 
-func (q *question) put(build func() (csta.Message, error)) {
-	q.ask(&request{class: driver.Urgent, build: build, answered: q.answer, late: func(m csta.Message) {
+func (q *statusProbe) put(build func() (csta.Message, error)) {
+	q.ask(&request{class: driver.Urgent, once: true, build: build, answered: q.answer, late: func(m csta.Message) {
 		q.missed = false // it was slow: nothing was lost
 		q.answer(m, nil)
 	}})
 }
 
-// askDevice asks in the other way, if there is a device to ask about.
-func (q *question) askDevice() bool {
+// askDevice sends the SnapshotDevice, and reports whether there was a device for it.
+func (q *statusProbe) askDevice() bool {
 	m := q.aboutDevice()
 	if m != nil {
 		q.put(just(m))
@@ -165,17 +169,17 @@ func (q *question) askDevice() bool {
 	return m != nil
 }
 
-// answer takes what came of the question.
-func (q *question) answer(m csta.Message, err error) {
+// answer handles a response, or its absence.
+func (q *statusProbe) answer(m csta.Message, err error) {
 	switch m := m.(type) {
 	case *csta.RequestSystemStatusResponse:
-		q.tells, q.device = true, false
+		q.reportsStatus, q.device = true, false
 		if string(m.SystemStatus) != q.Status() {
 			q.setStatus(string(m.SystemStatus))
 			q.polled = true
 		}
 	case *csta.CSTAErrorCode:
-		if !q.device && !q.tells {
+		if !q.device && !q.reportsStatus && !exceedsLimit(m) {
 			q.device = true
 			q.other.Stop()
 			if !q.over && q.askDevice() {
@@ -183,18 +187,21 @@ func (q *question) answer(m csta.Message, err error) {
 			}
 		}
 	case *csta.SnapshotDeviceResponse:
-		q.device = !q.tells
+		q.device = !q.reportsStatus
 		if ref := m.CrossRefIDorSnapshotData.ServiceCrossRefID; ref != "" {
 			q.snapshots.dropSegments(ref)
 		}
 	default:
 		if errors.Is(err, driver.ErrTimeout) && !q.over {
-			q.tells = false
-			q.misses(q.asks.Load())
+			q.reportsStatus = false
+			q.timedOut()
 		}
 	}
 	if err == nil && q.Status() == "" {
-		q.setStatus(string(csta.StatusNormal)) // it does its work and has no word for it
+		q.setStatus(string(csta.StatusNormal)) // it works, but reports no status
+	}
+	if err == nil && !exceedsLimit(m) { // that refusal overtakes queued requests
+		q.responded()
 	}
 	if !q.over && q.passed != nil {
 		q.passed()
@@ -203,8 +210,7 @@ func (q *question) answer(m csta.Message, err error) {
 	q.other.Stop()
 }
 
-// aboutDevice asks about a device: one that is monitored, if there is any, each time another
-// one. It is nil if none is known.
+// aboutDevice returns a SnapshotDevice for any device, preferably a monitored one; nil if none is known.
 func (p *pulse) aboutDevice() csta.Message {
 	d := p.monitors.Some()
 	if d == "" && p.o.Device != nil {
@@ -216,29 +222,50 @@ func (p *pulse) aboutDevice() csta.Message {
 	return &csta.SnapshotDevice{SnapshotObject: csta.DeviceID{Value: d}}
 }
 
-// misses notes that the switch left unanswered what it was asked at a time.
-func (p *pulse) misses(asked int64) {
-	p.missed = true
-	if asked <= p.heard.Load() {
-		p.comesBack() // it has been for a while
+// timedOut handles a probe without a response. If the switch has sent anything since, it has either lost
+// the probe in a hang, or is slow. The response to a later probe decides: a slow switch keeps their order.
+func (q *statusProbe) timedOut() {
+	switch {
+	case q.lastResponded > q.number:
+		q.reportHang()
+	case q.heard.Load() <= q.sent:
+		q.missed = true
+	case q.overdue == 0:
+		q.overdue = q.number
+		q.AskStatus(nil)
 	}
 }
 
-// missesRequest notes whether the switch answered a client's request in time. One that
-// it didn't is as good as a question, but for those from before the last loss, and those
-// for a service that it goes on ignoring.
-func (p *pulse) missesRequest(r *request, missed bool) {
-	before := p.unanswered[r.service]
-	p.unanswered[r.service] = missed
-	if missed && !before && r.at.After(p.lost) {
-		p.misses(int64(r.at.Sub(p.began)) + 1) // later than what it was written after
+// responded handles any response to the probe, even a late one.
+func (q *statusProbe) responded() {
+	q.lastResponded = max(q.lastResponded, q.number)
+	switch {
+	case q.overdue == q.number:
+		q.overdue = 0
+	case q.overdue != 0 && q.overdue < q.number:
+		q.reportHang()
 	}
 }
 
-// comesBack is for when the switch speaks after it left a question unanswered. It
-// didn't get it, or didn't send the answer: events may have gone the same way.
-func (p *pulse) comesBack() {
-	p.missed, p.lost = false, time.Now()
+// slowRequest is how long a client's request waits before the link is probed.
+const slowRequest = 500 * time.Millisecond
+
+// probeIfSlow sends a probe after slowRequest, unless the timer is stopped or another probe has followed
+// the request. A late response says nothing about the link, because the switch may be waiting for a handset.
+// But a switch that hangs loses the probe too.
+func (p *pulse) probeIfSlow() driver.Timer {
+	written := p.now()
+	return p.After(slowRequest, func() {
+		if last := p.probed.Load(); last < written && p.probed.CompareAndSwap(last, p.now()) {
+			p.AskStatus(nil)
+		}
+	})
+}
+
+// reportHang reports a gap, because the switch has lost a probe and may have lost events with it.
+func (p *pulse) reportHang() {
+	p.missed = false
+	p.overdue = 0
 	p.snapshots.doubt()
 	p.log.Warn("the switch responds again after a silence: events may be lost")
 	p.Tell(driver.LostFact("", "the switch did not respond to a keepalive"))
@@ -246,11 +273,10 @@ func (p *pulse) comesBack() {
 
 func (p *pulse) now() int64 { return int64(time.Since(p.began)) }
 
-// slowAnswer is how long an answer may take before operators hear of a silence.
+// slowAnswer is how long a probe may wait before operators see the link as silent.
 const slowAnswer = 2 * time.Second
 
-// silent is for how long the switch has said nothing although it was asked; 0: it
-// answers, or has time to.
+// silent returns the time since the last message if a probe has waited for slowAnswer, and otherwise 0.
 func (p *pulse) silent() time.Duration {
 	asked, heard, now := p.asks.Load(), p.heard.Load(), p.now()
 	if asked <= heard || time.Duration(now-asked) < slowAnswer {
@@ -259,18 +285,18 @@ func (p *pulse) silent() time.Duration {
 	return time.Duration(now - heard)
 }
 
-// lull is the silence after events in which a switch is asked without waiting for the
-// keepalive: if it hangs and loses what it has to say, only the missing answer shows it.
+// lull is the silence after events from which a probe does not wait for the keepalive. Only a lost probe
+// reveals a short hang.
 const lull = time.Second
 
-// mind asks a silent switch for its status, and gives up on one that stays silent.
-func (p *pulse) mind() {
+// keepAlive probes a silent switch, and ends the connection if the silence lasts.
+func (p *pulse) keepAlive() {
 	asked, heard := 0, int64(0) // how many keepalives this silence has had, since when
 	for wait := min(p.o.Keepalive, lull); p.Pause(wait); {
 		now := p.heard.Load()
 		idle := time.Duration(p.now() - now)
 		if p.Busy() != 0 {
-			idle = 0 // it is we who are slow
+			idle = 0 // this node is slow, not the switch
 		}
 		if now != heard {
 			heard, asked = now, 0

@@ -53,7 +53,7 @@ func (c *Conn) read() {
 				c.dispatch(f.InvokeID, m, info, sum)
 			}
 			if c.missed {
-				c.comesBack()
+				c.reportHang()
 			}
 		})
 		if c.Err() != nil {
@@ -62,8 +62,7 @@ func (c *Conn) read() {
 	}
 }
 
-// tellUnread hands on an event that nobody read, if the sink takes it and nothing else depends
-// on what it says.
+// tellUnread offers an unparsed event to the sink, unless the driver itself needs its content.
 func (c *Conn) tellUnread(ref string, u driver.Unread) (taken bool) {
 	c.Hear(func() {
 		if devices := c.monitors.Devices(ref); len(devices) == 1 {
@@ -203,7 +202,9 @@ func (c *Conn) response(invoke uint16, m csta.Message) {
 	if r == nil {
 		c.strange(m.Name())
 	} else if !r.expired {
-		r.answered(m, nil)
+		if retried := exceedsLimit(m) && c.retry(r); !retried {
+			r.answered(m, nil)
+		}
 	} else if r.late != nil {
 		r.late(m)
 	}

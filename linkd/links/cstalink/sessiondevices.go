@@ -65,6 +65,8 @@ func (w *wire) lookup(d relay.SessionDevice, class driver.Class, then func()) *r
 	name, template := d.Request()
 	return &request{
 		class: class, vendors: true, limit: lookupWait,
+		once:    class == driver.Urgent, // obtain blocks the queue
+		unbuild: func() { w.sessionDevices.forget([]relay.SessionDevice{d}) },
 		build: func() (csta.Message, error) { // not earlier: other requests can overtake a queued lookup
 			if had, _ := w.sessionDevices.requested.ContainsOrAdd(strings.ToLower(d.ID), struct{}{}); had {
 				return nil, errAlready

@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
 
@@ -148,38 +147,25 @@ func TestAskedASecondAfterTheLastEvent(t *testing.T) {
 	}
 }
 
-// A shorter silence shows in a client's request that is not answered. A service that the
-// switch goes on ignoring shows nothing more, until it answers one again.
-func TestUnansweredRequestShowsLostEvents(t *testing.T) {
-	linked(t, func(o *Options) { o.Keepalive = time.Hour }, func(f *fake, c *Conn, s *sink) {
-		request := func(s fsmpb.Service) string {
+// A shorter silence shows in the probe that follows a client's request.
+func TestUnansweredRequestShowsLostEventsOnlyWithItsProbe(t *testing.T) {
+	telling(t, func(f *fake, c *Conn, s *sink) {
+		f.say(f.expect(askStatus), normalNow)
+		request := func() (probe string) {
 			time.Sleep(time.Millisecond)
-			c.Execute(9, func() (*driver.Order, error) {
-				return &driver.Order{Request: &fsmpb.Request{Service: s}, First: &fsmpb.SwitchConn{Call: "77", Device: "1001"}}, nil
-			}, func(error) {})
-			id, _ := f.read()
-			return id
+			c.Execute(9, answerOrder("77"), func(error) {})
+			f.read()
+			return f.expect(askStatus)
 		}
-		ask := func() string { return request(fsmpb.Service_ANSWER_CALL) }
-		beat := func(after time.Duration) {
-			time.Sleep(after)
-			f.say("0000", `<SystemStatus NS/>`)
-			f.expect(`<SystemStatusResponse NS/>`)
-		}
-		ask()
-		request(fsmpb.Service_HOLD_CALL)
-		beat(time.Second)
-		want(t, s.told())
-		time.Sleep(5 * time.Second)
-		want(t, s.told(), eventsLost) // both were written before it
-		ask()
-		beat(6 * time.Second)
-		want(t, s.told())
-		f.say(ask(), `<AnswerCallResponse NS/>`)
-		ask()
+		f.say(request(), normalNow)
 		time.Sleep(6 * time.Second)
-		want(t, s.told(), `outcome:{intent:9 result:DONE}`)
-		beat(0)
+		want(t, s.told())
+
+		request()
+		time.Sleep(time.Second)
+		f.say("0000", `<SystemStatus NS/>`)
+		f.expect(`<SystemStatusResponse NS/>`)
+		f.say(f.expect(askStatus), normalNow)
 		want(t, s.told(), eventsLost)
 	})
 }

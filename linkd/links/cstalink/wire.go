@@ -33,7 +33,8 @@ type wire struct {
 	nc      net.Conn
 	reader  tickedReader      // of nc
 	ber     *cstaber.Endpoint // nil: the link speaks XML
-	unknown atomic.Uint64     // messages that nobody asked for
+	window  window
+	unknown atomic.Uint64 // messages that nobody asked for
 
 	answered       *lru.Cache[string, struct{}] // call IDs: see hideDigits
 	sessionDevices *sessionDevices
@@ -59,6 +60,8 @@ func newWire(nc net.Conn, o Options) *wire {
 	w.answered, _ = lru.New[string, struct{}](recentAnswers) // fails only for a size below 1
 	w.reader = tickedReader{from: nc, expectsResponse: w.expectsResponse, closed: w.Done(), wake: make(chan struct{}, 1)}
 	w.Reserve()
+	w.window.size = o.MaxOutstanding
+	w.Gate(w.window.hold)
 	w.Go(func() {
 		<-w.Done()
 		_ = nc.Close()
@@ -83,6 +86,10 @@ type request struct {
 	limit time.Duration
 	// vendors: it is no standard service, so its response may have any name.
 	vendors bool
+	// once is true if the request is not repeated after a refusal for the limit on outstanding requests.
+	once bool
+	// unbuild undoes build before such a repetition, in turn. It may be nil.
+	unbuild func()
 
 	collision *collision // for whoever has the turn
 
@@ -91,6 +98,8 @@ type request struct {
 	at      time.Time
 	timer   driver.Timer
 	expired bool
+	ahead   int // requests that were outstanding when it was written
+	retries int
 }
 
 func (w *wire) expectsResponse() bool {
@@ -177,6 +186,7 @@ func (w *wire) expect(r *request) (id uint16) {
 	id = w.invoke
 	w.pending[id] = r
 	r.at = time.Now()
+	r.ahead = w.window.enter()
 	limit := w.o.RequestTimeout
 	if r.limit > 0 {
 		limit = min(limit, r.limit)
@@ -214,6 +224,7 @@ func (w *wire) take(id uint16) *request {
 	if r != nil && !r.expired {
 		r.timer.Stop()
 		w.Took(time.Since(r.at))
+		w.window.leave()
 		w.Answered(r.class)
 	}
 	return r
@@ -229,6 +240,7 @@ func (w *wire) expire(id uint16, r *request) {
 	if !live {
 		return
 	}
+	w.window.leave()
 	w.Answered(r.class)
 	if r.limit == 0 {
 		w.log.Warn("the switch did not respond in time", "service", r.service, "limit", w.o.RequestTimeout)

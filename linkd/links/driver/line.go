@@ -117,10 +117,16 @@ func (l *Line) next() (run func(), wait time.Duration) {
 		if class != Traffic {
 			places -= l.reserved
 		}
+		var held time.Duration
+		if l.gate != nil {
+			held = l.gate(class)
+		}
 		switch {
-		case class <= Urgent:
-		case l.halted:
+		case l.halted && class > Urgent:
 			r.run = func() { l.InTurn(func() { r.drop(ErrNotNow) }) }
+		case held > 0:
+			return nil, held
+		case class <= Urgent:
 		case l.open >= places, l.overloaded && class >= Background && l.open > 0:
 			return nil, 0
 		default:

@@ -30,8 +30,9 @@ type Queue struct {
 
 	mu         sync.Mutex
 	waiting    [classes][]request
-	reserved   int // of most, for clients' requests alone
-	open       int // requests without an answer
+	reserved   int                       // of most, for clients' requests alone
+	open       int                       // requests without an answer
+	gate       func(Class) time.Duration // may be nil
 	halted     bool
 	overloaded bool
 	written    uint64
@@ -88,6 +89,10 @@ func (q *Queue) Overload(is bool) { q.change(func() { q.overloaded = is }) }
 // Reserve keeps a quarter of the requests without an answer for clients': devices for which
 // the switch doesn't answer can't take that.
 func (q *Queue) Reserve() { q.change(func() { q.reserved = q.most / 4 }) }
+
+// Gate has each request wait for as long as a function says, or until the queue changes and it is asked
+// again. The function must not use the queue.
+func (q *Queue) Gate(hold func(Class) time.Duration) { q.change(func() { q.gate = hold }) }
 
 func (q *Queue) change(do func()) {
 	q.mu.Lock()

@@ -1,0 +1,78 @@
+package cstalink
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+const tooMany = `<CSTAErrorCode NS><subscribedResourceAvailability>outstandingReqLimitExceeded</subscribedResourceAvailability></CSTAErrorCode>`
+
+func (f *fake) acceptMonitor(invoke string) {
+	f.say(invoke, `<MonitorStartResponse NS><monitorCrossRefID>`+invoke+`</monitorCrossRefID></MonitorStartResponse>`)
+}
+
+func TestOwnRequestsAreRepeatedWithinTheSwitchsLimit(t *testing.T) {
+	linked(t, nil, func(f *fake, c *Conn, s *sink) {
+		var ids []string
+		for _, device := range []string{"1000", "1001", "1002"} {
+			c.Watch(device, func(bool) {})
+			id, _ := f.read()
+			ids = append(ids, id)
+		}
+		f.say(ids[1], tooMany)
+		f.say(ids[2], tooMany)
+		for i := range ids {
+			if i > 0 {
+				ids[i], _ = f.read()
+			}
+			f.quiet(900 * time.Millisecond)
+			f.acceptMonitor(ids[i])
+		}
+		want(t, slices.Sorted(slices.Values(s.told())), `monitor:{device:"1000" up:true}`, `monitor:{device:"1001" up:true}`, `monitor:{device:"1002" up:true}`)
+		if advice := c.Abilities().Adviser.Advice(); len(advice) != 1 || advice[0].Remedy != "set max_outstanding = 1" {
+			t.Errorf("advice %v", advice)
+		}
+	})
+}
+
+func TestLimitOfOtherAssociationsIsRetriedAfterAPause(t *testing.T) {
+	linked(t, func(o *Options) { o.Keepalive = 0 }, func(f *fake, c *Conn, s *sink) {
+		c.Watch("1000", func(bool) {})
+		for range 1 + limitRetries {
+			id, _ := f.read()
+			f.say(id, tooMany)
+			f.quiet(limitPause / 4)
+		}
+		want(t, s.told(), `monitor:{device:"1000" category:"subscribedResourceAvailability" value:"outstandingReqLimitExceeded"}`)
+	})
+}
+
+func TestClientsRequestIsNeverRepeated(t *testing.T) {
+	linked(t, nil, func(f *fake, c *Conn, s *sink) {
+		order := &driver.Order{Request: &fsmpb.Request{Service: fsmpb.Service_MAKE_CALL, Device: "1000", Destination: "1001"}}
+		c.Execute(7, func() (*driver.Order, error) { return order, nil }, func(error) {})
+		id, _ := f.read()
+		f.say(id, tooMany)
+		f.quiet(2 * time.Second)
+		if told := s.told(); len(told) != 1 || !strings.Contains(told[0], "outstandingReqLimitExceeded") {
+			t.Errorf("facts %v, want the refusal", told)
+		}
+	})
+}
+
+func TestProbeWaitsOnlyAMomentForAPlace(t *testing.T) {
+	linked(t, func(o *Options) { o.MaxOutstanding = 1 }, func(f *fake, c *Conn, _ *sink) {
+		c.Watch("1000", func(bool) {})
+		f.read()
+		began := time.Now()
+		c.AskStatus(nil)
+		if _, body := f.read(); !strings.Contains(body, "RequestSystemStatus") || time.Since(began) != probeWait {
+			t.Errorf("%s after %v", body, time.Since(began))
+		}
+	})
+}
