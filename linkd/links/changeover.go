@@ -27,13 +27,17 @@ var (
 // watchSpares carries out selection.Active.Review until the active link is to be left, and returns why.
 func (s *switchLeader) watchSpares(ctx context.Context, c *connection) error {
 	claimed := time.Now()
+	defer s.spares.Store(nil)
 	var r selection.Review
 	for ctx.Err() == nil {
 		changed := s.m.change()
 		status := c.health.Status(health.Brief)
 		a := s.describeActive(c, status, claimed)
 		a.LeaveAt = r.LeaveAt
-		r = a.Review(s.describeSpares(c.link, a), time.Now())
+		now := time.Now()
+		spares := s.describeSpares(c.link, a, now)
+		s.spares.Store(&spares)
+		r = a.Review(spares, now)
 		s.keepOpen(r.Open)
 		for _, name := range r.Try {
 			if spare := s.m.connection(name); spare != nil {
@@ -48,7 +52,7 @@ func (s *switchLeader) watchSpares(ctx context.Context, c *connection) error {
 				c.link.history.Distrust()
 			}
 			return errChangeover
-		case !r.LeaveAt.IsZero() && !time.Now().Before(r.LeaveAt):
+		case !r.LeaveAt.IsZero() && !now.Before(r.LeaveAt):
 			return a.Unwanted
 		}
 		select {
@@ -82,7 +86,7 @@ func (s *switchLeader) describeActive(inUse *connection, status health.Status, c
 }
 
 // describeSpares returns none for a switch that allows only one association, or whose links have changed their meaning.
-func (s *switchLeader) describeSpares(inUse *link, a selection.Active) (spares []selection.Spare) {
+func (s *switchLeader) describeSpares(inUse *link, a selection.Active, now time.Time) (spares []selection.Spare) {
 	if inUse.cold() || errors.Is(a.Unwanted, errServersChanged) {
 		return nil
 	}
@@ -94,9 +98,11 @@ func (s *switchLeader) describeSpares(inUse *link, a selection.Active) (spares [
 		spare := selection.Spare{
 			Link:        l.describe(status),
 			Ready:       status.May(health.ChangeOver),
-			NoFailback:  status.Obstacle(health.FailBack),
 			Proof:       status.Trial,
 			OtherServer: strings.HasPrefix(l.info().LastError, driver.DifferentServers),
+		}
+		if a.FailbackDue(spare, now) {
+			spare.NoFailback = l.status(health.WithBacklog).Obstacle(health.FailBack)
 		}
 		if a.LacksMonitors {
 			spare.Proof = status.TrialOfUnmonitorable

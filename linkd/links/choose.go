@@ -130,5 +130,5 @@ func (s *switchLeader) ranked() []*link {
 
 // describe returns the link as package selection sees it.
 func (l *link) describe(s health.Status) selection.Link {
-	return selection.Link{Name: l.name, Priority: l.priority(), Availability: s.Availability(), Since: s.WorkingSince}
+	return selection.Link{Name: l.name, Priority: l.priority(), Availability: s.Availability(), Since: s.WorkingSince, Eventless: s.Eventless}
 }

@@ -124,7 +124,7 @@ func (c *connection) enter(t *tenure, p phase.Phase) bool {
 		return !work.IsClosed(t.reselected)
 	}
 	c.phase = p
-	if p == phase.Draining {
+	if p.Drains() {
 		c.health.SetRole(health.Draining)
 	} else {
 		c.health.SetRole(health.Selected)

@@ -79,6 +79,9 @@ func (t *tenure) endEpoch(fault error) phase.Handover {
 	flushed := t.sink.Flush(t.m.run, factsink.FlushLimit)
 	ctx, cancel := context.WithTimeout(t.m.run, factsink.FlushLimit)
 	defer cancel()
+	if errors.Is(fault, active.ErrMissesEvents) {
+		t.m.mark(ctx, &fsmpb.LinkReport{Link: t.c.link.name, Eventless: &fsmpb.FactPosition{Epoch: t.epoch, Ordinal: t.sink.Last()}})
+	}
 	t.m.report(ctx, &fsmpb.LinkReport{Link: t.c.link.name, Epoch: t.epoch, Closed: true, Reason: reason.Error()})
 	if !flushed {
 		return phase.Abrupt
@@ -87,7 +90,7 @@ func (t *tenure) endEpoch(fault error) phase.Handover {
 }
 
 // WaitHandedOver waits until no connection of an earlier term is draining, or ctx ends. A node calls it
-// between transferring its leadership and stopping.
+// between transferring its leadership and stopping. It does not wait while the node is isolated.
 func (m *Manager) WaitHandedOver(ctx context.Context) {
 	for changed := m.change(); m.draining.Load() > 0; changed = m.change() {
 		select {

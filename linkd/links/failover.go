@@ -97,13 +97,16 @@ func (t *tenure) run(ctx context.Context) {
 	}
 }
 
-// drain takes the steps of phase.Draining, which outlasts the leader's term.
+// drain takes the steps that outlast the leader's term. WaitHandedOver waits only for phase.Draining.
 func (t *tenure) drain() {
 	for t.state.Phase == phase.Draining {
 		t.advance(t.m.run)
 	}
 	t.m.draining.Add(-1)
 	t.m.wake()
+	for t.state.Phase == phase.Isolated {
+		t.advance(t.m.run)
+	}
 }
 
 // advance takes one step. If the phase stays the same, it then waits for a reason to take the next.
@@ -145,8 +148,10 @@ func (t *tenure) observe(ctx context.Context) phase.Observation {
 		o.MayLose = t.mayLose(v)
 	case phase.Active:
 		o.Superseded = t.active.Superseded(v)
-	case phase.Draining:
+	case phase.Draining, phase.Isolated:
 		o.Superseded = t.active.Superseded(v) || t.sink.Err() != nil || ctx.Err() != nil
+		o.Isolated = t.m.o.Isolated()
+		o.HasRoom = t.settings.Standby == Hot && t.m.placer.HasRoom(t.leader.sw)
 		o.Reselected = work.IsClosed(t.reselected) // last, because the next tenure closes the stream
 	}
 	return o
@@ -191,6 +196,8 @@ func (t *tenure) perform(ctx context.Context, action phase.Action) {
 		t.active.AbandonRequests(ctx)
 	case phase.Offer:
 		t.offer()
+	case phase.CancelRoutes:
+		t.active.CancelRoutes()
 	case phase.Release:
 		t.release()
 	case phase.EndEpoch:
@@ -210,7 +217,7 @@ func (t *tenure) wait(ctx context.Context, applied <-chan struct{}, until time.T
 	switch t.state.Phase {
 	case phase.AwaitingOffer, phase.Overlapping, phase.Settling:
 		sinkEnded = t.sink.Full()
-	case phase.Draining:
+	case phase.Draining, phase.Isolated:
 		sinkEnded = t.sink.Dead()
 	}
 	select {

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
 	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/linkd/links/internal/work"
@@ -30,6 +31,8 @@ type hotStandby struct {
 
 	monitors standbyMonitors
 	unheard  unheardEvents
+	// marked is the last mark that this standby has committed for its link.
+	marked *fsmpb.FactPosition
 }
 
 // newHotStandby has a connection deliver its facts to a sink. No monitor is requested before start.
@@ -94,7 +97,7 @@ func (h *hotStandby) run(ctx context.Context) {
 		case <-h.monitors.results.Posted:
 		case <-h.monitors.nextRelease:
 		case <-sweep.C:
-			h.sweep()
+			h.sweep(ctx)
 		case <-ctx.Done():
 			return
 		}
@@ -102,9 +105,10 @@ func (h *hotStandby) run(ctx context.Context) {
 }
 
 // sweep reports the differences between this connection's events and the active link's.
-func (h *hotStandby) sweep() {
+func (h *hotStandby) sweep(ctx context.Context) {
 	l, v := h.c.link, h.c.link.m.o.Replica.View()
 	h.watchActive(v)
+	h.updateMark(ctx, v)
 	mismatches := h.c.proof.Sweep(v)
 	h.c.health.Establish() // Standing reads the result
 	if mismatches == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/links/internal/active"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
+	"github.com/holdline/holdline/linkd/links/internal/selection"
 )
 
 // Lead keeps one link of each switch active, for the leader of a Raft term. Call it after gaining
@@ -87,6 +88,8 @@ type switchLeader struct {
 	target atomic.Pointer[link]
 	// requested is the link that an operator has asked for, until its tenure ends.
 	requested atomic.Pointer[link]
+	// spares is the input of the last review, for operators; nil: no link is active.
+	spares atomic.Pointer[[]selection.Spare]
 
 	// The Manager's lock guards the rest.
 

@@ -89,15 +89,18 @@ func (l *link) show(s State) {
 
 // status is the only answer to whether the link is usable.
 func (l *link) status(detail health.Detail) health.Status {
-	switch c := l.current.Load(); {
-	case c != nil:
+	if c := l.current.Load(); c != nil {
 		return c.health.Status(detail)
-	case l.dialler.isFailing():
-		return l.history.Status(health.Down)
-	case l.cold() && l.dialler.wanted() == keepClosed:
-		return l.history.Status(health.Unused)
 	}
-	return l.history.Status(health.Connecting)
+	s := l.history.Status(health.Connecting)
+	s.Eventless = l.config.Load().Eventless != nil
+	switch {
+	case l.dialler.isFailing():
+		s.Stage = health.Down
+	case l.cold() && l.dialler.wanted() == keepClosed:
+		s.Stage = health.Unused
+	}
+	return s
 }
 
 // otherWorks reports whether this node leads, and another link of the same switch works.

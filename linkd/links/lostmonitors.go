@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/active"
+	"google.golang.org/protobuf/proto"
 )
 
 // MonitorsLost is the reason of the LinkReport by which a hot standby reports that the active link misses
@@ -56,4 +57,34 @@ func (h *hotStandby) watchActive(v *fsm.State) {
 		defer cancel()
 		m.report(ctx, &fsmpb.LinkReport{Link: l.Name, Epoch: l.Epoch, Up: true, Reason: MonitorsLost})
 	})
+}
+
+// updateMark commits that this standby's link sends no events, or sends them again. It sets each mark only
+// once, because another connection of the link may receive events and clear it.
+func (h *hotStandby) updateMark(ctx context.Context, v *fsm.State) {
+	m, r := h.c.link.m, h.c.proof.Mark(v)
+	if r == nil || !m.o.Follows() || r.Eventless != nil && proto.Equal(r.Eventless, h.marked) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, standbySweep)
+	defer cancel()
+	if m.mark(ctx, r) {
+		h.marked = r.Eventless
+	}
+}
+
+// mark commits a report that sets or clears a link's mark, and reports whether it did.
+func (m *Manager) mark(ctx context.Context, r *fsmpb.LinkReport) bool {
+	if m.o.Replica.View().Level() < fsm.LevelEventlessLinks {
+		return false
+	}
+	if _, err := m.propose(ctx, "link report", &fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: r}}); err != nil {
+		return false
+	}
+	if r.Delivers {
+		m.log.Info("link delivers events again", "link", r.Link)
+	} else {
+		m.log.Warn("link delivers no events although another does: using it only as a last resort", "link", r.Link)
+	}
+	return true
 }

@@ -63,6 +63,8 @@ type Options struct {
 	// Follows tells whether this node hears a leader: only then it can say what the driven
 	// link doesn't bring.
 	Follows func() bool
+	// Isolated reports whether this node has been without a leader for the isolation time. May be nil.
+	Isolated func() bool
 	// Busy reports whether events or returning clients are waiting on this node. May be nil.
 	Busy func() bool
 	// SlowDisk reports whether this node's disk is slow, or was a moment ago. May be nil.
@@ -130,7 +132,7 @@ func (o Options) withDefaults() Options {
 	if o.Votes == nil {
 		o.Votes = func(string) bool { return true }
 	}
-	for _, f := range []*func() bool{&o.Busy, &o.SlowDisk} {
+	for _, f := range []*func() bool{&o.Isolated, &o.Busy, &o.SlowDisk} {
 		if *f == nil {
 			*f = func() bool { return false }
 		}

@@ -75,6 +75,8 @@ const (
 	tokenRejected
 	clientAbsent
 	clientUnprotected
+	linkEventless
+	moveWaiting
 	loginFailing
 	switchPending
 )
@@ -140,6 +142,8 @@ var kinds = [...]struct{ name, cause string }{
 	AliasMissing:         {driver.AliasMissing, "configurationOrCustomizationError"},
 	PublicNumbersMissing: {driver.PublicNumbersMissing, "configurationOrCustomizationError"},
 	ModuleMissing:        {driver.ModuleMissing, "configurationOrCustomizationError"},
+	linkEventless:        {"link_eventless", "lossOfSignal"},
+	moveWaiting:          {"move_waiting", "delayedInformation"},
 	AssumptionBroken:     {"assumption_broken", "timingProblem"},
 	recordsShort:         {"records_short", "resourceAtOrNearingCapacity"},
 	archiveBehind:        {"archive_behind", "delayedInformation"},

@@ -107,8 +107,11 @@ func unreportedDevices(s *snapshot) (found findings) {
 	return found
 }
 
-// adviceKinds are the findings for the settings that a driver finds missing.
-var adviceKinds = map[string]Kind{driver.AliasMissing: AliasMissing, driver.PublicNumbersMissing: PublicNumbersMissing, driver.ModuleMissing: ModuleMissing}
+// adviceKinds are the findings for the settings that a driver finds missing, and for the notes of package links.
+var adviceKinds = map[string]Kind{
+	driver.AliasMissing: AliasMissing, driver.PublicNumbersMissing: PublicNumbersMissing, driver.ModuleMissing: ModuleMissing,
+	"link_eventless": linkEventless, "move_waiting": moveWaiting,
+}
 
 // brokenAssumptions notes each assumption of the guarantees that a switch breaks, and each advice of its
 // driver, once per switch.

@@ -110,7 +110,7 @@ func (f *planeFactory) linkOptions(p *dataPlane) links.Options {
 		NodeID: env.id, Boot: f.node.Port().BootID(), Edge: c.IsEdge(), Clock: env.Host.Clock,
 
 		// The Raft group.
-		Log: g.Log(), Secrets: g.Log(), Vault: f.vault, Follows: g.Role().LeaderKnown, Busy: p.pressure.Busy,
+		Log: g.Log(), Secrets: g.Log(), Vault: f.vault, Follows: g.Role().LeaderKnown, Isolated: g.Role().Isolated, Busy: p.pressure.Busy,
 		Replica: state, Applied: state.WatchFacts, Late: state.Late, LogTime: state, SteadyMS: state.SteadyMS,
 
 		// The switches.

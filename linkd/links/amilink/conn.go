@@ -151,7 +151,7 @@ func (c *Conn) ask(a ami.Action, answered func(ami.Answer, error)) error {
 
 // Abilities names the optional interfaces of the connection, for package links.
 func (c *Conn) Abilities() contract.Abilities {
-	return contract.Abilities{Conn: c, Adviser: c, Keeper: c, Server: c}
+	return contract.Abilities{Conn: c, Adviser: c, Arrivals: graphlink.ArrivalsOf(c.link), Keeper: c, Server: c}
 }
 
 // Close implements driver.Conn.

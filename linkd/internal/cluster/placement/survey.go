@@ -22,7 +22,7 @@ type Survey struct {
 	// Probe lists the switches whose links the recipient should probe.
 	Probe []string `json:",omitempty"`
 	// Needed lists the switches whose active link is lost or in doubt. Only their reports have
-	// Uncommitted, Gap, Proven and Overlapped.
+	// Uncommitted, Gap, AwaitsCover, Proven and Overlapped.
 	Needed []string `json:",omitempty"`
 	// Driven has, for each switch whose events the leader commits, how long ago its active link last
 	// received anything.
@@ -90,6 +90,9 @@ type Path struct {
 	Uncommitted time.Duration `json:",omitempty"`
 	// Gap says that a claim of this standby would be followed by messagesLost.
 	Gap bool `json:",omitempty"`
+	// AwaitsCover says that an optional move must wait, because it would cause a gap. That does not include
+	// a gap which the switch's limits or differing links make unavoidable.
+	AwaitsCover bool `json:",omitempty"`
 	// Proven says that the standby has anchored every device, so that its age does not matter.
 	Proven bool `json:",omitempty"`
 	// Overlapped says that the connection keeps its events and has overlapped the active link, as a

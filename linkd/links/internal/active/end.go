@@ -54,6 +54,18 @@ func (l *Link) AbandonRequests(ctx context.Context) {
 	}
 }
 
+// CancelRoutes ends the route registrations of a link whose requests have been taken back. Without them
+// the switch routes calls at once, and accepts another router. It does not use the Term.
+func (l *Link) CancelRoutes() {
+	if !l.c.Proof.Traits().OwnMonitors { // only such a connection registers at its switch
+		return
+	}
+	l.c.Conn.Resume()
+	for device := range l.routers.jobs {
+		l.c.Conn.Unroute(device, func() {})
+	}
+}
+
 // unanswered lists the intents that may have reached the switch, and have no response.
 func (l *Link) unanswered() (ids []uint64) {
 	for id, d := range l.term.deliveries {

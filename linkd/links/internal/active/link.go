@@ -125,6 +125,7 @@ func (l *Link) Begin() {
 		})
 	})
 	l.monitors.retryNow()
+	l.missedEvents.copiesDue = time.Now().Add(copiesWait)
 }
 
 // Run serves until the link cannot stay active, and returns why.
@@ -140,10 +141,10 @@ func (l *Link) Run(ctx context.Context) error {
 		case l.c.Examiner.Failure() != nil:
 			return l.c.Examiner.Failure()
 		}
+		l.alarm = time.Time{}
 		if err := l.missedEvents.step(ctx, v); err != nil {
 			return err
 		}
-		l.alarm = time.Time{}
 		l.c.Mailbox.Run()
 		l.step(ctx, v)
 		var timer <-chan time.Time

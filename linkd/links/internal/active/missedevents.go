@@ -17,6 +17,9 @@ const (
 	MonitorsLost = "a hot standby hears events that this link doesn't bring"
 	// MissedAfter is the age from which a standby's event counts as missed by the active link.
 	MissedAfter = 10 * time.Second
+	// copiesWait is how long after its claim a link may deliver the copies of the previous link's events. A gap
+	// removes the standbys' anchors, so their report must have time to come first.
+	copiesWait = 2 * MissedAfter
 )
 
 // ErrMissesEvents ends an active link that has confirmed the report.
@@ -27,12 +30,18 @@ type missedEvents struct {
 	link *Link
 	// denied is true once this node has denied the state's present report.
 	denied bool
+	// clearedAt is when this node last proposed to clear the link's mark.
+	clearedAt time.Time
+	// copiesDue is the end of copiesWait; zero: the copies have been checked.
+	copiesDue time.Time
 }
 
 // step returns ErrMissesEvents if the state has a true report.
 func (m *missedEvents) step(ctx context.Context, v *fsm.State) error {
 	l := m.link
 	stored, _ := v.Link(l.c.Name)
+	m.clearMark(ctx, stored)
+	m.checkCopies()
 	switch {
 	case stored.GetReason() != MonitorsLost:
 		m.denied = false
@@ -43,6 +52,41 @@ func (m *missedEvents) step(ctx context.Context, v *fsm.State) error {
 		m.report(ctx, &fsmpb.LinkReport{Link: l.c.Name, Epoch: l.epoch, Up: true})
 	}
 	return nil
+}
+
+// clearMark commits that a link which was the last resort delivers events again.
+func (m *missedEvents) clearMark(ctx context.Context, stored *fsm.Link) {
+	if stored.GetEventless() == nil || time.Since(m.clearedAt) < jobRetry {
+		return
+	}
+	if time.Since(m.link.c.Sink.LastEvent()) < jobRetry {
+		m.clearedAt = time.Now()
+		m.report(ctx, &fsmpb.LinkReport{Link: stored.Name, Delivers: true})
+	}
+}
+
+// checkCopies reports a gap if the link had stopped its events just before its claim.
+func (m *missedEvents) checkCopies() {
+	c := &m.link.c
+	if m.copiesDue.IsZero() {
+		return
+	}
+	if time.Now().Before(m.copiesDue) {
+		m.link.wakeAt(m.copiesDue)
+		return
+	}
+	m.copiesDue = time.Time{}
+	if len(c.Proof.Missing()) == 0 {
+		return
+	}
+	c.Conn.AskStatus(func() { // the copies may be unread
+		if c.Conn.Err() != nil {
+			return
+		}
+		for _, gap := range c.Proof.Missing() {
+			c.Sink.FactIfOpen(gap)
+		}
+	})
 }
 
 func (m *missedEvents) report(ctx context.Context, r *fsmpb.LinkReport) {

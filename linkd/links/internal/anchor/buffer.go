@@ -39,6 +39,7 @@ type Buffer struct {
 	round      *Round   // under way; nil: none
 	lastLogged time.Time
 	mismatches uint64
+	delivery   delivery
 
 	reordered, overtaken Anomaly
 }
@@ -105,6 +106,7 @@ func (b *Buffer) AddUnread(u driver.Unread) bool {
 
 func (b *Buffer) addEvent(e event) {
 	if s := b.streams[e.Device]; s != nil {
+		b.noteArrival(e.Device, s)
 		s.own = append(s.own, e)
 		b.noteBacklog(s)
 		b.size++
@@ -120,13 +122,14 @@ func (b *Buffer) setMonitor(f *fsmpb.Fact) {
 			return
 		}
 		b.discard(s, len(s.own), len(s.logged))
+		s.dueSince = time.Time{}
 		b.monitors.Remove(was.Device, was.Data)
 		delete(b.streams, m.Device)
 		delete(b.searching, m.Device)
 	}
 	if m.Up {
 		b.monitors.Add(m.Device, m.Data)
-		b.streams[m.Device] = &stream{monitor: f}
+		b.streams[m.Device] = &stream{monitor: f, started: time.Now(), overdue: b.delivery.eventless}
 		b.restart(m.Device)
 	}
 }
@@ -173,14 +176,20 @@ func (b *Buffer) commitEvent(f *fsmpb.Fact) {
 	if device != "" {
 		b.lastLogged = time.Now()
 	}
-	if s := b.streams[device]; s != nil {
-		if b.Full() { // the standby's connection has stalled
-			b.Forget()
-		}
-		s.logged = append(s.logged, f)
-		b.size++
-		b.advance(device, s, f)
+	s := b.streams[device]
+	if s == nil {
+		return
 	}
+	if b.Full() { // the standby's connection has stalled
+		b.Forget()
+	}
+	b.expectCopy(s, f)
+	if s.overdue {
+		return
+	}
+	s.logged = append(s.logged, f)
+	b.size++
+	b.advance(device, s, f)
 }
 
 // advance evaluates a stream after event f was added to either side.
@@ -237,6 +246,7 @@ func (b *Buffer) pair(device string, s *stream) {
 			}
 		}
 		ids.learn(logged, own)
+		b.delivery.matched = position{logged.Epoch, logged.Ordinal}
 		b.discard(s, 1, 1)
 	}
 }
@@ -285,6 +295,7 @@ func dropFirst[T any](list []T, n int) []T {
 
 func (b *Buffer) startSearch(device string, s *stream) {
 	b.parseAll(s)
+	s.dueSince = time.Time{}
 	s.search, b.searching[device] = new(search), s
 }
 

@@ -23,9 +23,9 @@ func (b *Buffer) Covered() int { return len(b.streams) - b.uncovered() }
 func (b *Buffer) Coverage(v *fsm.State) (covered, gaps int) {
 	sw, _ := v.Switch(b.sw)
 	epoch := fsm.MonitorEpoch(sw)
-	if v.MonitorsIn(b.sw, epoch) != b.monitors {
+	if eventless := b.Eventless(v); eventless || v.MonitorsIn(b.sw, epoch) != b.monitors {
 		for d := range v.MonitoredIn(b.sw, epoch) {
-			if s := b.streams[d.Id]; s != nil && s.covered(b.lag) {
+			if s := b.streams[d.Id]; !eventless && s != nil && s.covered(b.lag) {
 				covered++
 			} else if v.Wanted(d) {
 				gaps++
@@ -49,6 +49,9 @@ func (b *Buffer) Coverage(v *fsm.State) (covered, gaps int) {
 
 // Covers reports whether a claim would leave no gap for a device that clients want.
 func (b *Buffer) Covers(v *fsm.State) bool {
+	if b.Eventless(v) {
+		return false
+	}
 	for device, s := range b.searching {
 		if s.covered(b.lag) {
 			continue
@@ -82,9 +85,9 @@ func (b *Buffer) lacks(v *fsm.State, d *fsm.Device) bool {
 // monitors that it does not include, and the backlog in its order. The monitor of a device that is
 // not covered is marked incomplete, and that device's backlog is a guess.
 //
-// From then on the buffer holds only the copies to skip, and takes only calls of Judge and Fence.
+// From then on the buffer holds only the copies to skip, and takes only calls of Judge, Fence and Missing.
 func (b *Buffer) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, monitors, events []*fsmpb.Fact) {
-	if sw.Lingered { // clients have seen all calls end
+	if sw.Lingered || b.Eventless(v) { // clients have seen all calls end, or the anchors prove nothing
 		b.Forget()
 	}
 	differ := make(map[string]bool)
@@ -183,6 +186,7 @@ func (b *Buffer) Judge(f *fsmpb.Fact) Verdict {
 	ids := b.callIDs()
 	if f.GetMonitor() == nil && ids.copies(s.logged[0], f) {
 		ids.learn(s.logged[0], f)
+		b.delivery.missed = 0
 		b.discard(s, 0, 1)
 		return Skip
 	}

@@ -18,7 +18,18 @@ type Round struct {
 }
 
 // Searching counts the devices that need another round, and those among them that are not covered.
-func (b *Buffer) Searching() (provisional, uncovered int) { return len(b.searching), b.uncovered() }
+func (b *Buffer) Searching() (provisional, uncovered int) {
+	for _, s := range b.searching {
+		if s.overdue {
+			continue
+		}
+		provisional++
+		if !s.covered(b.lag) {
+			uncovered++
+		}
+	}
+	return provisional, uncovered
+}
 
 // Unsettled reports whether a planned claim should wait for further rounds.
 func (b *Buffer) Unsettled() bool {
@@ -43,7 +54,9 @@ func (b *Buffer) uncovered() (n int) {
 func (b *Buffer) Begin() *Round {
 	b.round = &Round{Number: rand.Uint64(), Logged: make(chan struct{}), began: time.Now()}
 	for _, s := range b.searching {
-		s.search.current = &lengths{own: len(s.own)}
+		if !s.overdue {
+			s.search.current = &lengths{own: len(s.own)}
+		}
 	}
 	return b.round
 }

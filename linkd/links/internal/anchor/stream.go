@@ -37,6 +37,11 @@ type stream struct {
 	search  *search
 	listed  bool // it is in Buffer.backlogged
 	gap     bool // after the claim: the device was not covered, so logged is a guess
+
+	started  time.Time // of the monitor
+	dueSince time.Time // when the oldest copy became due that has not arrived; zero: none is due
+	awaited  bool      // it is in delivery.awaiting
+	overdue  bool      // a copy is overdue, so the stream stays empty and unanchored until its next event
 }
 
 // search is the evidence about a stream's offset, by which own[i] is a copy of logged[i+offset].

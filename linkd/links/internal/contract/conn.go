@@ -1,6 +1,10 @@
 package contract
 
-import "github.com/holdline/holdline/linkd/links/driver"
+import (
+	"time"
+
+	"github.com/holdline/holdline/linkd/links/driver"
+)
 
 // Conn is all that package links uses of a connection.
 type Conn interface {
@@ -21,6 +25,7 @@ type Abilities struct {
 	Conn driver.Conn
 
 	Adviser    driver.Adviser
+	Arrivals   Arrivals
 	Keeper     driver.Keeper
 	Querier    driver.Querier
 	Readier    driver.Readier
@@ -42,6 +47,12 @@ type Server interface {
 	SameServer(driver.Conn) (same, known bool)
 	// Registered reports whether a device's phone is registered at the server.
 	Registered(device string) bool
+}
+
+// Arrivals shows whether a Keeper receives events while it has no sink.
+type Arrivals interface {
+	// Last returns when it last received one. It never waits.
+	Last() time.Time
 }
 
 // TickReader is a connection that can save CPU time by reading at intervals.

@@ -30,20 +30,22 @@ type limitRefusals struct {
 }
 
 // note takes the result of a MonitorStart, or nil, and reports whether it is a refusal that will be retried.
-func (l *limitRefusals) note(m *fsmpb.UpstreamMonitor) (retried bool) {
+// occupied is true if its error stands for objectLimit on this switch.
+func (l *limitRefusals) note(m *fsmpb.UpstreamMonitor, occupied bool) (retried bool) {
 	if m == nil || m.Unanswered {
 		return false
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if m.Value != objectLimit && m.Value != overallLimit && m.Value != resourceLimit {
+	perDevice := occupied || m.Value == objectLimit
+	if !perDevice && m.Value != overallLimit && m.Value != resourceLimit {
 		delete(l.byDevice, m.Device)
 		return false
 	}
 	if l.byDevice == nil {
 		l.byDevice = make(map[string]LimitRefusal)
 	}
-	r := LimitRefusal{Count: l.byDevice[m.Device].Count + 1, PerDevice: m.Value == objectLimit}
+	r := LimitRefusal{Count: l.byDevice[m.Device].Count + 1, PerDevice: perDevice}
 	l.byDevice[m.Device] = r
 	return r.Count <= LimitRetries
 }

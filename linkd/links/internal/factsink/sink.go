@@ -45,7 +45,8 @@ type Replica interface {
 
 // Examiner is the part of a health.Examiner through which facts pass.
 type Examiner interface {
-	Observe(*fsmpb.Fact)
+	Observe(*fsmpb.Fact) (taken bool)
+	Occupied(*fsmpb.UpstreamMonitor) bool
 	BeginEpoch(commit func(*fsmpb.Fact))
 	Admit(*fsmpb.Fact) bool
 }
@@ -91,7 +92,9 @@ func (s *Sink) Context() context.Context { return s.ctx }
 // Fact implements driver.Sink.
 func (s *Sink) Fact(f *fsmpb.Fact) {
 	driver.Received(time.Now(), f)
-	s.o.Examiner.Observe(f)
+	if taken := s.o.Examiner.Observe(f); taken {
+		return
+	}
 	if s.buffer(f) {
 		return
 	}
@@ -105,6 +108,9 @@ func (s *Sink) Fact(f *fsmpb.Fact) {
 	}
 	if s.endsDraining(f) {
 		s.Close()
+		return
+	}
+	if s.draining.Load() && isRouterEnd(f) { // the clients keep their registrations for the next link
 		return
 	}
 	if s.o.Examiner.Admit(f) {
@@ -208,7 +214,8 @@ func (s *Sink) proposeOpening(e Epoch, o standbyproof.Opening) {
 
 // commit proposes a fact, unless it is a copy or a refusal that will be retried.
 func (s *Sink) commit(f *fsmpb.Fact) {
-	if retried := s.limits.note(f.GetMonitor()); retried {
+	m := f.GetMonitor()
+	if retried := s.limits.note(m, s.o.Examiner.Occupied(m)); retried {
 		return
 	}
 	before, f := s.o.Proof.Judge(f)
@@ -254,6 +261,11 @@ func (s *Sink) endsDraining(f *fsmpb.Fact) bool {
 		return false
 	}
 	return s.o.Proof.Traits().OwnMonitors && s.o.Replica.View().Level() >= fsm.LevelContinuity
+}
+
+func isRouterEnd(f *fsmpb.Fact) bool {
+	r := f.GetRouterUp()
+	return r != nil && !r.Up && r.Category == ""
 }
 
 // Last implements driver.Sink.

@@ -25,6 +25,8 @@ type Device struct {
 	// Accepted is true if the switch has accepted a monitor on it before, on any link.
 	Accepted bool
 	Response Response
+	// MaybeOccupied is true if the active link's monitor could explain its refusal.
+	MaybeOccupied bool
 }
 
 // Trial is the attempt to start a monitor on any of a few devices.
@@ -66,6 +68,30 @@ func (t *Trial) Outcome(expired bool) Outcome {
 		return Unfit
 	}
 	return Inconclusive
+}
+
+// NoteMaybeOccupied sets Device.MaybeOccupied, if the device is part of the trial.
+func (t *Trial) NoteMaybeOccupied(device string) {
+	if i := slices.IndexFunc(t.Devices, func(d Device) bool { return d.ID == device }); i >= 0 {
+		t.Devices[i].MaybeOccupied = true
+	}
+}
+
+// MaybeOccupied returns such a device, or "" if there is none or the switch also refuses several others.
+func (t *Trial) MaybeOccupied() (device string) {
+	unexplained := 0
+	for _, d := range t.Devices {
+		switch {
+		case d.MaybeOccupied:
+			device = d.ID
+		case d.Response == Refused || d.Response == Ignored:
+			unexplained++
+		}
+	}
+	if unexplained >= badDevices {
+		return ""
+	}
+	return device
 }
 
 // blame is how much one device's response speaks against the link.

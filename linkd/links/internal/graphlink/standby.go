@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 )
 
 // An event has the same ID on every connection, and the state machine applies its facts once. A standby
@@ -29,7 +30,8 @@ type kept struct {
 	claims [2]uint64 // the last two of the switch that were seen
 	shed   bool      // the last fact that was dropped for its age or for room was not known to be committed
 
-	overlapped bool // the state is known to have had one of this connection's events
+	last       time.Time // when the last event arrived
+	overlapped bool      // the state is known to have had one of this connection's events
 }
 
 type keptFact struct {
@@ -58,6 +60,7 @@ func Number(facts []*fsmpb.Fact, id string) {
 func (k *kept) keep(facts []*fsmpb.Fact, now time.Time, state driver.State) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	k.last = time.Now()
 	claim := k.claim(state)
 	if len(facts) == 0 {
 		return
@@ -75,6 +78,16 @@ func (k *kept) keep(facts []*fsmpb.Fact, now time.Time, state driver.State) {
 	}
 	clear(k.facts[:old])
 	k.facts = k.facts[old:] // append moves the rest only when it needs a new array
+}
+
+// ArrivalsOf returns a connection's contract.Arrivals.
+func ArrivalsOf[E, L any, P Picture[E, P]](c *Conn[E, L, P]) contract.Arrivals { return &c.kept }
+
+// Last implements contract.Arrivals.
+func (k *kept) Last() time.Time {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.last
 }
 
 // restart forgets the facts, before the events since the checkpoint are replayed. exact says that the

@@ -24,7 +24,10 @@ const (
 )
 
 // BeginEpoch allows facts to be delayed. commit receives those that are released, in the connection's turn.
-func (e *Examiner) BeginEpoch(commit func(*fsmpb.Fact)) { e.delayed.setEpoch(commit) }
+func (e *Examiner) BeginEpoch(commit func(*fsmpb.Fact)) {
+	e.update(func() { e.occupancy.claimedAt, e.occupancy.last = time.Now(), "" })
+	e.delayed.setEpoch(commit)
+}
 
 // EndEpoch releases the delayed facts of a connection that is about to be claimed again.
 func (e *Examiner) EndEpoch() {
@@ -75,7 +78,7 @@ func (e *Examiner) treatmentOf(f *fsmpb.Fact) treatment {
 }
 
 func (e *Examiner) treatmentOfMonitor(m *fsmpb.UpstreamMonitor) treatment {
-	response, inDoubt := fitness.Classify(m), e.Condition().NeedsTrial()
+	response, inDoubt := e.classify(m), e.Condition().NeedsTrial()
 	switch {
 	case response >= fitness.Ignored && e.isOnlyForTrial(m.Device):
 		return discard

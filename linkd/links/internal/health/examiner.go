@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -45,9 +46,10 @@ type Examiner struct {
 	borrowed  map[string]bool
 	lastTrial time.Time
 
-	mu     sync.Mutex
-	record fitness.Record
-	trial  *fitness.Trial // under way; nil: none
+	mu        sync.Mutex
+	record    fitness.Record
+	occupancy occupancy
+	trial     *fitness.Trial // under way; nil: none
 	// refusal describes the switch's last negative response, and err is why the connection has failed.
 	refusal string
 	err     error
@@ -72,8 +74,8 @@ func newExaminer(o Options, role func() Role) *Examiner {
 	}
 }
 
-// Observe takes each fact of the connection, in turn.
-func (e *Examiner) Observe(f *fsmpb.Fact) {
+// Observe takes each fact of the connection, in turn. A fact that it has taken is only for a trial.
+func (e *Examiner) Observe(f *fsmpb.Fact) (taken bool) {
 	m, status := f.GetMonitor(), f.GetStatus().GetStatus()
 	switch {
 	case !e.enabled:
@@ -81,24 +83,32 @@ func (e *Examiner) Observe(f *fsmpb.Fact) {
 		e.note(m)
 	case status == fsm.StatusEnabled || status == fsm.StatusDisabled:
 		e.update(e.record.Restarted)
+	case f.GetDeviceSnapshot() != nil:
+		return e.takeSnapshot(f.GetDeviceSnapshot())
 	}
+	return false
 }
 
 func (e *Examiner) note(m *fsmpb.UpstreamMonitor) {
-	d := fitness.Device{ID: m.Device, Response: fitness.Classify(m)}
+	d := fitness.Device{ID: m.Device, Response: e.classify(m)}
 	if d.Response.Accuses() {
 		d.Accepted = e.wasAccepted(m.Device)
+		d.MaybeOccupied = e.mayBeOccupied(m)
 	}
 	e.update(func() {
 		e.record.Note(d, time.Now())
 		if e.trial != nil {
 			e.trial.Note(d.ID, d.Response)
+			if d.MaybeOccupied {
+				e.trial.NoteMaybeOccupied(d.ID)
+			}
 		}
 		switch {
 		case d.Response == fitness.Ignored:
 			e.refusal = "no response to MonitorStart for DN " + m.Device
 		case d.Response.Accuses():
 			e.refusal = fmt.Sprintf("MonitorStart for DN %s returns %s/%s", m.Device, m.Category, m.Value)
+			e.occupancy.last = cmp.Or(vagueError(m), e.occupancy.last)
 		}
 	})
 	e.wake.Raise()
@@ -253,8 +263,12 @@ func (e *Examiner) step() (again bool) {
 func (e *Examiner) fail(err error) {
 	e.update(func() {
 		e.record.Conclude(fitness.Unfit, time.Now(), time.Now())
-		if e.record.Condition() == fitness.Failed {
-			e.err = err
+		if e.record.Condition() != fitness.Failed {
+			return
+		}
+		e.err = err
+		if !e.occupancy.claimedAt.IsZero() {
+			e.o.History.failedWith.Store(new(e.occupancy.last))
 		}
 	})
 }

@@ -12,11 +12,12 @@ import (
 // fakeConn is a connection with a normal status, whose requests get no response.
 type fakeConn struct{ contract.Conn }
 
-func (fakeConn) AskStatus(func()) {}
-func (fakeConn) InTurn(f func())  { f() }
-func (fakeConn) Err() error       { return nil }
-func (fakeConn) Usable() bool     { return true }
-func (fakeConn) Status() string   { return fsm.StatusNormal }
+func (fakeConn) Abilities() contract.Abilities { return contract.Abilities{} }
+func (fakeConn) AskStatus(func())              {}
+func (fakeConn) InTurn(f func())               { f() }
+func (fakeConn) Err() error                    { return nil }
+func (fakeConn) Usable() bool                  { return true }
+func (fakeConn) Status() string                { return fsm.StatusNormal }
 
 // fakeProof covers one device with a monitor of its own.
 type fakeProof struct{ standbyproof.Continuity }
@@ -25,6 +26,7 @@ func (fakeProof) Traits() standbyproof.Traits {
 	return standbyproof.Traits{OwnMonitors: true, Probed: true}
 }
 func (fakeProof) Describe(*fsm.State, *placement.Path, bool) {}
+func (fakeProof) Eventless(*fsm.State) bool                  { return false }
 func (fakeProof) Continues(*fsm.State) bool                  { return true }
 func (fakeProof) Covered(*fsm.State) (int, bool)             { return 1, true }
 

@@ -219,10 +219,15 @@ func (p standbyProgress) describe(s *Status) {
 // describeCover adds the proof. That of a connection which may not stand by says nothing about the present.
 func (h *Health) describeCover(s *Status, detail Detail) {
 	v := h.o.Owner.View()
+	s.Eventless = s.Role != Draining && h.o.Proof.Eventless(v)
 	if s.Stage == Working {
 		h.o.Proof.Describe(v, &s.Path, detail&WithBacklog != 0)
+		s.Path.AwaitsCover = h.awaitsCover(v, s)
 	} else {
 		s.Path = placement.Path{}
+	}
+	if s.Eventless {
+		s.Path.Standby = 0 // its age says nothing
 	}
 	if detail&WithDevices != 0 {
 		s.Covered, s.ReceivesEvents = h.o.Proof.Covered(v)
@@ -233,4 +238,19 @@ func (h *Health) describeCover(s *Status, detail Detail) {
 	case detail&WithCover != 0:
 		s.Covers = s.Role == Draining || h.o.Proof.Continues(v)
 	}
+}
+
+// awaitsCover is placement.Path.AwaitsCover.
+func (h *Health) awaitsCover(v *fsm.State, s *Status) bool {
+	switch {
+	case s.Eventless:
+		return true
+	case !s.Path.Gap, s.Path.Limited, h.o.Proof.Differs():
+		return false
+	case !s.NeedsMonitors, s.lacksMonitors():
+		return true
+	}
+	// A device that the active link cannot monitor is never anchored, but has nothing to lose.
+	covered, _ := h.o.Proof.Covered(v)
+	return covered < v.Census(h.o.Switch).Monitored
 }

@@ -8,6 +8,8 @@ type History struct {
 	refusedWork atomic.Bool
 	// distrusted is true if the link has ever failed, or has been left for its monitors.
 	distrusted atomic.Bool
+	// failedWith is the vague error with which the link last failed while it was active: see occupied.go.
+	failedWith atomic.Pointer[string]
 	// witness is the device that decided the last trial, with which the next one begins.
 	witness atomic.Pointer[string]
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
 const (
@@ -55,6 +56,8 @@ type Probes struct {
 	compared time.Time
 	// The surveys in a row in which the connection lagged, and in which only other links responded.
 	lagging, unanswered int
+	// behindSince is since when a standby without a sink has lacked an event; zero: it lacks none.
+	behindSince time.Time
 }
 
 func newProbes(o Options) *Probes { return &Probes{o: o, answered: time.Now()} }
@@ -167,10 +170,38 @@ func (p *Probes) AskStatus(f func(responded bool)) {
 // due. The path is dead if only other links have responded in so many surveys in a row.
 func (p *Probes) Compare(others placement.Activity, surveys int) (dead bool) {
 	dead, suspect := p.count(others, surveys)
+	if p.keeperLags(others) && p.o.Proof.Continues(p.o.Owner.View()) { // otherwise it may be another server
+		suspect = true
+	}
 	if suspect && !dead {
 		p.Send()
 	}
 	return dead
+}
+
+// keeperLags reports whether a standby without a sink has received nothing for long, although its server has
+// sent events on another link. Its probes are costly, and come back as events.
+func (p *Probes) keeperLags(others placement.Activity) bool {
+	abilities := p.o.Conn.Abilities()
+	p.mu.Lock()
+	hasSink, answered := p.events != nil, p.answered
+	p.mu.Unlock()
+	if hasSink || abilities.Arrivals == nil {
+		return false
+	}
+	silence := min(age(abilities.Arrivals.Last()), age(answered))
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case silence <= others.Event+eventLag:
+		p.behindSince = time.Time{}
+	case p.behindSince.IsZero():
+		p.behindSince = time.Now()
+	case time.Since(p.behindSince) >= standbyproof.Trusted:
+		p.behindSince = time.Time{}
+		return true
+	}
+	return false
 }
 
 func (p *Probes) count(others placement.Activity, surveys int) (dead, suspect bool) {

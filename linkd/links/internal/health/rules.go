@@ -17,7 +17,7 @@ const (
 	TakeOver
 	// ChangeOver is to replace an active link that works, but that an operator or a fault rules out.
 	ChangeOver
-	// FailBack is to replace an active link only for a higher priority.
+	// FailBack is to replace an active link only for a higher priority. It needs WithBacklog.
 	FailBack
 )
 
@@ -32,11 +32,13 @@ func (s Status) Obstacle(use Use) string {
 		{s.Stage < OnTrial, StandBy | TakeOver | ChangeOver | FailBack, "it is not connected"},
 		{s.Stage == OnTrial, StandBy | TakeOver | ChangeOver | FailBack, "it must first pass a trial"},
 		{s.Stage == NotReady, StandBy | TakeOver | ChangeOver | FailBack, "the switch does not report a normal status on it"},
-		{s.Probe == Overdue, StandBy, "the response to a probe is overdue"},
+		{s.Probe == Overdue, StandBy | FailBack, "the response to a probe is overdue"},
 		{s.Role == Selected, TakeOver | ChangeOver | FailBack, "it is already selected"},
 		{s.Unwanted != nil, ChangeOver | FailBack, "its configuration has changed"},
+		{s.Eventless, FailBack, "it has sent no events while another link has"},
 		{s.lacksMonitors(), ChangeOver | FailBack, "its hot standby has not had its monitors for 5 s"},
 		{s.Trial != selection.Proved, FailBack, "the switch has not accepted a monitor on it"},
+		{s.Path.AwaitsCover, FailBack, "its standby does not cover every device yet"},
 	} {
 		if rule.applies && rule.forbids&use != 0 {
 			return rule.reason
@@ -69,11 +71,11 @@ func (s Status) Availability() selection.Availability {
 // last active link, whose standby spares the cluster a change of link.
 func (s Status) Rank(inUse bool) int {
 	switch {
-	case s.Probe >= Late && s.Established: // this decides if the switch is slow on all links
+	case s.Probe >= Late && s.Established && !s.Eventless: // this decides if the switch is slow on all links
 		return 1
 	case s.Probe >= Late, s.Stage < OnTrial, s.Stage == OnTrial && s.Role.StandsBy():
 		return 0
-	case !s.Mature():
+	case !s.Mature(), s.Eventless:
 		return 1
 	case !s.Established:
 		return 2
@@ -101,7 +103,7 @@ const anchoringTime = time.Minute
 // Outlook returns the link's outlook. catchingUp is true while its node may not start a hot standby yet.
 func (s Status) Outlook(catchingUp bool) Outlook {
 	switch {
-	case s.RefusedWork, s.Stage == Down:
+	case s.RefusedWork, s.Eventless, s.Stage == Down:
 		return Unlikely
 	case s.Stage == Working && s.Role.StandsBy() && s.Established:
 		return Reliable

@@ -27,8 +27,10 @@ func TestDesignHasTheTableOfObstacles(t *testing.T) {
 		func(s *Status) { s.Probe = Overdue },
 		func(s *Status) { s.Role = Selected },
 		func(s *Status) { s.Unwanted = errors.New("moved") },
+		func(s *Status) { s.Eventless = true },
 		func(s *Status) { s.MonitorsAge = 5*time.Second - 1 },
 		func(s *Status) { s.Trial = selection.Inconclusive },
+		func(s *Status) { s.Path.AwaitsCover = true },
 		func(*Status) {},
 	} {
 		s := flawless(flaw)
@@ -61,6 +63,7 @@ func TestSelectionElectionAndFollowerReadOneStatus(t *testing.T) {
 		"never ready":          {Status{Stage: NotReady, Age: time.Minute}, selection.Pending, 1, Unlikely},
 		"starting monitors":    {flawless(func(s *Status) { s.Established, s.MonitorsAge = false, 0 }), selection.Operational, 1, Expected},
 		"never anchored":       {flawless(func(s *Status) { s.Established = false }), selection.Operational, 2, Unlikely},
+		"without events":       {flawless(func(s *Status) { s.Eventless = true }), selection.Operational, 1, Unlikely},
 		"slow":                 {flawless(func(s *Status) { s.Probe = Late }), selection.Operational, 1, Reliable},
 		"established":          {flawless(func(*Status) {}), selection.Operational, 3, Reliable},
 	} {

@@ -8,7 +8,7 @@ import (
 )
 
 // Status describes a link's connection at one moment. It is a copy, and never changes. A link without a
-// connection has only Stage and RefusedWork.
+// connection has only Stage, RefusedWork and Eventless.
 type Status struct {
 	Stage Stage
 	// RefusedWork is true from a refusal of work until one of the link's connections has passed a trial.
@@ -19,6 +19,9 @@ type Status struct {
 	Age   time.Duration
 	Role  Role
 	Probe Probe
+	// Eventless is true if the switch sends no events on the link although it does on another. Such a
+	// link covers nothing, and is the last resort.
+	Eventless bool
 	// Unwanted is why the configuration no longer allows this connection to be active; nil: it does.
 	Unwanted error
 
@@ -57,7 +60,7 @@ type Detail int
 const (
 	WithCover Detail = 1 << iota
 	WithDevices
-	// WithBacklog completes Status.Path for a switch whose active link is lost or in doubt.
+	// WithBacklog completes Status.Path, for a failback or for an active link that is lost or in doubt.
 	WithBacklog
 
 	Brief Detail = 0

@@ -68,6 +68,7 @@ func (e *Examiner) try(t *fitness.Trial, dwell time.Duration) fitness.Outcome {
 	e.update(func() { e.trial = t })
 	defer e.update(func() { e.trial = nil })
 	outcome := e.startMonitors(t)
+	outcome = e.explain(t, outcome)
 	if outcome == fitness.Passed && dwell > 0 && e.pause(dwell) {
 		outcome, _ = e.progress(t, true)
 	}

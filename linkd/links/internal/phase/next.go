@@ -28,7 +28,7 @@ func (s State) Next(o Observation, now time.Time) Step {
 		return s.proceed(o, now, Active, Serve)
 	case Active:
 		return s.served(o, now)
-	case Draining:
+	case Draining, Isolated:
 		return s.draining(o, now)
 	case Returning:
 		if o.Result == Failed {
@@ -134,8 +134,14 @@ func (s State) draining(o Observation, now time.Time) Step {
 		return s.enter(Selected, now)
 	case o.Broken || o.Superseded || s.expired(now):
 		return s.enter(Closed, now, EndEpoch)
+	case s.Phase == Isolated:
+		return s.stay(s.Deadline)
+	case o.Isolated && o.HasRoom:
+		return s.enterUntil(Isolated, now, s.Since.Add(isolatedLimit), CancelRoutes)
+	case o.Isolated:
+		return s.enterUntil(Isolated, now, s.Deadline, CancelRoutes)
 	}
-	return s.stay(s.Deadline)
+	return s.stay(now.Add(isolationPoll))
 }
 
 // assess ends the wait for the previous link.

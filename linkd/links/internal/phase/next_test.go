@@ -89,6 +89,7 @@ func observations() []Observation {
 		func(o *Observation) { o.MayLose = true },
 		func(o *Observation) { o.Superseded = true },
 		func(o *Observation) { o.Reselected = true },
+		func(o *Observation) { o.Isolated, o.HasRoom = true, true },
 	}
 	all := []Observation{{}}
 	for i, first := range changes {
@@ -118,7 +119,7 @@ func explore(visit func(from State, o Observation, now time.Time, step Step, don
 		}
 		seen[key] = true
 		for _, o := range all {
-			for _, now := range []time.Time{s.Since, s.Since.Add(time.Minute)} {
+			for _, now := range []time.Time{s.Since, s.Since.Add(isolatedLimit)} {
 				step := s.Next(o, now)
 				next := slices.DeleteFunc(slices.Concat(done, step.Actions), func(a Action) bool { return a == StartMonitors })
 				visit(s, o, now, step, next)
@@ -149,7 +150,7 @@ func TestEveryOrderOfObservations(t *testing.T) {
 		require(stays, step.WakeAt.After(now), "every wait has a timer")
 		require(stays && now.After(from.Since), from.Phase == Settling && o.Previous.ProbedAt.IsZero(), "only a probe is awaited beyond the deadline")
 		require(stays, !o.Broken, "a closed connection does not wait")
-		require(stays && o.Deposed, step.Phase == Draining, "a deposed leader only drains")
+		require(stays && o.Deposed, step.Phase.Drains(), "a deposed leader only drains")
 		require(did(Claim), did(Prepare), "the proof is prepared before the claim")
 		require(did(Claim) && from.Setup.Origin == Draining, did(FlushEpoch), "an epoch is flushed before the next one")
 		require(from.Phase == Assessing && o.MayLose, !did(Claim), "a claim that may lose events is consulted")

@@ -32,6 +32,10 @@ type Observation struct {
 	Superseded bool
 	// Reselected is true once this node has selected its draining connection again.
 	Reselected bool
+	// Isolated is true while this node has been without a leader for the isolation time.
+	Isolated bool
+	// HasRoom is true if the switch allows other nodes their hot standbys beside this connection.
+	HasRoom bool
 }
 
 // Result is the result of an action.

@@ -31,11 +31,16 @@ const (
 	Active Phase = "Active"
 	// Draining sends no requests, but commits its events until the next claim.
 	Draining Phase = "Draining"
+	// Isolated is Draining on a node that has no leader. Its events wait for the quorum's return.
+	Isolated Phase = "Isolated"
 	// Returning has lost leadership before its claim, and goes back to its hot standby.
 	Returning Phase = "Returning"
 	// Closed is the end of the connection.
 	Closed Phase = "Closed"
 )
+
+// Drains reports whether the connection is read only until the next claim.
+func (p Phase) Drains() bool { return p == Draining || p == Isolated }
 
 // Action is work that a transition asks for. Each is complete before the next one starts.
 type Action string
@@ -68,6 +73,8 @@ const (
 	AbandonRequests Action = "AbandonRequests"
 	// Offer commits that the connection is read until the next claim.
 	Offer Action = "Offer"
+	// CancelRoutes ends the route registrations, so that the switch or another router routes the calls.
+	CancelRoutes Action = "CancelRoutes"
 	// EndEpoch commits the connection's last events and the end of its epoch, and closes it.
 	EndEpoch Action = "EndEpoch"
 	// Release is EndEpoch for the active link. It also notes why, and the Handover for the next selection.

@@ -10,8 +10,8 @@ type State struct {
 	Handover Handover
 	// Since is when Phase began.
 	Since time.Time
-	// Deadline ends the wait of Confirming, AwaitingOffer, Overlapping, Settling and Draining. It is zero
-	// in the other phases.
+	// Deadline ends the wait of Confirming, AwaitingOffer, Overlapping, Settling, Draining and Isolated. It is
+	// zero in the other phases.
 	Deadline time.Time
 }
 
@@ -52,10 +52,13 @@ const (
 	settleLimit = 10 * SettleTime
 	// DrainLimit is how long a former active link is read without a new claim.
 	DrainLimit = 30 * time.Second
+	// isolatedLimit replaces it without a quorum, if the switch has room. It is within the life of sessions.
+	isolatedLimit = 2 * time.Minute
 
-	// Nothing signals a change of Doubted or Unsettled, so they are polled.
-	confirmPoll = 2 * time.Millisecond
-	settlePoll  = 10 * time.Millisecond
+	// Nothing signals a change of Doubted, Unsettled or Isolated, so they are polled.
+	confirmPoll   = 2 * time.Millisecond
+	isolationPoll = 100 * time.Millisecond
+	settlePoll    = 10 * time.Millisecond
 )
 
 // Step is the result of a transition.

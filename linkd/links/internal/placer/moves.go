@@ -105,6 +105,7 @@ func (t *term) place(ctx context.Context) verdict {
 	}
 	switch {
 	case !due:
+		t.awaited.Store(nil)
 		return stays
 	case move.Optional:
 		t.moveIfConvenient(ctx, move, c)
@@ -138,7 +139,7 @@ func (t *term) moveIfConvenient(ctx context.Context, move placement.Move, c *pla
 	switch {
 	case forComfort && t.placer.Overloaded(): // a switchover would add to the load, which also inflates round trips
 	case time.Since(t.tried.optionalFailed) < moveRetry:
-	case !t.reachesAll(ctx, move.To, c):
+	case !t.reachesAll(ctx, move.To, c), !t.hasCover(ctx, move, c):
 		t.tried.optionalFailed = time.Now()
 	case !t.placer.policy.Spend(time.Now(), move):
 	case !t.move(ctx, move):
@@ -212,4 +213,32 @@ func (t *term) reachesAll(ctx context.Context, node string, c *placement.Cluster
 		_, err := t.placer.Request(ctx, node, placement.Survey{For: m.ID})
 		return err != nil
 	})
+}
+
+// coverWait names the target of an optional move, and a switch that it does not cover yet.
+type coverWait struct{ node, sw string }
+
+// hasCover asks the target of an optional move whether the move would cause an avoidable gap. A move for
+// contact restores a member's service, so it does not wait.
+func (t *term) hasCover(ctx context.Context, move placement.Move, c *placement.Cluster) bool {
+	if move.Reason == placement.Contact {
+		return true
+	}
+	var served []string
+	for _, sw := range c.Switches {
+		if sw.Served {
+			served = append(served, sw.Name)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, placement.SurveyLimit)
+	defer cancel()
+	report, err := t.placer.Request(ctx, move.To, placement.Survey{Needed: served})
+	for _, sw := range served {
+		if report[sw].AwaitsCover {
+			t.awaited.Store(&coverWait{move.To, sw})
+			return false
+		}
+	}
+	t.awaited.Store(nil)
+	return err == nil
 }

@@ -53,6 +53,8 @@ type Placer struct {
 	term   atomic.Pointer[term] // nil: this node surveys no members
 	// busyReport is when a member last reported that it is busy; nil: never.
 	busyReport atomic.Pointer[time.Time]
+	// room has the result of HasRoom, by switch. It outlasts the term.
+	room sync.Map
 }
 
 // New returns the placer of a follower.
@@ -96,6 +98,36 @@ func (p *Placer) ConsultAbout(link string) (moved bool) {
 	t.returning.Store(link, nil)
 	defer t.returning.Delete(link)
 	return t.awaitDecision(t.leading) != nil
+}
+
+// AwaitedCover returns the node to which leadership will move once its standby covers a switch, or "".
+func (p *Placer) AwaitedCover(sw string) (node string) {
+	if t := p.term.Load(); t != nil {
+		if wait := t.awaited.Load(); wait != nil && wait.sw == sw {
+			return wait.node
+		}
+	}
+	return ""
+}
+
+// HasRoom reports whether the switch last allowed another node a hot standby with all monitors. This
+// node's link then takes nothing that another leader needs.
+func (p *Placer) HasRoom(sw string) bool {
+	room, _ := p.room.Load(sw)
+	return room == true
+}
+
+func (p *Placer) noteRoom(c *placement.Cluster) {
+	for _, sw := range c.Switches {
+		limited, standsBy := false, false
+		for _, m := range c.Others {
+			limited = limited || m.Report[sw.Name].Limited
+			standsBy = standsBy || m.Report[sw.Name].Standby > 0
+		}
+		if limited || standsBy {
+			p.room.Store(sw.Name, !limited)
+		}
+	}
 }
 
 // Overloaded reports whether events or returning clients wait on this node or, by the last surveys, on another.

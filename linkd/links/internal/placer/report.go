@@ -47,6 +47,7 @@ func best(p, o placement.Path) placement.Path {
 	p.Servers = append(p.Servers, o.Servers...)
 	p.Activity = latest(p.Activity, o.Activity)
 	p.Starting = p.Starting && o.Starting
+	p.AwaitsCover = p.AwaitsCover && o.AwaitsCover
 	p.Tunnelled = p.Tunnelled && o.Tunnelled
 	p.Proven = p.Proven || o.Proven
 	p.Overlapped = p.Overlapped || o.Overlapped

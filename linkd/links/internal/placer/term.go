@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
@@ -33,6 +34,8 @@ type term struct {
 	abandoned sync.Map
 	// returning has the links of placement.Cluster.Returning as its keys.
 	returning sync.Map
+	// awaited is why an optional move waits; nil: none does.
+	awaited atomic.Pointer[coverWait]
 	// leading ends with the term.
 	leading context.Context
 
@@ -114,6 +117,7 @@ func (t *term) survey(ctx context.Context) {
 	c, links := t.cluster()
 	s := t.request(c, links)
 	t.o.Local.Apply(s)
+	t.placer.noteRoom(c)
 	type awaited struct {
 		*source
 		done chan struct{}

@@ -23,7 +23,7 @@ type Spare struct {
 	Link
 	// Ready is true if it is operational, and has had its monitors long enough for a changeover without loss.
 	Ready bool
-	// NoFailback is why its connection may not be failed back to; empty: it may.
+	// NoFailback is why its connection may not be failed back to; empty: it may, or no failback is due.
 	NoFailback string
 	// Proof counts if it is ready. If the active link lacks monitors, it is about that link's devices.
 	Proof Proof
@@ -79,7 +79,8 @@ func (a Active) Review(others []Spare, now time.Time) Review {
 		}
 	}
 	requested := first(func(s Spare) bool { return s.Ready && s.Name == a.Requested && s.Proof != Untried })
-	ready := first(func(s Spare) bool { return s.Ready })
+	delivering := first(func(s Spare) bool { return s.Availability == Operational && !s.Eventless })
+	ready := first(func(s Spare) bool { return s.Ready && (!s.Eventless || delivering == "") })
 	working := first(func(s Spare) bool { return s.Availability == Operational })
 	able := first(func(s Spare) bool { return a.yieldsTo(s) && s.Proof == Proved })
 	better := first(func(s Spare) bool { return a.failsBackTo(s, now) && s.Proof == Proved && s.NoFailback == "" })
@@ -88,8 +89,8 @@ func (a Active) Review(others []Spare, now time.Time) Review {
 		r.To, r.Reason = requested, "requested by an operator"
 	case ready != "" && a.Unwanted != nil:
 		r.To, r.Reason = ready, a.Unwanted.Error()
-	case working != "" && a.PartiallyDisabled:
-		r.To, r.Reason = working, "the switch reports partiallyDisabled"
+	case delivering != "" && a.PartiallyDisabled:
+		r.To, r.Reason = delivering, "the switch reports partiallyDisabled"
 	case able != "":
 		r.To, r.Reason = able, "the switch refuses every monitor on the active link, but not on this one"
 	case better != "":
@@ -110,11 +111,14 @@ func (a Active) leaveAt(others []Spare, now time.Time) time.Time {
 	return now.Add(a.Grace)
 }
 
-func (a Active) failsBackTo(s Spare, now time.Time) bool {
+func (a Active) failsBackTo(s Spare, now time.Time) bool { return s.Ready && a.FailbackDue(s, now) }
+
+// FailbackDue reports whether the settings ask for a failback to a spare now.
+func (a Active) FailbackDue(s Spare, now time.Time) bool {
 	if !a.AutoFailback || a.Requested == a.Name || s.OtherServer {
 		return false
 	}
-	return s.Ready && s.Priority > a.Priority && now.Sub(s.Since) >= a.FailbackAfter
+	return s.Availability == Operational && s.Priority > a.Priority && now.Sub(s.Since) >= a.FailbackAfter
 }
 
 // yieldsTo reports whether a spare that proves itself replaces an active link that lacks monitors.
@@ -132,6 +136,7 @@ func (a Active) keepOpen(others []Spare, now time.Time) []string {
 		case s.Name == a.Requested || s.Priority > a.Priority:
 		case missing == 0:
 			continue
+		case s.Eventless: // only its events can clear its mark, but it is no spare
 		case s.Availability == Operational:
 			missing--
 		case a.Unwanted == nil && now.Sub(a.Since) < a.RestartDelay:

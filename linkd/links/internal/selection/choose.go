@@ -24,6 +24,8 @@ type Link struct {
 	Availability Availability
 	// Since is when the link became Operational.
 	Since time.Time
+	// Eventless is true if it has sent no events while another link has. It is the last resort.
+	Eventless bool
 }
 
 // Candidate is a link while there is no active one.
@@ -38,6 +40,7 @@ type Candidate struct {
 // Choose returns the name of the next active link, or "" if the leader must wait. target is the link to
 // which a changeover is under way, if any. After the connect timeout, pending links are not awaited.
 func Choose(candidates []Candidate, target string, timedOut bool) string {
+	candidates = avoidEventless(candidates, target, timedOut)
 	working := slices.DeleteFunc(slices.Clone(candidates), func(c Candidate) bool { return c.Availability != Operational })
 	if len(working) == 0 {
 		return ""
@@ -66,4 +69,14 @@ func Choose(candidates []Candidate, target string, timedOut bool) string {
 		return ""
 	}
 	return best.Name
+}
+
+// avoidEventless drops the eventless links, if any other works or is still awaited.
+func avoidEventless(all []Candidate, target string, timedOut bool) []Candidate {
+	others := slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return c.Eventless && c.Name != target })
+	usable := func(c Candidate) bool { return c.Availability == Operational || c.Availability == Pending && !timedOut }
+	if slices.ContainsFunc(others, usable) {
+		return others
+	}
+	return all
 }

@@ -3,6 +3,7 @@ package standbyproof
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -16,6 +17,8 @@ import (
 // connection's own monitors with those in the Raft log, and rounds.go sends its probes.
 type anchors struct {
 	link Link
+	// suspected is false unless the buffer has been found eventless. It spares an election the lock.
+	suspected atomic.Bool
 
 	mu         sync.Mutex
 	buffer     buffer          // nil: no other connection's events can be copies of this one's

@@ -42,6 +42,10 @@ type Evidence interface {
 	// Covered counts the devices that a claim would leave without a gap. ok is false if the
 	// connection receives no events.
 	Covered(v *fsm.State) (devices int, ok bool)
+	// Eventless reports whether the connection, or else its link, has sent no events while another link has.
+	Eventless(v *fsm.State) bool
+	// Differs reports whether waiting may never give the connection cover, because its events differ from the active link's.
+	Differs() bool
 	// Violations lists the assumptions about the switch that the connection has recently seen broken.
 	Violations(v *fsm.State) []Violation
 }
@@ -65,6 +69,8 @@ type Standby interface {
 	// Unheard counts the devices with an event from before some time, since which the Raft log has
 	// received no event at all.
 	Unheard(before time.Time) int
+	// Mark returns the report that sets or clears the link's mark as eventless; nil: the state is right.
+	Mark(v *fsm.State) *fsmpb.LinkReport
 	// Sweep does a hot standby's periodic work. It returns the number of events that have differed
 	// from the Raft log's since the last call.
 	Sweep(v *fsm.State) (mismatches uint64)
@@ -89,6 +95,8 @@ type Successor interface {
 	Judge(f *fsmpb.Fact) (before, fact *fsmpb.Fact)
 	// Fence notes the switch's first response after the claim.
 	Fence()
+	// Missing returns the gaps to commit if the copies that are still to be skipped never arrive.
+	Missing() []*fsmpb.Fact
 }
 
 // Claim is what the leader knows of the previous active link.

@@ -34,6 +34,10 @@ func (r redelivery) Continues(v *fsm.State) bool {
 func (redelivery) Traits() Traits                                 { return Traits{} }
 func (redelivery) Describe(*fsm.State, *placement.Path, bool)     {}
 func (redelivery) Violations(*fsm.State) []Violation              { return nil }
+func (redelivery) Eventless(*fsm.State) bool                      { return false }
+func (redelivery) Differs() bool                                  { return false }
+func (redelivery) Mark(*fsm.State) *fsmpb.LinkReport              { return nil }
+func (redelivery) Missing() []*fsmpb.Fact                         { return nil }
 func (redelivery) Start(context.Context, bool)                    {}
 func (redelivery) Keep(*fsmpb.Fact) (kept, full bool)             { return false, false }
 func (redelivery) KeepUnread(driver.Unread) bool                  { return false }

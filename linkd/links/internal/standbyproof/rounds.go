@@ -22,6 +22,7 @@ func (a *anchors) runRounds(ctx context.Context) {
 	var last time.Time // end of the last round
 	quick, before := 0, 0
 	for clock.Sleep(ctx, quickRoundGap); ctx.Err() == nil; clock.Sleep(ctx, quickRoundGap) {
+		a.checkCopies(ctx)
 		provisional, uncovered := 0, 0
 		a.beforeClaim(func(buffer) { provisional, uncovered = a.anchored.Searching() })
 		if uncovered != before {

@@ -1,0 +1,47 @@
+package anchor_test
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/linkd/links/internal/anchor"
+)
+
+func TestOnlyOverdueCopiesRemoveCover(t *testing.T) {
+	const ready = "1000 AGENT_READY"
+	for name, tc := range map[string]struct {
+		logged, arrived int
+		probeAfter      time.Duration
+		covered         int
+	}{
+		"a quiet night":         {0, 0, time.Hour, 2},
+		"a lagging monitor":     {3, 0, anchor.MaxLag - 1, 2},
+		"its own backlog":       {3, 3, time.Minute, 2},
+		"one missing copy":      {1, 0, anchor.MaxLag, 1},
+		"the last copy missing": {3, 2, anchor.MaxLag, 1},
+		"no events at all":      {3, 0, anchor.MaxLag, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newStandby(t, "b")
+			s.rounds(2 * anchor.MaxLag)
+			s.log(slices.Repeat([]string{ready}, tc.logged)...)
+			time.Sleep(tc.probeAfter)
+			sent := time.Now()
+			time.Sleep(time.Minute) // until its response is read
+			s.own(slices.Repeat([]string{ready}, tc.arrived)...)
+			s.DropOverdue(sent)
+			s.rounds(2 * anchor.MaxLag)
+			if covered, _ := s.Coverage(s.v); covered != tc.covered || s.Eventless(s.v) != (covered == 0) {
+				t.Errorf("%s: %d devices covered, want %d; eventless: %t", name, covered, tc.covered, s.Eventless(s.v))
+			}
+			s.own(ready)
+			s.log(ready)
+			s.rounds(time.Second)
+			if !s.Covers(s.v) {
+				t.Errorf("%s: an event has not restored the cover", name)
+			}
+		})
+	}
+}
