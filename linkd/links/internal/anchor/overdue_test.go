@@ -45,3 +45,15 @@ func TestOnlyOverdueCopiesRemoveCover(t *testing.T) {
 		})
 	}
 }
+
+func TestRoundsWithASilentActiveLinkDropNoEvent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "b")
+		s.rounds(time.Second) // the anchors are provisional
+		s.own("1000 DELIVERED 7")
+		s.rounds(3 * anchor.MaxLag)
+		if backlog, gaps := s.claim(); len(backlog) != 1 || len(gaps) != 1 {
+			t.Errorf("backlog %v and gaps %v, want the event and its device's gap", backlog, gaps)
+		}
+	})
+}

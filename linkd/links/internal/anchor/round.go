@@ -2,6 +2,7 @@ package anchor
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -81,6 +82,7 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 		return
 	}
 	b.round = nil
+	behind := b.activeLinkIsBehind()
 	sw, _ := v.Switch(b.sw)
 	if sw.GetEpoch() == b.stamps.epoch {
 		b.follow(sw) // the buffer may have missed the epoch's inheritance
@@ -97,7 +99,7 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 		// Only one of two offsets can be right, and a device that lags often may never get a final one.
 		b.noteWrongOffset(device, s.search.rival)
 		switch q := s.search; {
-		case q.agreed < MaxLag:
+		case q.agreed < MaxLag, behind && q.disputed:
 		case q.found:
 			b.settle(device, s, q.offset)
 		case q.bounds.found: // a copy was on its way in every round
@@ -107,6 +109,20 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 			b.restart(device)
 		}
 	}
+}
+
+// activeLinkIsBehind reports whether this connection has received a call's event long after the Raft log's
+// last event. The active link may then have stopped its events, and rounds would agree on an offset by
+// which the missing ones count as committed.
+func (b *Buffer) activeLinkIsBehind() bool {
+	horizon := b.lastLogged.Add(b.lag + undeclaredLag)
+	return slices.ContainsFunc(b.withBacklog(), func(s *stream) bool {
+		if q := s.search; q != nil && (q.first == nil || len(s.own) <= max(q.first.own, len(s.logged))) {
+			return false // its events may predate the search, or be late copies
+		}
+		last := &s.own[len(s.own)-1]
+		return last.At.After(horizon) && last.parse().GetCall() != nil
+	})
 }
 
 // isReported reports whether a device is among the active link's monitors. Apply waits for a round's
