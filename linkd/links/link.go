@@ -90,7 +90,10 @@ func (l *link) show(s State) {
 // status is the only answer to whether the link is usable.
 func (l *link) status(detail health.Detail) health.Status {
 	if c := l.current.Load(); c != nil {
-		return c.health.Status(detail)
+		// A connection that was closed without a fault is about to be opened again.
+		if s := c.health.Status(detail); s.Stage != health.Down || c.failure() != nil {
+			return s
+		}
 	}
 	s := l.history.Status(health.Connecting)
 	s.Eventless = l.config.Load().Eventless != nil
