@@ -59,7 +59,7 @@ func TestEverySettingIsObeyedOrNamed(t *testing.T) {
 		"monitor_private_data": {`"<x/>"`, "csta"}, "login_file": {`"x"` + explicit, "csta"},
 		"profile": {`"eltex-ecss"`, "csta"}, "call_ids": {`"decimal"`, "csta"}, "client_responses": {`"optional"`, "csta"},
 		"session_device_ids": {"true", "csta"}, "shared_device_ids": {"true", "csta"}, "session_escapes": {"true", "csta"},
-		"public_numbers": {`["555"]`, "asterisk freeswitch"}, "separate_servers": {"true", "asterisk freeswitch"},
+		"public_numbers": {`["555"]`, "asterisk freeswitch"}, "separate_servers": {"true", "asterisk freeswitch"}, "max_outstanding": {"1", all},
 		"status_interval": {`"2m"`, "csta"}, "cross_references": {`"two_bytes"` + ber, "csta"}, "escape_replies": {`"asker"` + ber, "csta"},
 	}
 	sw := config.NewSwitch()
