@@ -99,7 +99,7 @@ func doWith(source func(*cli.Context) (access, error), run func(context.Context,
 		one := &cmd{
 			Context: c,
 			std:     std,
-			out:     &printer{w: std.Out, json: yes("json"), color: isTerminal(std.Out) && !yes("no-color") && os.Getenv("NO_COLOR") == ""},
+			out:     &printer{w: std.Out, zone: newZoneNote(std.Out), json: yes("json"), color: isTerminal(std.Out) && !yes("no-color") && os.Getenv("NO_COLOR") == ""},
 			api:     client,
 			stale:   yes("stale"),
 

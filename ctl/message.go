@@ -13,19 +13,19 @@ import (
 // jsonKeys are what the API's messages have in JSON, in this order. They are the
 // fields' names; a time is without its _ms.
 var jsonKeys = map[protoreflect.Name]string{
-	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches edge_health streams clients",
+	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches edge_health streams clients service awaited_clients",
 	"ClientStatus":   "name configured kind state node listener proxied",
 	"Member": "id site state state_since voter since error applied last_index behind hash hash_index version boot_id address api_address " +
 		"http_address leader term unreached edge lag_ms",
 	"Unreached":    "id address error",
-	"Finding":      "name object health node text todo edge client",
+	"Finding":      "name object health node text todo edge client lost_site",
 	"AlarmInfo":    "id name object health text todo raised cleared",
 	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id standby covered servers",
 	"ServerStatus": "link address priority state since calls same_as",
 	"LinkInfo": "name switch node address priority state system_status since epoch last_error monitors in_flight facts " +
 		"requests round_trip_us mismatches losses failed via silent_ms standby covered site login_error",
 	"Survival":     "survives text losses",
-	"Loss":         "kind name survived quorum switches devices remedy clients without_login",
+	"Loss":         "kind name survived quorum switches devices remedy clients without_login edges",
 	"FailoverInfo": "node term kind began steps gaps",
 	"PastFailover": "node term kind began previous pause_us gaps",
 	"FailoverGap":  "switch devices",

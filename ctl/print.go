@@ -18,6 +18,7 @@ type view interface{ text(*screen) }
 type printer struct {
 	w           io.Writer
 	json, color bool
+	zone        *zoneNote // nil unless a person reads the output
 }
 
 // show writes v as a screen or as one indented JSON document.
@@ -37,6 +38,7 @@ func (p *printer) write(v view, indent string) error {
 		}
 	} else {
 		v.text(s)
+		p.zone.addTo(s)
 	}
 	if _, err := p.w.Write(s.buf.Bytes()); err != nil {
 		return fmt.Errorf("write the output: %w", err)

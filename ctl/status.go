@@ -17,13 +17,17 @@ func statusCommand() *cli.Command {
 		Usage: "show cluster health",
 		Description: "Queries every member, and says which loss of a node, link or site the cluster would survive.\n" +
 			"Problems follow, marked with ! and with a remedy, and then the leader, members, switches and links.\n" +
-			"Exits with 5 if the cluster is degraded or unhealthy, and with 4 if there is no leader.\n\n" +
+			"Exits with 5 if the cluster is degraded or unhealthy, and with 4 if there is no leader.\n" +
+			"With --clients, it also exits with 5 if a switch has lost all its required clients with their nodes.\n\n" +
 			"With --wait, it exits with 0 as soon as any one node could be lost without losing events, whatever\n" +
-			"the health. After --timeout, here 2m by default, it names what is missing and fails.\n\n" +
-			examples("linkctl status", "linkctl status --watch 2s", "linkctl status --wait --timeout 5m", "linkctl --json status"),
+			"the health. After --timeout, here 2m by default, it names what is missing and fails.\n" +
+			"It also waits until every edge serves, and for a minute after an edge's start, until its clients are back.\n" +
+			"A client that stays absent causes a warning, or with --clients a failure.\n\n" +
+			examples("linkctl status", "linkctl status --watch 2s", "linkctl status --wait --clients --timeout 5m", "linkctl --json status"),
 		Flags: []cli.Flag{
 			&cli.DurationFlag{Name: "watch", Usage: "refresh every `TIME` until interrupted"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "wait", Usage: "wait until a node could be lost without losing events, as in a rolling restart"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "clients", Usage: "also fail if required CSTA or Cisco clients are not served"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "counters", Usage: "include the responding node's counters"},
 		},
 		Action: do(status),
@@ -87,6 +91,7 @@ type statusView struct {
 	*apipb.StatusResponse
 	applied      applied
 	showCounters bool
+	withClients  bool // the clients count for the first word and the exit status
 }
 
 // MarshalJSON writes the judgement first.
@@ -113,19 +118,48 @@ func fetchStatus(ctx context.Context, c *cmd) (*statusView, error) {
 	if r.Health == "" {
 		c.judgeOld(ctx, r)
 	}
-	return &statusView{StatusResponse: r, applied: appliedOf(r.Applied), showCounters: c.Bool("counters")}, nil
+	return &statusView{StatusResponse: r, applied: appliedOf(r.Applied), showCounters: c.Bool("counters"), withClients: c.Bool("clients")}, nil
+}
+
+// health is the first word of the output.
+func (v *statusView) health() string {
+	if v.withClients && v.unserved() {
+		return "unhealthy"
+	}
+	return v.Health
+}
+
+// unserved reports whether a switch has no required client left. A node before 0.16 does not decide
+// that, so the absence of every client counts instead.
+func (v *statusView) unserved() bool {
+	if v.Service != "" {
+		return v.Service == "unserved"
+	}
+	hasSession := func(c *apipb.ClientStatus) bool {
+		return c.State == "connected" && (c.Kind == "csta" || c.Kind == "cisco")
+	}
+	return len(v.absentClients()) > 0 && !slices.ContainsFunc(v.Clients, hasSession)
+}
+
+func (v *statusView) absentClients() (names []string) {
+	for _, f := range v.Findings {
+		if f.Name == "client_absent" {
+			names = append(names, f.Object)
+		}
+	}
+	return names
 }
 
 // verdict is what the command exits with.
 func (v *statusView) verdict() error {
-	switch v.Health {
+	switch v.health() {
 	case "ok":
 		return nil
 	case "no_leader":
 		return statusError{exitNoLeader, "no leader"}
 	}
 	problems := slices.DeleteFunc(slices.Clone(v.Findings), isNote)
-	return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.Health, plural(len(problems), "problem"))}
+	return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.health(), plural(len(problems), "problem"))}
 }
 
 // isNote reports whether a finding leaves the cluster healthy.

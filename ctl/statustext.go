@@ -2,13 +2,14 @@ package ctl
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 func (v *statusView) text(s *screen) {
-	s.word("HEALTH", v.Health) // scripts read the first word
+	s.word("HEALTH", v.health()) // scripts read the first word
 	if v.Survival != nil {
 		s.linef("  %s", v.Survival.Text)
 	} else {
@@ -31,6 +32,9 @@ func (v *statusView) text(s *screen) {
 
 func showFindings(s *screen, findings []*apipb.Finding) {
 	for _, f := range findings {
+		if slices.Contains(consequences(findings, f.LostSite), f) {
+			continue
+		}
 		mark := "!"
 		if isNote(f) {
 			mark = "note:"
@@ -39,10 +43,25 @@ func showFindings(s *screen, findings []*apipb.Finding) {
 		if f.Todo != "" {
 			s.linef("  %s", f.Todo)
 		}
+		if f.Name == "site_cut_off" {
+			for _, effect := range consequences(findings, f.Object) {
+				s.linef("  - %s", effect.Text)
+			}
+		}
 	}
 	if len(findings) > 0 {
 		s.gap()
 	}
+}
+
+// consequences returns the findings that are listed below a lost site, without their own remedies. A single
+// one is not, because only that node may have failed.
+func consequences(findings []*apipb.Finding, site string) []*apipb.Finding {
+	all := slices.DeleteFunc(slices.Clone(findings), func(f *apipb.Finding) bool { return f.LostSite != site })
+	if site == "" || len(all) < 2 {
+		return nil
+	}
+	return all
 }
 
 func (v *statusView) leaderLine() string {
@@ -63,7 +82,7 @@ func (v *statusView) showTotals(s *screen) {
 	s.linef("calls %d  sessions %d  monitors %d  streams %d", v.Calls, v.Sessions, v.Monitors, v.Streams)
 	at, version := fmt.Sprint(v.applied.Index), v.Version
 	if when := v.applied.Time.local(); when != "" {
-		at += ", " + when
+		at += ", " + when + " " + v.applied.Time.zone()
 	}
 	if v.Leader != "" && v.applied.ClusterID != "" { // otherwise the node's level may be outdated
 		version = versionInEffect(version, uint64(v.Level))

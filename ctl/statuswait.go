@@ -1,12 +1,15 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 const (
@@ -31,8 +34,11 @@ func awaitRedundancy(ctx context.Context, c *cmd) error {
 	if err := c.out.show(v); err != nil {
 		return err
 	}
-	missing := v.missingRedundancy()
+	missing := v.obstacle()
 	if missing == "" {
+		if absence := v.missingClients(); absence != "" {
+			fmt.Fprintf(c.std.Err, "linkctl: warning: %s\n", clean(absence))
+		}
 		return nil
 	}
 	code := exitUnhealthy
@@ -42,7 +48,7 @@ func awaitRedundancy(ctx context.Context, c *cmd) error {
 	return statusError{code, fmt.Sprintf("after %s, %s", limit, missing)}
 }
 
-// pollStatus returns the first status in which no redundancy is missing, or else the last result. It lets
+// pollStatus returns the first status that is settled and has no obstacle, or else the last result. It lets
 // its last request finish, because a hurried one would report slow nodes as unreachable.
 func pollStatus(ctx context.Context, c *cmd, limit time.Duration) (*statusView, error) {
 	deadline := time.Now().Add(limit)
@@ -50,7 +56,7 @@ func pollStatus(ctx context.Context, c *cmd, limit time.Duration) (*statusView, 
 		attempt, cancel := context.WithTimeout(ctx, defaultTimeout)
 		v, err := fetchStatus(attempt, c)
 		cancel()
-		if err == nil && v.missingRedundancy() == "" {
+		if err == nil && v.obstacle() == "" && v.settled() {
 			return v, nil
 		}
 		if errors.Is(err, api.ErrDenied) || !time.Now().Before(deadline) {
@@ -64,6 +70,35 @@ func pollStatus(ctx context.Context, c *cmd, limit time.Duration) (*statusView, 
 	}
 }
 
+// obstacle explains why status --wait would fail now. It is empty if it would succeed.
+func (v *statusView) obstacle() string {
+	missing := cmp.Or(v.missingRedundancy(), v.missingEdge())
+	if v.withClients {
+		return cmp.Or(missing, v.missingClients())
+	}
+	return missing
+}
+
+// settled reports whether the effects of a restart have passed. They prolong the wait, but do not fail it.
+func (v *statusView) settled() bool {
+	initializing := func(sw *apipb.SwitchStatus) bool { return sw.Status == "initializing" }
+	starting := func(f *apipb.Finding) bool { return f.Name == "node_not_ready" || f.Name == "overloaded" }
+	return len(v.AwaitedClients) == 0 && !slices.ContainsFunc(v.Switches, initializing) && !slices.ContainsFunc(v.Findings, starting)
+}
+
+// missingClients names the clients that are not served, or is empty.
+func (v *statusView) missingClients() string {
+	names := slices.Concat(v.AwaitedClients, v.absentClients())
+	slices.Sort(names)
+	switch {
+	case len(names) > 0:
+		return "these clients have not resumed: " + someOf(slices.Compact(names), 5) + "; restart no other node until they have"
+	case v.unserved():
+		return "a switch has no required client: see linkctl sessions"
+	}
+	return ""
+}
+
 // missingRedundancy explains why some node could not be lost now. It is empty if any could. A client
 // without a second listener does not count: it receives its events when its node returns.
 func (v *statusView) missingRedundancy() string {
@@ -74,14 +109,24 @@ func (v *statusView) missingRedundancy() string {
 		return fmt.Sprintf("node %s does not report what the cluster would survive: it is an island, or runs a release before 0.14", v.applied.Node)
 	}
 	for _, loss := range v.Survival.Losses {
-		safe := loss.Quorum && len(loss.Switches)+len(loss.WithoutLogin) == 0
+		safe := loss.Quorum && len(loss.Switches)+len(loss.WithoutLogin)+len(loss.Edges) == 0
 		if loss.Kind == "node" && !safe {
 			return fmt.Sprintf("the loss of node %s would still %s: %s", loss.Name, or(loss.Effect, "lose events"), loss.Remedy)
 		}
 	}
+	return ""
+}
+
+// missingEdge names an edge that does not serve, or is empty. Until it does, the HA peer's edge must stay up.
+func (v *statusView) missingEdge() string {
 	for _, m := range v.Members {
-		if m.Edge && m.Leader == "" { // its client has no other node, so the HA peer's edge must stay up
+		if m.Edge && m.Leader == "" {
 			return fmt.Sprintf("edge %s does not follow the leader: start it, or remove it with linkctl members remove", m.Id)
+		}
+	}
+	for _, f := range v.Findings {
+		if f.Edge && (f.Name == "node_not_ready" || f.Name == "node_behind") {
+			return "an edge does not serve yet: " + f.Text
 		}
 	}
 	return ""

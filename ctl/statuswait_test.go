@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -42,4 +43,50 @@ func TestStatusWaitWaitsForEdges(t *testing.T) {
 	}
 	run(t, withEdge("n1"), "status", "--wait", "--timeout", "1s").want(t, exitOK, "")
 	run(t, withEdge(""), "status", "--wait", "--timeout", "1s").want(t, exitUnhealthy, "edge e1")
+}
+
+func TestClientsCountOnlyWithTheirFlag(t *testing.T) {
+	absent := []*apipb.Finding{{Name: "client_absent", Object: "primary", Health: "degraded", Client: true}}
+	edge := func(name string) []*apipb.Finding {
+		return []*apipb.Finding{{Name: name, Health: "degraded", Edge: true}}
+	}
+	for name, test := range map[string]struct {
+		status                     *apipb.StatusResponse
+		clients, wait, waitClients int
+	}{
+		"served":           {&apipb.StatusResponse{Service: "ok"}, exitOK, exitOK, exitOK},
+		"one is absent":    {&apipb.StatusResponse{Service: "ok", Findings: absent}, exitOK, exitOK, exitUnhealthy},
+		"one is awaited":   {&apipb.StatusResponse{Service: "ok", AwaitedClients: []string{"primary"}}, exitOK, exitOK, exitUnhealthy},
+		"unserved":         {&apipb.StatusResponse{Service: "unserved"}, exitUnhealthy, exitOK, exitUnhealthy},
+		"an older release": {&apipb.StatusResponse{Findings: absent}, exitUnhealthy, exitOK, exitUnhealthy},
+		"an edge starts":   {&apipb.StatusResponse{Service: "ok", Findings: edge("node_not_ready")}, exitOK, exitUnhealthy, exitUnhealthy},
+		"an edge lags":     {&apipb.StatusResponse{Service: "ok", Findings: edge("node_behind")}, exitOK, exitUnhealthy, exitUnhealthy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFake()
+			f.status.Survival.Losses, f.status.Clients = nil, nil
+			f.status.Service, f.status.Findings, f.status.AwaitedClients = test.status.Service, test.status.Findings, test.status.AwaitedClients
+			node := []string{serve(t, f)}
+			for line, want := range map[string]int{
+				"status": exitOK, "status --clients": test.clients,
+				"status --wait --timeout 10ms": test.wait, "status --wait --clients --timeout 10ms": test.waitClients,
+			} {
+				if got := run(t, node, strings.Fields(line)...); got.code != want {
+					t.Errorf("%s: exit status %d, want %d: %s", line, got.code, want, got.err)
+				}
+			}
+		})
+	}
+}
+
+func TestStatusIsUnsettledAfterARestart(t *testing.T) {
+	for _, r := range []*apipb.StatusResponse{
+		{AwaitedClients: []string{"primary"}},
+		{Switches: []*apipb.SwitchStatus{{Status: "initializing"}}},
+		{Findings: []*apipb.Finding{{Name: "node_not_ready"}}},
+	} {
+		if (&statusView{StatusResponse: r}).settled() {
+			t.Errorf("%v is settled", r)
+		}
+	}
 }

@@ -84,7 +84,7 @@ func alarmOf(f *apipb.Finding) *fsm.Alarm {
 }
 
 func looksUntilAlarm(f *apipb.Finding) int {
-	if f.Client {
+	if f.Client && f.Health != operator.Unhealthy {
 		return lastingForClients
 	}
 	return lasting

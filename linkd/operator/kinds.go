@@ -79,6 +79,8 @@ const (
 	moveWaiting
 	loginFailing
 	switchPending
+	clientsUnserved
+	EdgeInMemory
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -121,6 +123,8 @@ var kinds = [...]struct{ name, cause string }{
 	ClientRefused:        {"client_refused", "configurationOrCustomizationError"},
 	clientAbsent:         {"client_absent", "communicationsSubsystemFailure"},
 	clientUnprotected:    {"client_unprotected", "configurationOrCustomizationError"},
+	clientsUnserved:      {"clients_unserved", "outOfService"},
+	EdgeInMemory:         {"edge_in_memory", "underlyingResourceUnavailable"},
 	loginFailing:         {"login_failing", "authenticationFailure"},
 	switchPending:        {"switch_pending", "configurationOrCustomizationError"},
 	LimitReached:         {"limit_reached", "resourceAtOrNearingCapacity"},

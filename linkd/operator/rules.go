@@ -12,6 +12,7 @@ import (
 
 // snapshot is the cluster at one moment: the members' reports, and the replicated state.
 type snapshot struct {
+	onEdge   bool            // an edge has gathered the reports
 	leader   string          // empty: there is none
 	members  []*apipb.Member // voters and spares
 	edges    []*apipb.Member
@@ -34,14 +35,16 @@ type rule func(*snapshot) findings
 // rules are the cluster's checks, in the order in which findings of one severity are listed. A check
 // that needs only one node belongs in package diagnose.
 var rules = []rule{
-	troubledEdges,
+	unservedClients,
+	lostSites,
+
 	reportsOfNodes,
 	unreachableNodes,
 	laggingNodes,
 	lostQuorum,
 	divergedStates,
 	differingSettings,
-	lostSites,
+	troubledEdges,
 
 	unservedSwitches,
 	unclaimedSwitches,
@@ -95,11 +98,27 @@ func (s *snapshot) member(id string) *apipb.Member {
 	return nil
 }
 
+// node returns a member of any role, or nil.
+func (s *snapshot) node(id string) *apipb.Member {
+	for _, m := range s.edges {
+		if m.Id == id {
+			return m
+		}
+	}
+	return s.member(id)
+}
+
+func (s *Service) snapshotOf(r *apipb.StatusResponse) *snapshot {
+	now := newSnapshot(r, s.o.Replica.View(), s.o.Replica.NowMS())
+	now.secrets, now.preferredSite, now.onEdge = s.o.Secrets, s.o.PreferredSite, s.o.Edge
+	return now
+}
+
 // judge adds the findings and the health to the gathered reports.
 func (s *Service) judge(r *apipb.StatusResponse) {
-	now := newSnapshot(r, s.o.Replica.View(), s.o.Replica.NowMS())
-	now.secrets, now.preferredSite = s.o.Secrets, s.o.PreferredSite
+	now := s.snapshotOf(r)
 	found, complete := s.startupFindings(now, r.Applied)
+	r.Service = serviceUnknown
 	if complete {
 		r.Findings, r.Health = found, leaderless
 		return
@@ -108,7 +127,9 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 		found = append(found, check(now)...)
 	}
 	slices.SortStableFunc(found, func(a, b *apipb.Finding) int { return severity(b.Health) - severity(a.Health) })
-	r.Findings = found
+	now.attributeToLostSites(found)
+	r.Findings, r.AwaitedClients = found, now.awaitedClients()
+	r.Service = now.service(found)
 	r.Health = worstHealth(found, func(f *apipb.Finding) bool { return !f.Edge && !f.Client })
 	if r.Leader == "" {
 		r.Health = leaderless

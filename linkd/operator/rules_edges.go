@@ -61,3 +61,12 @@ func coreLevel(v *fsm.State) (level uint32) {
 	}
 	return level
 }
+
+const askAVoter = "run linkctl status on a voter's host, to see whether the cluster has a quorum"
+
+// isPartitionedEdge reports whether the reports were gathered by an edge that reaches too few voters to
+// know the cluster's condition.
+func (s *snapshot) isPartitionedEdge() bool {
+	voters, lost := s.voters()
+	return s.onEdge && s.leader == "" && 2*lost >= voters
+}

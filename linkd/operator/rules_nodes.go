@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/cluster/survival"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -96,6 +95,9 @@ func lostQuorum(s *snapshot) findings {
 	if voters == 0 || 2*lost < voters {
 		return nil
 	}
+	if s.onEdge {
+		return findings{NoMajority.Finding(Unhealthy, "", askAVoter, "%d of %d voters are unreachable from this edge", lost, voters)}
+	}
 	return findings{NoMajority.Finding(Unhealthy, "", "start them; only if their data is permanently lost, see docs/guides/backup-restore.md",
 		"%d of %d voters are unreachable: quorum may be lost", lost, voters)}
 }
@@ -116,6 +118,9 @@ func (s *snapshot) voters() (all, lost int) {
 func missingLeader(s *snapshot) findings {
 	if s.leader != "" {
 		return nil
+	}
+	if s.isPartitionedEdge() {
+		return findings{NoLeader.Finding(Unhealthy, "", "restore the network to the voters, or start them", "no leader is reachable from this edge")}
 	}
 	return findings{NoLeader.Finding(Unhealthy, "", "start the nodes that are down, or restore the network between them",
 		"no leader: changes are blocked until a quorum of voters is up")}
@@ -178,27 +183,6 @@ func differingSettings(s *snapshot) (found findings) {
 			todo := "set the same " + setting.name + " in every node's file, and restart the changed nodes one at a time"
 			found = append(found, SettingsDiffer.Finding(Degraded, setting.name, todo,
 				"%s differs between nodes (%s): %s", setting.name, strings.Join(each, ", "), setting.harm))
-		}
-	}
-	return found
-}
-
-// lostSites reports the sites of which the leader reaches no node. A site with only edges counts only
-// if it has DNs out of service, because edges do not affect the cluster's health.
-func lostSites(s *snapshot) (found findings) {
-	const todo = "start the site's nodes or restore the network to them; see linkctl sites"
-	isCutOff := func(n *fsm.Node) bool { return n.CutOff && s.state.CutOff(s.state.SiteOfNode(n.Id)) }
-	if !slices.ContainsFunc(slices.Collect(s.state.Nodes()), isCutOff) { // sitesOf visits every device
-		return nil
-	}
-	unreachable := func(id string) bool { return s.member(id).GetError() != "" }
-	for _, site := range sitesOf(s.state, false) {
-		switch {
-		case !site.CutOff:
-		case site.OutOfService > 0:
-			found = append(found, SiteCutOff.Finding(Degraded, site.Name, todo, "site %s is partitioned: %d of its DNs are out of service", site.Name, site.OutOfService))
-		case slices.ContainsFunc(site.Nodes, unreachable):
-			found = append(found, SiteCutOff.Finding(Degraded, site.Name, todo, "site %s is down or partitioned: none of its nodes is reachable", site.Name))
 		}
 	}
 	return found

@@ -33,6 +33,9 @@ func (s *Service) Status(ctx context.Context, req *connect.Request[apipb.StatusR
 	r.Clients = clientsOf(s.o.Replica.View(), r)
 	s.judge(r)
 	r.Survival = survivalOf(s.o.Replica.View(), r)
+	if r.Survival != nil {
+		r.Survival.Text = cmp.Or(s.outageSentence(r), r.Survival.Text)
+	}
 	return connect.NewResponse(r), nil
 }
 

@@ -2,6 +2,7 @@ package operator
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -24,7 +25,7 @@ func survivalOf(v *fsm.State, r *apipb.StatusResponse) *apipb.Survival {
 		loss := &apipb.Loss{
 			Kind: string(o.Kind), Name: o.Name, Survived: o.Survived(), Quorum: o.Quorum,
 			Devices: uint64(o.Devices()), Effect: o.Effect(), Remedy: layout.Remedy(o),
-			Clients: o.StrandedNames(), WithoutLogin: o.WithoutLogin,
+			Clients: o.StrandedNames(), WithoutLogin: o.WithoutLogin, Edges: o.CutOffEdges,
 		}
 		for _, gap := range o.Gaps {
 			loss.Switches = append(loss.Switches, gap.Switch)
@@ -33,6 +34,19 @@ func survivalOf(v *fsm.State, r *apipb.StatusResponse) *apipb.Survival {
 	}
 	s.Survives = !slices.ContainsFunc(s.Losses, func(l *apipb.Loss) bool { return !l.Survived })
 	return s
+}
+
+// outageSentence replaces the survival sentence while clients receive nothing. Otherwise it is empty.
+func (s *Service) outageSentence(r *apipb.StatusResponse) string {
+	if s.snapshotOf(r).isPartitionedEdge() {
+		return fmt.Sprintf("Edge %s has lost the cluster, and serves no clients: %s.", s.o.NodeID, askAVoter)
+	}
+	for _, f := range r.Findings {
+		if clientsUnserved.matches(f) {
+			return fmt.Sprintf("No required client of switch %s receives events: %s.", f.Object, f.Todo)
+		}
+	}
+	return ""
 }
 
 // layout asks all members for their nodes' and links' state.

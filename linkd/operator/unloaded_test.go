@@ -61,6 +61,7 @@ func TestStatusNamesEdgesThatMustRejoin(t *testing.T) {
 			named = append(named, f.Object)
 		}
 	}
+	slices.Sort(named)
 	if r.EdgeHealth != Degraded || !slices.Equal(named, []string{"e1", "e2"}) {
 		t.Errorf("edges %s, findings %v", r.EdgeHealth, r.Findings)
 	}

@@ -5,12 +5,18 @@ import {$, ago, count, el, nodeLink, number, table, time} from "./page.js";
 import {topology} from "./topology.js";
 
 const verdicts = {ok: "Healthy", degraded: "Degraded: in service, needs attention", unhealthy: "Unhealthy: service is affected",
-  no_leader: "No leader", leader_lost: "The leader does not respond"};
+  no_leader: "No leader", leader_lost: "The leader does not respond", unserved: "Outage: clients receive no events"};
 
-/** healthOf corrects a status that was taken while the other nodes still followed a lost leader. */
-function healthOf({health, leader, members}) {
+/**
+ * healthOf adds the edges and the clients to the cluster's health. It also corrects a status that was taken
+ * while the other nodes still followed a lost leader.
+ */
+function healthOf({health, service, leader, members, findings = []}) {
   const leads = members.some(m => m.id == leader && !m.error && /^(leader|drained)$/.test(m.state));
-  return leads || health == "no_leader" ? health : "leader_lost";
+  if (health == "no_leader") return health;
+  if (!leads) return "leader_lost";
+  if (service == "unserved") return service;
+  return health == "ok" && findings.some(f => f.health != "ok") ? "degraded" : health;
 }
 
 export async function overview() {

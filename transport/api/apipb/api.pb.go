@@ -360,15 +360,17 @@ type StatusResponse struct {
 	NotReady      []string               `protobuf:"bytes,13,rep,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"` // reasons
 	Version       string                 `protobuf:"bytes,14,opt,name=version,proto3" json:"version,omitempty"`
 	// What the node that answers makes of all this; not in a local answer.
-	Health        string          `protobuf:"bytes,15,opt,name=health,proto3" json:"health,omitempty"` // ok, degraded, unhealthy or no_leader
-	Findings      []*Finding      `protobuf:"bytes,16,rep,name=findings,proto3" json:"findings,omitempty"`
-	Links         []*LinkInfo     `protobuf:"bytes,17,rep,name=links,proto3" json:"links,omitempty"`                             // on every node
-	EdgeHealth    string          `protobuf:"bytes,30,opt,name=edge_health,json=edgeHealth,proto3" json:"edge_health,omitempty"` // ok, degraded or unhealthy, from the findings about edges, which health leaves out; empty: there is no edge
-	Survival      *Survival       `protobuf:"bytes,31,opt,name=survival,proto3" json:"survival,omitempty"`
-	Streams       uint64          `protobuf:"varint,40,opt,name=streams,proto3" json:"streams,omitempty"` // open event streams of applications; in a local answer, those of this node
-	Clients       []*ClientStatus `protobuf:"bytes,41,rep,name=clients,proto3" json:"clients,omitempty"`  // in a local answer, this node's own observations
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Health         string          `protobuf:"bytes,15,opt,name=health,proto3" json:"health,omitempty"` // ok, degraded, unhealthy or no_leader
+	Findings       []*Finding      `protobuf:"bytes,16,rep,name=findings,proto3" json:"findings,omitempty"`
+	Links          []*LinkInfo     `protobuf:"bytes,17,rep,name=links,proto3" json:"links,omitempty"`                             // on every node
+	EdgeHealth     string          `protobuf:"bytes,30,opt,name=edge_health,json=edgeHealth,proto3" json:"edge_health,omitempty"` // ok, degraded or unhealthy, from the findings about edges, which health leaves out; empty: there is no edge
+	Survival       *Survival       `protobuf:"bytes,31,opt,name=survival,proto3" json:"survival,omitempty"`
+	Streams        uint64          `protobuf:"varint,40,opt,name=streams,proto3" json:"streams,omitempty"`                                    // open event streams of applications; in a local answer, those of this node
+	Clients        []*ClientStatus `protobuf:"bytes,41,rep,name=clients,proto3" json:"clients,omitempty"`                                     // in a local answer, this node's own observations
+	Service        string          `protobuf:"bytes,42,opt,name=service,proto3" json:"service,omitempty"`                                     // ok; unserved: a switch has lost all its required clients with their nodes; unknown: there is no leader
+	AwaitedClients []string        `protobuf:"bytes,43,rep,name=awaited_clients,json=awaitedClients,proto3" json:"awaited_clients,omitempty"` // that have yet to resume, while an edge has run for less than a minute
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -544,6 +546,20 @@ func (x *StatusResponse) GetStreams() uint64 {
 func (x *StatusResponse) GetClients() []*ClientStatus {
 	if x != nil {
 		return x.Clients
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *StatusResponse) GetAwaitedClients() []string {
+	if x != nil {
+		return x.AwaitedClients
 	}
 	return nil
 }
@@ -775,7 +791,7 @@ type Loss struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // node, link or site
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Survived      bool                   `protobuf:"varint,3,opt,name=survived,proto3" json:"survived,omitempty"` // a quorum remains, and switches, clients and without_login are empty
+	Survived      bool                   `protobuf:"varint,3,opt,name=survived,proto3" json:"survived,omitempty"` // a quorum remains, and switches, clients, without_login and edges are empty
 	Quorum        bool                   `protobuf:"varint,4,opt,name=quorum,proto3" json:"quorum,omitempty"`
 	Switches      []string               `protobuf:"bytes,5,rep,name=switches,proto3" json:"switches,omitempty"` // that would have a gap
 	Devices       uint64                 `protobuf:"varint,6,opt,name=devices,proto3" json:"devices,omitempty"`  // their monitored devices that would have one
@@ -783,6 +799,7 @@ type Loss struct {
 	Clients       []string               `protobuf:"bytes,8,rep,name=clients,proto3" json:"clients,omitempty"`                               // that would be left without a listener
 	WithoutLogin  []string               `protobuf:"bytes,9,rep,name=without_login,json=withoutLogin,proto3" json:"without_login,omitempty"` // possible successors that cannot log in to a switch
 	Effect        string                 `protobuf:"bytes,10,opt,name=effect,proto3" json:"effect,omitempty"`                                // completes "the loss would ..."; empty if it is survived
+	Edges         []string               `protobuf:"bytes,11,rep,name=edges,proto3" json:"edges,omitempty"`                                  // that would reach no voter
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -885,6 +902,13 @@ func (x *Loss) GetEffect() string {
 		return x.Effect
 	}
 	return ""
+}
+
+func (x *Loss) GetEdges() []string {
+	if x != nil {
+		return x.Edges
+	}
+	return nil
 }
 
 type Counter struct {
@@ -1268,11 +1292,12 @@ type Finding struct {
 	Health        string                 `protobuf:"bytes,1,opt,name=health,proto3" json:"health,omitempty"` // ok: only good to know; degraded: it can wait for the morning; unhealthy: something isn't served
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	Todo          string                 `protobuf:"bytes,3,opt,name=todo,proto3" json:"todo,omitempty"`
-	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`       // of its kind, for programs: docs/guides/monitoring.md lists them
-	Object        string                 `protobuf:"bytes,5,opt,name=object,proto3" json:"object,omitempty"`   // that it is about: a switch, link or node; empty: the cluster
-	Node          string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`       // that the text is about; empty: the cluster
-	Edge          bool                   `protobuf:"varint,20,opt,name=edge,proto3" json:"edge,omitempty"`     // it is about an edge, and counts for edge_health instead of health
-	Client        bool                   `protobuf:"varint,21,opt,name=client,proto3" json:"client,omitempty"` // it is about a client, and counts for neither
+	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`                          // of its kind, for programs: docs/guides/monitoring.md lists them
+	Object        string                 `protobuf:"bytes,5,opt,name=object,proto3" json:"object,omitempty"`                      // that it is about: a switch, link or node; empty: the cluster
+	Node          string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`                          // that the text is about; empty: the cluster
+	Edge          bool                   `protobuf:"varint,20,opt,name=edge,proto3" json:"edge,omitempty"`                        // it is about an edge, and counts for edge_health instead of health
+	Client        bool                   `protobuf:"varint,21,opt,name=client,proto3" json:"client,omitempty"`                    // it is about a client, and counts for neither
+	LostSite      string                 `protobuf:"bytes,22,opt,name=lost_site,json=lostSite,proto3" json:"lost_site,omitempty"` // the site whose loss explains it, if any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1361,6 +1386,13 @@ func (x *Finding) GetClient() bool {
 		return x.Client
 	}
 	return false
+}
+
+func (x *Finding) GetLostSite() string {
+	if x != nil {
+		return x.LostSite
+	}
+	return ""
 }
 
 type SwitchStatus struct {
@@ -9931,7 +9963,7 @@ const file_api_proto_rawDesc = "" +
 	"\x06island\x18\t \x01(\bR\x06island\";\n" +
 	"\rStatusRequest\x12\x14\n" +
 	"\x05local\x18\x01 \x01(\bR\x05local\x12\x14\n" +
-	"\x05probe\x18\x02 \x01(\bR\x05probe\"\x9c\x06\n" +
+	"\x05probe\x18\x02 \x01(\bR\x05probe\"\xdf\x06\n" +
 	"\x0eStatusResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12%\n" +
@@ -9955,7 +9987,9 @@ const file_api_proto_rawDesc = "" +
 	"edgeHealth\x125\n" +
 	"\bsurvival\x18\x1f \x01(\v2\x19.holdline.api.v1.SurvivalR\bsurvival\x12\x18\n" +
 	"\astreams\x18( \x01(\x04R\astreams\x127\n" +
-	"\aclients\x18) \x03(\v2\x1d.holdline.api.v1.ClientStatusR\aclients\"\xb6\x01\n" +
+	"\aclients\x18) \x03(\v2\x1d.holdline.api.v1.ClientStatusR\aclients\x12\x18\n" +
+	"\aservice\x18* \x01(\tR\aservice\x12'\n" +
+	"\x0fawaited_clients\x18+ \x03(\tR\x0eawaitedClients\"\xb6\x01\n" +
 	"\fClientStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -9975,7 +10009,7 @@ const file_api_proto_rawDesc = "" +
 	"\bSurvival\x12\x1a\n" +
 	"\bsurvives\x18\x01 \x01(\bR\bsurvives\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12-\n" +
-	"\x06losses\x18\x03 \x03(\v2\x15.holdline.api.v1.LossR\x06losses\"\x87\x02\n" +
+	"\x06losses\x18\x03 \x03(\v2\x15.holdline.api.v1.LossR\x06losses\"\x9d\x02\n" +
 	"\x04Loss\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -9987,7 +10021,8 @@ const file_api_proto_rawDesc = "" +
 	"\aclients\x18\b \x03(\tR\aclients\x12#\n" +
 	"\rwithout_login\x18\t \x03(\tR\fwithoutLogin\x12\x16\n" +
 	"\x06effect\x18\n" +
-	" \x01(\tR\x06effect\"3\n" +
+	" \x01(\tR\x06effect\x12\x14\n" +
+	"\x05edges\x18\v \x03(\tR\x05edges\"3\n" +
 	"\aCounter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value\"\xce\x06\n" +
@@ -10027,7 +10062,7 @@ const file_api_proto_rawDesc = "" +
 	"\tUnreached\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xb5\x01\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xd2\x01\n" +
 	"\aFinding\x12\x16\n" +
 	"\x06health\x18\x01 \x01(\tR\x06health\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -10036,7 +10071,8 @@ const file_api_proto_rawDesc = "" +
 	"\x06object\x18\x05 \x01(\tR\x06object\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x12\n" +
 	"\x04edge\x18\x14 \x01(\bR\x04edge\x12\x16\n" +
-	"\x06client\x18\x15 \x01(\bR\x06client\"\xe1\x03\n" +
+	"\x06client\x18\x15 \x01(\bR\x06client\x12\x1b\n" +
+	"\tlost_site\x18\x16 \x01(\tR\blostSite\"\xe1\x03\n" +
 	"\fSwitchStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x12\x16\n" +

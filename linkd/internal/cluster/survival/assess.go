@@ -19,6 +19,7 @@ func (l *Layout) Assess() (outcomes []Outcome) {
 	for i := range outcomes {
 		o := &outcomes[i]
 		o.WithoutLogin, o.Stranded = l.withoutLogin(o.Loss), l.stranded(o.Loss)
+		o.CutOffEdges = l.cutOffEdges(o.Loss)
 	}
 	return outcomes
 }

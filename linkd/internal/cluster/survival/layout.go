@@ -13,6 +13,7 @@ import (
 type Layout struct {
 	Leader   string // empty: there is none
 	Nodes    []Node // without edges
+	Edges    []Edge
 	Switches []Switch
 	// Clients are those that a voter or spare serves now.
 	Clients []Client

@@ -39,6 +39,7 @@ func Observed(v *fsm.State, r *apipb.StatusResponse) *Layout {
 		nodes = append(nodes, n)
 	}
 	layout.Nodes = nodes
+	layout.Edges = observedEdges(v, r)
 	layout.Clients = observedClients(r)
 	for i := range layout.Switches {
 		layout.Switches[i].observe(r)

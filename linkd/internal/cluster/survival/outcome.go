@@ -48,6 +48,8 @@ type Outcome struct {
 	WithoutLogin []string
 	// Stranded lists the clients that would have no listener.
 	Stranded []Client
+	// CutOffEdges lists the edges that would reach no voter.
+	CutOffEdges []string
 }
 
 // Gap is a loss of events on one switch.
@@ -59,7 +61,7 @@ type Gap struct {
 
 // Survived reports whether the loss would change nothing.
 func (o Outcome) Survived() bool {
-	return o.Quorum && len(o.Gaps)+len(o.WithoutLogin)+len(o.Stranded) == 0
+	return o.Quorum && len(o.Gaps)+len(o.WithoutLogin)+len(o.Stranded)+len(o.CutOffEdges) == 0
 }
 
 // Devices counts the devices that would have a gap.

@@ -83,6 +83,8 @@ func (o Outcome) Effect() string {
 		return o.gapEffect()
 	case len(o.WithoutLogin) > 0:
 		return "let " + list(o.WithoutLogin, "or") + " lead without a working password"
+	case len(o.CutOffEdges) > 0:
+		return "leave the clients of " + list(o.CutOffEdges, "and") + " without events"
 	case len(clients) > 3:
 		return fmt.Sprintf("leave %d clients without a listener", len(clients))
 	case len(clients) > 1:
@@ -123,6 +125,8 @@ func (l *Layout) Remedy(o Outcome) string {
 	case len(o.WithoutLogin) > 0:
 		node := o.WithoutLogin[0]
 		return passwordRemedy(l.Node(node).NoLogin[0], node)
+	case len(o.CutOffEdges) > 0:
+		return edgeRemedy(o.CutOffEdges)
 	case len(o.Stranded) > 0:
 		return l.listenerRemedy(o.Stranded[0], o.Loss)
 	}
