@@ -39,6 +39,10 @@ func (p Peer) HowNamed() string {
 	if len(p.Certificates) > 0 {
 		return fmt.Sprintf(`to admit it, run linkctl export FILE, add client "NAME" { certificates = [%q] }, and run linkctl apply FILE`, p.Certificates[0])
 	}
+	if p.Address.IsLoopback() {
+		return fmt.Sprintf("have it connect to this host's own address, because %s would name the same client on every host; "+
+			"if all nodes share this host, run linkctl client add --addresses %[1]s NAME", p.Address)
+	}
 	return fmt.Sprintf("to admit it, run linkctl client add --addresses %s NAME", p.Address)
 }
 

@@ -36,6 +36,8 @@ type admitter struct {
 	observing iolock.Mutex
 	// current is never nil. Only observe replaces it, and readers never wait.
 	current atomic.Pointer[admission.State]
+	// voteNeeded is set, and never cleared, when a requested rejoin has to wait for this node's own vote.
+	voteNeeded atomic.Bool
 	// loggedReason is the last reason for having no cluster that observe has logged.
 	loggedReason string
 }
@@ -117,7 +119,11 @@ func (a *admitter) inspectRunning() admission.Observation {
 func (a *admitter) defects() admission.Defects {
 	n := a.node
 	outvoted := errors.Is(n.Doubt(), errOutvoted) && n.Late().State() != raft.Leader
-	return admission.Defects{Reported: n.o.Unfit(), LostEntries: a.lostEntries, Outvoted: outvoted}
+	d := admission.Defects{LostEntries: a.lostEntries, Outvoted: outvoted}
+	if !a.rejoinPostponed() {
+		d.Reported = n.o.Unfit()
+	}
+	return d
 }
 
 // discardReason is why the data must be set aside, or empty.
@@ -147,7 +153,7 @@ func (a *admitter) round(ctx context.Context, inspect func() admission.Observati
 			}
 			o = admission.Observation{Event: admission.Listed}
 		case admission.Join:
-			o = joinResult(a.node.sendJoin(ctx, a.node.application()))
+			o = a.node.formation.join(ctx)
 		case admission.Confirm:
 			o = a.confirm(ctx)
 		case admission.Discard:
@@ -192,40 +198,12 @@ func (a *admitter) logChanges(before, after admission.State, reason string) {
 }
 
 func (a *admitter) confirm(ctx context.Context) admission.Observation {
+	if a.node.o.Store.Blank() || a.state().Verdict == admission.VerdictNone {
+		return a.node.formation.confirm(ctx)
+	}
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	return joinResult(a.node.sendJoin(ctx, a.node.application()))
-}
-
-func (a *admitter) discard(ctx context.Context, reason string) admission.Observation {
-	err := a.node.o.Renounce(reason, func() error { return a.leaveCluster(ctx) })
-	if err != nil {
-		return admission.Observation{
-			Event:  admission.Retained,
-			Reason: fmt.Sprintf("%s; it will set its data aside and rejoin once the other nodes have a quorum without it: %v", reason, err),
-		}
-	}
-	return admission.Observation{Event: admission.Released}
-}
-
-// leaveCluster requests this member's removal. A leader first completes a planned switchover.
-func (a *admitter) leaveCluster(ctx context.Context) error {
-	n := a.node
-	if n.Late().State() == raft.Leader {
-		transfer, cancel := context.WithTimeout(ctx, leaderTimeout)
-		defer cancel()
-		if err := n.Leave(transfer); err != nil {
-			return err
-		}
-	}
-	if n.o.WaitHandedOver != nil { // once removed, it would never see the claim, and keep its clients waiting
-		n.o.WaitHandedOver(ctx)
-	}
-	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
-	defer cancel()
-	request := n.application()
-	request.Leaves = true
-	return n.sendJoin(ctx, request)
 }
 
 // DataRejected reports whether a leader has rejected this node's data.

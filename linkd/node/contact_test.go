@@ -2,6 +2,7 @@ package node
 
 import (
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -79,6 +80,8 @@ func TestAMemberThatIsGoneIsToldOnce(t *testing.T) {
 	}
 	log.wait(t, 1, from, leader+":", "member reachable again", "member="+c.peers[victim].ID)
 	said := append(log.with(from, "[WARN]", " "+leader), log.with(from, "[ERROR]", " "+leader)...)
+	// The returning node abandons its other join requests once one succeeds, perhaps during a handshake.
+	said = slices.DeleteFunc(said, func(line string) bool { return strings.Contains(line, ".raftnet:") })
 	if len(said) != 1 || !strings.Contains(said[0], "member unreachable: member="+c.peers[victim].ID) {
 		t.Errorf("%d lines about one member that was gone:\n%s", len(said), strings.Join(said, ""))
 	}

@@ -42,6 +42,8 @@ type virtual struct {
 	edges   map[string]bool
 	known   []string // addresses
 	level   uint32   // the highest that nodes support
+	rejoins sync.Map // the IDs of the nodes on which linkd rejoin has run
+	origin  Origin
 }
 
 func newVirtual(t *testing.T, size int) *virtual { return newVirtualTLS(t, size, nil) }
@@ -79,8 +81,19 @@ func (v *virtual) openAt(id, address string) *Node {
 	ceded := make(chan string, 100)
 	unfit := v.unfit[id]
 	v.ceded[id] = ceded
+	requested := func() bool {
+		_, marked := v.rejoins.Load(id)
+		return marked
+	}
 	n, err := New(Options{
-		Unfit: func() string { return unfit }, Renounce: func(why string, letGo func() error) error {
+		RejoinRequested: requested, Origin: v.origin,
+		Unfit: func() string {
+			if requested() {
+				return "linkd rejoin"
+			}
+			return unfit
+		},
+		Renounce: func(why string, letGo func() error) error {
 			if v.keeps.Load() {
 				return errors.New("it keeps them")
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/edgedisk"
 	"github.com/holdline/holdline/linkd/store"
 )
 
@@ -31,6 +32,13 @@ func (a applicant) method() string {
 
 // isEdge reports whether a member is an edge.
 func (n *Node) isEdge(id raft.ServerID) bool { return n.Replica().View().IsEdge(string(id)) }
+
+// isRemovedEdge reports whether this node runs from memory, and an operator has removed it. Its data would
+// have kept it out.
+func (n *Node) isRemovedEdge(members []raft.Server) bool {
+	rejoining := n.admitter.state().FoundCluster || len(n.o.Origin.members) > 0
+	return edgedisk.IsMemory(n.disk) && !rejoining && !hasMember(members, n.o.ID)
+}
 
 // fixRole stores the role on an empty disk, and fails if a used one has another role. Data that are
 // to be set aside never reach Raft, so their role does not matter.

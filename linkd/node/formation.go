@@ -22,6 +22,9 @@ type formation struct {
 	// initial is the first membership of a cluster that this process forms, and otherwise nil. It is
 	// set before it is stored, so that peers learn of it before Raft runs.
 	initial atomic.Pointer[[]raft.Server]
+	// contacts are the addresses of the running cluster that the last survey has chosen, if it found one.
+	// Only the admitter's rounds use them.
+	contacts []string
 }
 
 func (f *formation) initialMembers() []raft.Server {
@@ -39,6 +42,8 @@ func (f *formation) survey(ctx context.Context) admission.Observation {
 		return admission.Observation{Event: admission.NoCluster, Reason: err.Error()}
 	case slices.ContainsFunc(members, f.node.isThisDisk):
 		return admission.Observation{Event: admission.Listed}
+	case len(members) > 0 && f.node.isRemovedEdge(members):
+		return admission.Observation{Event: admission.NoCluster, Reason: "its data directory is unusable, and only a member may run from memory: repair the disk"}
 	case len(members) > 0:
 		return admission.Observation{Event: admission.Unlisted}
 	}
@@ -57,6 +62,12 @@ func (f *formation) survey(ctx context.Context) admission.Observation {
 // only if every peer has responded that it is empty.
 func (f *formation) findCluster(ctx context.Context) ([]raft.Server, error) {
 	all, err := f.node.standings(ctx)
+	f.contacts = nil
+	if clusters := ledClusters(all); len(clusters) > 0 {
+		chosen, err := f.node.destination(clusters)
+		f.contacts = chosen.addresses()
+		return chosen.Members, err
+	}
 	for id, s := range all {
 		switch {
 		case s.Blank:
@@ -67,6 +78,28 @@ func (f *formation) findCluster(ctx context.Context) ([]raft.Server, error) {
 		}
 	}
 	return nil, err
+}
+
+// join carries out admission.Join. Only the chosen cluster receives the request, because two would both
+// admit the node.
+func (f *formation) join(ctx context.Context) admission.Observation {
+	n := f.node
+	if len(f.contacts) > 0 && n.Late().State() != raft.Leader {
+		return joinResult(n.sendJoinAmong(ctx, f.contacts, n.application()))
+	}
+	return joinResult(n.sendJoin(ctx, n.application()))
+}
+
+// confirm carries out admission.Confirm for a directory that has just joined. Another cluster would admit it
+// too while it is empty, and afterwards have it discarded.
+func (f *formation) confirm(ctx context.Context) admission.Observation {
+	limited, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	o := f.join(limited)
+	if o.Event == admission.NoLeader && len(f.contacts) > 0 {
+		_, _ = f.findCluster(ctx) // it replaces the contacts, which may have stopped
+	}
+	return o
 }
 
 // planCluster returns the members of a new cluster, sorted by ID: the peers with their present data

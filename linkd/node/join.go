@@ -60,29 +60,41 @@ func (n *Node) application() applicant {
 	}
 }
 
-// sendJoin sends a request to all other nodes at once, and returns the first decision. A request to
-// leave fails only if all refuse it. A node that knows no other node is accepted.
+// sendJoin sends a request to all other nodes. A node that knows no other node is accepted.
 func (n *Node) sendJoin(ctx context.Context, a applicant) error {
 	if n.Late().State() == raft.Leader {
 		return n.members.admit(ctx, a)
 	}
+	return n.sendJoinAmong(ctx, n.Others(), a)
+}
+
+// sendJoinAmong sends a request to some nodes at once, and returns the first decision. A request to leave
+// fails only if all refuse it. A rejection of the data waits for the other responses too, because it may
+// come from the other cluster of a split brain.
+func (n *Node) sendJoinAmong(ctx context.Context, others []string, a applicant) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	others := n.Others()
 	responses := make(chan error, len(others))
 	for _, address := range others {
 		n.running.Go(func() { responses <- n.sendJoinTo(ctx, address, a) })
 	}
 	var failures []error
+	var rejection error
 	for range others {
 		err := <-responses
-		if err == nil {
+		switch refused := refusal(err); {
+		case err == nil:
 			return nil
-		}
-		if refusal(err) != nil && !a.Leaves {
+		case refused == nil || a.Leaves:
+			failures = append(failures, err)
+		case refused.Code == codeOut:
+			rejection = err
+		default:
 			return err
 		}
-		failures = append(failures, err)
+	}
+	if rejection != nil {
+		return rejection
 	}
 	// The order is fixed, because each new reason is logged.
 	slices.SortFunc(failures, func(x, y error) int { return strings.Compare(x.Error(), y.Error()) })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/cluster/edgedisk"
 	"github.com/holdline/holdline/linkd/node/internal/admission"
 	"github.com/holdline/holdline/transport/raftnet"
 )
@@ -83,6 +84,9 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 		// This leader's membership may be uncommitted, and a rejection is stored.
 		if err := n.Raft().Barrier(settle).Error(); err != nil {
 			return fmt.Errorf("check whether node %s is a member: %w", a.ID, err)
+		}
+		if a.Edge && i >= 0 && edgedisk.IsMemory(diskOf(members[i])) { // it has run without this data since
+			return fmt.Errorf("node %s: %w", a.ID, errCopy)
 		}
 		n.rejected.note(a)
 		return fmt.Errorf("node %s: %w; %s", a.ID, errOut, admission.RejoinRemedy)
@@ -222,6 +226,9 @@ func (n *Members) answering(ctx context.Context, members []raft.Server, but stri
 // release removes a member that is about to set its data aside, if a quorum responds without it.
 // Removing it first ensures that two such members never count on each other.
 func (n *Members) release(ctx context.Context, members []raft.Server, i int, index uint64, a applicant) error {
+	if n.Rival() != "" && n.o.RejoinRequested() { // otherwise two clusters could each leave for the other
+		return fmt.Errorf("linkd rejoin is also pending on the leader %s", n.o.ID)
+	}
 	votes, answer := n.answering(ctx, members, a.ID)
 	if i >= 0 && members[i].Suffrage == raft.Voter {
 		votes++ // it counts until it is out

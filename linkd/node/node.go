@@ -35,6 +35,7 @@ type Options struct {
 	ID, Site  string
 	Peers     []Peer   // all of the first configuration, this node included
 	Known     []string // the other members' addresses before this node set its data aside
+	Origin    Origin   // its cluster before that
 	Listener  net.Listener
 	Advertise string // this node's Raft address, as the others dial it
 	Dial      func(ctx context.Context, address string) (net.Conn, error)
@@ -74,6 +75,10 @@ type Options struct {
 	// which removes the member, and then restarts the node with an empty directory. Both may be nil.
 	Unfit    func() string
 	Renounce func(why string, letGo func() error) error
+	// RejoinRequested reports whether Unfit is only an operator's request, so that the data is intact. It may be nil.
+	RejoinRequested func() bool
+	// LastServed returns when this process last served a client, or the zero time. It may be nil.
+	LastServed func() time.Time
 	// WaitHandedOver waits until the next leader has claimed the links that this node led, or this
 	// node has stopped reading them. It may be nil.
 	WaitHandedOver func(context.Context)
@@ -89,6 +94,7 @@ type Node struct {
 	// New sets these, and they do not change.
 	o         Options
 	log       hclog.Logger
+	started   time.Time
 	port      *raftnet.Port
 	disk      string        // the data directory's ID; empty if the directory predates IDs
 	stored    []raft.Server // the members in the data directory when it was opened
@@ -104,14 +110,14 @@ type Node struct {
 	running   sync.WaitGroup
 
 	// These are independent of each other, and safe for concurrent use.
-	age       atomic.Uint64          // equals the data directory's stored age
-	seen      ages                   // the last known ages of all members' directories
-	announced sync.Map               // the raft.ServerAddress in each node's last join request, by raft.ServerID
-	lost      sync.Map               // the emptyDisk with which a node last requested to join, by its ID
-	clocks    sync.Map               // each node's offClock, by its ID
-	rejected  rejections             // the nodes whose data this leader has recently rejected
-	rival     atomic.Pointer[string] // the leader of a second cluster; nil without a split brain
-	compared  atomic.Uint64          // counts the comparisons of state hashes
+	age       atomic.Uint64         // equals the data directory's stored age
+	seen      ages                  // the last known ages of all members' directories
+	announced sync.Map              // the raft.ServerAddress in each node's last join request, by raft.ServerID
+	lost      sync.Map              // the emptyDisk with which a node last requested to join, by its ID
+	clocks    sync.Map              // each node's offClock, by its ID
+	rejected  rejections            // the nodes whose data this leader has recently rejected
+	split     atomic.Pointer[split] // nil without a split brain
+	compared  atomic.Uint64         // counts the comparisons of state hashes
 }
 
 // New opens the port and the state machine; Start starts Raft.
@@ -122,7 +128,13 @@ func New(o Options) (*Node, error) {
 	if o.Renounce == nil {
 		o.Renounce = func(string, func() error) error { return errors.New("this node cannot set its data aside") }
 	}
-	n := &Node{o: o, log: o.Logger}
+	if o.RejoinRequested == nil {
+		o.RejoinRequested = func() bool { return false }
+	}
+	if o.LastServed == nil {
+		o.LastServed = func() time.Time { return time.Time{} }
+	}
+	n := &Node{o: o, log: o.Logger, started: o.Clock.Now()}
 	n.members = newMembers(n)
 	n.formation = &formation{node: n}
 	var err error
@@ -227,6 +239,8 @@ func (n *Node) Start(ctx context.Context) error {
 	return nil
 }
 
+func (n *Node) raftRuns() bool { return n.crash.Load() != nil }
+
 // contacted is Raft as crash detection sees it: a follower that waits for its disk still
 // receives heartbeats.
 type contacted struct {
@@ -314,6 +328,6 @@ func (n *Node) plug() {
 // isMember reports whether a node belongs to the cluster. A node that has just been admitted does
 // not know the members yet, and accepts all.
 func (n *Node) isMember(id string) bool {
-	members := n.Configuration().Servers
+	members := n.KnownMembers()
 	return len(members) == 0 && n.o.Store.Blank() || hasMember(members, id)
 }

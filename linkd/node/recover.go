@@ -216,21 +216,6 @@ func (n *Node) checkQuorumLost(c census, members []raft.Server) error {
 	return nil
 }
 
-// findRival looks whether a node leads another cluster: one that was begun anew while
-// the old one's majority lived, and was only cut off. Which one is to go on a person decides.
-func (n *Members) findRival(ctx context.Context) {
-	for id, s := range n.takeCensus(ctx, n.Configuration().Servers, n.isEdge).responses {
-		if s.Leader != id || slices.ContainsFunc(s.Members, n.isThisDisk) {
-			continue
-		}
-		if before := n.rival.Swap(&id); before == nil {
-			n.log.Error("split brain: another cluster is also serving", "led_by", id)
-		}
-		return
-	}
-	n.rival.Store(nil)
-}
-
 // emptyDisk is a disk without data that has asked to join.
 type emptyDisk struct {
 	name string
@@ -270,12 +255,4 @@ func (n *Node) Votes() (are, wanted int) {
 		return are, are
 	}
 	return are, n.wantedVoters()
-}
-
-// Rival is who leads another cluster than this node does; empty: nobody.
-func (n *Node) Rival() string {
-	if id := n.rival.Load(); id != nil && n.Role().Leading() {
-		return *id
-	}
-	return ""
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"github.com/holdline/holdline/transport/raftnet"
 )
 
 // methodStanding requests a node's standing. A node responds even before its Raft runs.
@@ -28,12 +27,22 @@ type standing struct {
 	Last    uint64        // the last index of its Raft log
 	Peers   []string      // see configuredPeers
 	Members []raft.Server // its cluster's members, as far as it knows them
+
+	// Release 0.16 added these.
+	Voting     bool   // its Raft runs
+	Generation uint64 // how often its cluster was recovered
+	StartedMS  int64  // when the node started, in ms since the Unix epoch
+	ServedMS   int64  // when it last served a client; 0: never
+
+	address string // where it has responded; empty for this node's own
 }
 
 func (n *Node) standing() standing {
 	s := standing{
 		ID: n.o.ID, Edge: n.o.Self.GetEdge(), Out: n.DataRejected(), Disk: n.disk, Blank: n.o.Store.Blank(), Joins: n.o.Store.Joins,
 		Leader: n.Role().Leader(), Peers: n.configuredPeers(), Members: n.KnownMembers(),
+		Voting: n.raftRuns(), Generation: n.Replica().View().Generation(),
+		StartedMS: n.started.UnixMilli(), ServedMS: max(n.o.LastServed().UnixMilli(), 0),
 	}
 	s.Last, _ = n.o.Store.Logs.LastIndex()
 	if len(s.Members) == 0 {
@@ -56,6 +65,7 @@ func (n *Node) standingAt(ctx context.Context, address string) (s standing, err 
 	if err == nil {
 		err = json.Unmarshal(data, &s)
 	}
+	s.address = address
 	return s, err
 }
 
@@ -92,6 +102,5 @@ func (n *Node) standings(ctx context.Context) (map[string]standing, error) {
 
 // isThisDisk reports whether a member is this node with its present data directory.
 func (n *Node) isThisDisk(m raft.Server) bool {
-	_, disk := raftnet.SplitDisk(string(m.Address))
-	return string(m.ID) == n.o.ID && disk == n.disk
+	return string(m.ID) == n.o.ID && diskOf(m) == n.disk
 }

@@ -65,6 +65,8 @@ type Store struct {
 	// Joins: earlier data were set aside. An empty disk where there were some joins a
 	// cluster, and forms none.
 	Joins bool
+	// DiskPrefix begins the name that Disk or RenameDisk draws.
+	DiskPrefix string
 
 	bolt   *raftboltdb.BoltStore // nil in memory
 	acked  *acknowledged         // nil in memory
@@ -151,7 +153,7 @@ func Open(dir string, opts Options) (_ *Store, err error) {
 	return s, nil
 }
 
-// Memory returns an empty store that is gone when it is closed, for tests.
+// Memory returns an empty store that is gone when it is closed.
 func Memory(opts Options) *Store {
 	mem := raft.NewInmemStore()
 	return New(mem, mem, raft.NewInmemSnapshotStore(), opts)
@@ -232,7 +234,7 @@ func (s *Store) Disk() (string, error) {
 
 // RenameDisk draws another name: what is meant for the disk of before no longer reaches it.
 func (s *Store) RenameDisk() (string, error) {
-	name := strings.ToLower(rand.Text()[:8])
+	name := s.DiskPrefix + strings.ToLower(rand.Text()[:8])
 	if err := s.Stable.Set([]byte(keyDisk), []byte(name)); err != nil {
 		return "", fmt.Errorf("store the data directory's unique ID: %w", err)
 	}

@@ -54,3 +54,16 @@ func (r *Register) Uses() []Use {
 	}
 	return slices.Collect(maps.Keys(uses))
 }
+
+// LastServed returns when the node last served any client, or the zero time. A connection that has never had
+// a session, such as a port check, does not count.
+func (r *Register) LastServed() (last time.Time) {
+	for c, report := range r.Reports() {
+		streams := c.Kind == Application && report.Connections > 0
+		served := report.HadSession || report.Listener != "" || streams
+		if served && report.Seen.After(last) {
+			last = report.Seen
+		}
+	}
+	return last
+}

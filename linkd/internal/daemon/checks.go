@@ -9,13 +9,12 @@ import (
 	"github.com/holdline/holdline/linkd/internal/diagnose"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/node"
-	"github.com/holdline/holdline/linkd/store"
 )
 
 // checksDeps are the components that the checks examine.
 type checksDeps struct {
 	node      *node.Node
-	store     *store.Store
+	data      *dataDirectory
 	disk      *diskhealth.Monitor
 	resolver  *names.Cache
 	serving   *serving
@@ -29,7 +28,7 @@ func newChecks(env *environment, deps checksDeps) *diagnose.Checks {
 	s := deps.serving
 	return &diagnose.Checks{
 		Config: env.Config, Reloaded: env.currentConfig, File: diagnose.File{Name: env.Reload.File, Read: env.Reload.Read},
-		Node: deps.node, Store: deps.store, Disk: deps.disk, Names: deps.resolver, Alarms: deps.alarms, Webhooks: deps.webhooks,
+		Node: deps.node, Store: deps.data.store, DiskFault: deps.data.fault, Disk: deps.disk, Names: deps.resolver, Alarms: deps.alarms, Webhooks: deps.webhooks,
 		Monitors: new(diagnose.MonitorResponses), Waiting: deps.readiness.waiting, Served: s.View,
 		Links:     func() []links.LinkInfo { return s.links().Status() },
 		Listeners: func() []*clients.Listener { return s.plane().runningServers() },

@@ -51,25 +51,25 @@ func newDaemon(ctx context.Context, env *environment, kept *history, rejoin func
 		return nil, err
 	}
 	d := &daemon{env: env, history: kept, resources: res, resolver: &names.Cache{Lookup: net.DefaultResolver.LookupHost}, serving: newServing()}
+	contacts := new(activity.Register)
 	dial := d.resolver.Dialer(env.Host.Connect)
 	d.node, err = newNode(ctx, env, res, nodeDeps{
-		dial: dial, serving: d.serving, formerMembers: kept.members, rejoin: rejoin,
+		dial: dial, serving: d.serving, history: kept, contacts: contacts, rejoin: rejoin,
 		// The disk watch needs the node, so it is built later. No election precedes the start of Raft.
 		rank: func() int { return electionRank(d.node.Drained(env.id), d.disk, d.serving) },
 	})
 	if err != nil {
 		return nil, errors.Join(err, res.close())
 	}
-	if err := d.build(ctx, dial); err != nil {
+	if err := d.build(ctx, dial, contacts); err != nil {
 		return nil, errors.Join(err, d.node.Stop(), res.close())
 	}
 	return d, nil
 }
 
 // build constructs the components that depend on the node. It starts none of them.
-func (d *daemon) build(ctx context.Context, dial names.Dialer) (err error) {
+func (d *daemon) build(ctx context.Context, dial names.Dialer, contacts *activity.Register) (err error) {
 	env, res, n := d.env, d.resources, d.node
-	contacts := new(activity.Register)
 	d.supervisor = newSupervisor(ctx, env.Logger, env.exit.fail)
 	d.peers = newPeers(env.Config, n)
 	d.vault = vault.New(env.id, d.peers.fetchSecrets)
@@ -94,7 +94,7 @@ func (d *daemon) build(ctx context.Context, dial names.Dialer) (err error) {
 	d.readiness = newReadiness(env.Config, n, d.serving.isIsland)
 	d.alarms = newAlarms(env, n.Group, status, failovers)
 	d.checks = newChecks(env, checksDeps{
-		node: n, store: res.data.store, disk: d.disk.monitor, resolver: d.resolver, serving: d.serving,
+		node: n, data: res.data, disk: d.disk.monitor, resolver: d.resolver, serving: d.serving,
 		readiness: d.readiness, alarms: d.alarms, webhooks: d.apps.webhooks,
 	})
 	d.registration = newRegistration(env, n, res.listeners, d.readiness, d.checks)

@@ -29,7 +29,11 @@ func newDiskWatch(env *environment, data *store.Store, n *node.Node, p *peers, s
 	w.monitor = diskhealth.New(diskhealth.Options{
 		Disk: data, Cluster: w.cluster, Ask: p.diskReport, Logger: env.Logger.Named("store"),
 		Exit: func(state diskhealth.State) {
-			env.exit.fatal(fmt.Errorf("the disk under %s is %s; exiting so that the other nodes take over: check the disk and its load", env.Config.Node.DataDir, state))
+			next := "exiting so that the other nodes take over: check the disk and its load"
+			if env.Config.IsEdge() {
+				next = edgeExit
+			}
+			env.exit.fatal(fmt.Errorf("the disk under %s is %s; %s", env.Config.Node.DataDir, state, next))
 		},
 	})
 	return w

@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
 	"github.com/holdline/holdline/linkd/internal/cluster/partition"
@@ -22,11 +23,12 @@ import (
 
 // nodeDeps connect the cluster member to the rest of the daemon.
 type nodeDeps struct {
-	dial          names.Dialer
-	serving       *serving
-	formerMembers []string   // see history.members
-	rank          func() int // see electionRank
-	rejoin        func()     // stops the daemon, so that the data can be set aside
+	dial     names.Dialer
+	serving  *serving
+	history  *history
+	contacts *activity.Register
+	rank     func() int // see electionRank
+	rejoin   func()     // stops the daemon, so that the data can be set aside
 }
 
 // newNode builds the cluster member. Its port accepts peers at once, but Raft does not run yet.
@@ -36,12 +38,14 @@ func newNode(ctx context.Context, env *environment, res *resources, deps nodeDep
 	o.Self.HttpAddress = advertisedAddress(env.Config, res.ports.http)
 	o.Listeners = func() []string { return advertisedListeners(env.Config, res.listeners) }
 	o.Dial = deps.dial
-	o.Known = deps.formerMembers
+	o.Known, o.Origin = deps.history.members, deps.history.origin
+	o.LastServed = deps.contacts.LastServed
 	o.Standing = deps.rank
 	o.HotStandby = func() bool { return deps.serving.links().AllHot() }
 	o.LeaderSuspected = func() { deps.serving.links().LeaderSuspected() }
 	o.WaitHandedOver = func(ctx context.Context) { deps.serving.links().WaitHandedOver(ctx) }
 	o.Unfit = res.data.defect
+	o.RejoinRequested = res.data.rejoinRequested
 	o.Renounce = func(why string, leave func() error) error {
 		err := recovery.Discard(res.data.path, why, leave)
 		if err == nil {

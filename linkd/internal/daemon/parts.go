@@ -55,6 +55,7 @@ func (d *daemon) parts(ctx context.Context) []part {
 		d.servers("application listeners", d.apps.servers(&d.checks.AppShares)),
 		goroutine("registration", d.registration.run),
 		goroutine("listener advertisement", d.registration.then(d.registration.readvertise)),
+		goroutine("old data of an edge in memory", d.registration.then(d.resources.data.vacate(d.env))),
 		goroutine("application monitors", d.registration.then(d.apps.subscriber.Run)),
 		goroutine("island crossings", func(ctx context.Context) { d.planes.crossings.Watch(ctx, cluster.Replica()) }),
 		goroutine("data plane: links and CTI listeners", d.planeRunner.run),
@@ -77,8 +78,9 @@ func (d *daemon) servers(name string, build listeners.Factory) part {
 	}}
 }
 
-// stopNode records the members' addresses, which a rejoin needs, and stops Raft.
+// stopNode records the cluster and its addresses, which a rejoin needs, and stops Raft.
 func (d *daemon) stopNode() error {
 	d.history.members = d.node.Others()
+	d.history.origin = d.node.Origin()
 	return d.node.Stop()
 }

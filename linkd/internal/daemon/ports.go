@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/cluster/edgedisk"
 	"github.com/holdline/holdline/transport/api"
 )
 
@@ -16,7 +17,7 @@ type ports struct {
 }
 
 // openPorts leaves nothing open if it fails.
-func openPorts(env *environment) (_ *ports, err error) {
+func openPorts(env *environment, data *dataDirectory) (_ *ports, err error) {
 	p, settings := new(ports), env.Config.Node
 	defer func() {
 		if err != nil {
@@ -33,6 +34,9 @@ func openPorts(env *environment) (_ *ports, err error) {
 		return nil, err
 	}
 	openSocket := api.Socket
+	if data.fault != nil {
+		openSocket = socketOnFaultyDisk
+	}
 	if env.simulated() {
 		openSocket = env.Host.Simulation.Socket
 	}
@@ -43,6 +47,20 @@ func openPorts(env *environment) (_ *ports, err error) {
 		env.Logger.Warn("local API socket unavailable, so linkctl needs a token on this host too: set node.api_socket to a usable path", "error", err)
 	}
 	return p, nil
+}
+
+// socketOnFaultyDisk is api.Socket with a time limit.
+func socketOnFaultyDisk(path string) (net.Listener, error) {
+	opened := make(chan net.Listener, 1)
+	err := edgedisk.Timed(func() error {
+		l, err := api.Socket(path)
+		opened <- l
+		return err
+	})
+	if err != nil {
+		return nil, err // the garbage collector closes a late socket
+	}
+	return <-opened, nil
 }
 
 func listen(env *environment, setting, address string) (net.Listener, error) {

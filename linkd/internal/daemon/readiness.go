@@ -63,10 +63,14 @@ func (r *readiness) current() stage {
 
 // waiting describes the stage of a node that is starting or stopping. Otherwise it is empty.
 func (r *readiness) waiting() []string {
-	if s := r.current(); s != registered {
+	switch s := r.current(); {
+	case s == registered:
+		return nil
+	case s == awaitingLeader && r.member.Role().LeaderKnown():
+		return []string{"is catching up with the Raft log"}
+	default:
 		return []string{string(s)}
 	}
-	return nil
 }
 
 // notReady is why /readyz fails, or empty.

@@ -44,6 +44,11 @@ func (r *registration) run(ctx context.Context) {
 		return
 	}
 	r.drainWitness(ctx)
+	if err := r.listeners.OpenCTI(); err != nil {
+		r.env.exit.fail(err)
+		return
+	}
+	r.listenersChanged()
 	r.env.Logger.Info("ready", "leader", r.node.Role().Leader())
 	r.readiness.enter(registered)
 	v, err := r.node.Replica().WaitFor(ctx, isConfigured)
@@ -85,7 +90,7 @@ func (r *registration) listenersChanged() {
 	}
 }
 
-// readvertise registers the node again whenever a reload has changed its listeners.
+// readvertise registers the node again whenever its listeners have changed.
 func (r *registration) readvertise(ctx context.Context) {
 	for {
 		select {

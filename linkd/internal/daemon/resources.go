@@ -48,10 +48,13 @@ func openResources(env *environment) (_ *resources, err error) {
 	if r.secrets, err = followSecrets(env.Config); err != nil {
 		return nil, err
 	}
-	if r.ports, err = openPorts(env); err != nil {
+	if r.ports, err = openPorts(env, r.data); err != nil {
 		return nil, err
 	}
 	r.listeners = listeners.NewSet(env.Host.Listen, r.metrics)
+	if env.Config.IsEdge() {
+		r.listeners.WithholdCTI()
+	}
 	if err = r.listeners.Update(listeners.Blocks(env.Config)); err != nil {
 		return nil, err
 	}

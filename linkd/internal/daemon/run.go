@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/host"
 	"github.com/holdline/holdline/linkd/internal/process"
 	"github.com/holdline/holdline/linkd/logbook"
+	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/linkd/trace"
 )
@@ -114,7 +115,8 @@ func (d *daemon) run(ctx context.Context) error {
 type history struct {
 	logbook *logbook.Book
 	trace   *trace.Ring
-	members []string // the other members' Raft addresses when the previous daemon stopped
+	members []string    // the other members' Raft addresses when the previous daemon stopped
+	origin  node.Origin // its cluster at that time
 }
 
 func newHistory(log hclog.Logger) *history {

@@ -113,6 +113,9 @@ func (d *Checks) IneffectiveEdits(v *fsm.State) (all []Edit) {
 	if names := nodefile.NeedRestart(d.Config, c.file); len(names) > 0 {
 		all = append(all, Edit{"has changes that await a restart (" + firstFew(names) + ")", "restart the node"})
 	}
+	if d.DiskFault != nil { // the seed is on that disk
+		return all
+	}
 	if edits := c.seedEdits(v, d.Config); len(edits) > 0 {
 		all = append(all, Edit{"was edited without effect, because it only seeds a new cluster (" + firstFew(edits) + ")",
 			"make the change with linkctl (docs/guides/changes.md), or undo the edit"})

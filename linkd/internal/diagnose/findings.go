@@ -17,7 +17,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// Checks examines one running node. All exported fields but Reloaded, File, AppShares and Overload must be set.
+// Checks examines one running node. All exported fields but Reloaded, File, DiskFault, AppShares and Overload must be set.
 type Checks struct {
 	Config   *config.Config        // as the node was started
 	Reloaded func() *config.Config // Config after the last reload
@@ -30,6 +30,7 @@ type Checks struct {
 	Alarms   *alarms.Alarms
 	Webhooks *webhook.Webhooks
 
+	DiskFault error            // why an edge runs from memory
 	AppShares appserver.Shares // the node's app_listeners report to it
 
 	Waiting   func() []string   // why the node is not ready

@@ -35,6 +35,10 @@ const (
 // for its free space.
 func (d *Checks) diskFindings() []*apipb.Finding {
 	id, remedy := d.Config.Node.ID, "check the storage under "+d.Config.Node.DataDir+" on that node, and other load on it"
+	if d.DiskFault != nil {
+		return []*apipb.Finding{operator.EdgeInMemory.Finding(operator.Degraded, id, remedy+"; then restart it while its client's HA peer is served",
+			"serves from memory, because its data directory was unusable at its start: %v", d.DiskFault)}
+	}
 	switch d.Disk.State() {
 	case diskhealth.Stalled:
 		return []*apipb.Finding{operator.DiskSlow.Finding(operator.Unhealthy, id, remedy, "has a stalled data disk: events wait until it responds")}

@@ -26,7 +26,8 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 		say(operator.NotFormed, operator.Degraded, "", "has not joined a cluster yet: %s", why)
 	}
 	if rival := d.Node.Rival(); rival != "" {
-		say(operator.TwoClusters, operator.Unhealthy, "choose the cluster to keep, and run linkd rejoin on each host of the other", "leads one cluster and %s leads another (split brain): both serve clients", rival)
+		say(operator.TwoClusters, operator.Unhealthy, "choose the cluster to keep, and run linkd rejoin on each host of the other (docs/guides/backup-restore.md)",
+			"leads one cluster and %s leads another (split brain): %s", rival, d.Node.SplitReport())
 	} else if strangers := d.absentPeers(); len(strangers) > 0 {
 		say(operator.PeerUnknown, operator.OK, "run linkd rejoin on their hosts, or remove them from the file if they are permanently gone",
 			"has peer blocks for nodes that are not members: %s", strings.Join(strangers, " and "))

@@ -70,6 +70,8 @@ func (b Block) CheckFiles() (err error) {
 	return nil
 }
 
+func (b Block) isCTI() bool { return b.Kind == "csta_listener" || b.Kind == "cisco_listener" }
+
 func (b Block) equal(o Block) bool { return reflect.DeepEqual(b.Options, o.Options) }
 
 func (b Block) usesPort(port string) bool {

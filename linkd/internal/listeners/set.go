@@ -58,6 +58,8 @@ type Set struct {
 
 	mu       iolock.Mutex // also guards Listener.run
 	services []*service
+	wanted   []Block // of the last successful Update
+	withheld bool    // the CTI listeners among them are not open yet
 }
 
 // NewSet returns an empty Set.
@@ -128,7 +130,7 @@ func (s *Set) Update(blocks []Block) error {
 	for _, l := range s.All() {
 		previous = append(previous, l.Block)
 	}
-	if len(previous) > 0 { // else there is no client to protect
+	if len(previous) > 0 || s.withheld { // else there is no client to protect, and replace tries every port
 		if err := s.probe(previous, blocks); err != nil {
 			return err
 		}
@@ -136,7 +138,24 @@ func (s *Set) Update(blocks []Block) error {
 	if err := s.replace(blocks); err != nil {
 		return errors.Join(err, s.replace(previous))
 	}
+	s.wanted = blocks
 	return nil
+}
+
+// WithholdCTI keeps the ports of CSTA and Cisco listeners closed until OpenCTI. Their clients start their
+// monitors once per connection, so they must not connect before the node can serve. Call it before Update.
+func (s *Set) WithholdCTI() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.withheld = true
+}
+
+// OpenCTI opens the ports that WithholdCTI has kept closed, if any.
+func (s *Set) OpenCTI() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.withheld = false
+	return s.replace(s.wanted)
 }
 
 // probe tries the new addresses before any client is disconnected. If a listener that is about to close
@@ -178,6 +197,9 @@ func (s *Set) replace(blocks []Block) (failures error) {
 	for _, b := range blocks {
 		if i := slices.IndexFunc(previous, func(l *Listener) bool { return l.equal(b) }); i >= 0 {
 			next = append(next, previous[i])
+			continue
+		}
+		if s.withheld && b.isCTI() {
 			continue
 		}
 		l, err := s.add(b)

@@ -94,3 +94,22 @@ func TestUpdateTouchesOnlyChangedListeners(t *testing.T) {
 		running.Wait()
 	}
 }
+
+func TestWithheldPortsAreTriedAndOpenedLater(t *testing.T) {
+	withCSTA := func(text string) []Block {
+		all := blocks(text)
+		all[0].Kind = "csta_listener"
+		return all
+	}
+	s := NewSet(fakeListen(), prometheus.NewRegistry())
+	s.WithholdCTI()
+	if err := s.Update(withCSTA("csta=:80")); err == nil {
+		t.Error("a port in use was not reported")
+	}
+	if err := s.Update(withCSTA("csta=:1 app=:2")); err != nil || len(s.All()) != 1 {
+		t.Errorf("%d listeners are open, want 1; error: %v", len(s.All()), err)
+	}
+	if err := s.OpenCTI(); err != nil || len(s.All()) != 2 {
+		t.Errorf("%d listeners are open, want 2; error: %v", len(s.All()), err)
+	}
+}

@@ -1,0 +1,56 @@
+package edgedisk
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/store"
+)
+
+const (
+	// memoryPrefix begins the disk ID of a store in memory. Nodes exchange it, so it must not change.
+	memoryPrefix = "memory-"
+	retryEvery   = 2 * time.Second
+)
+
+// Memory returns an empty store that stands in for an edge's data directory.
+func Memory(o store.Options) *store.Store {
+	s := store.Memory(o)
+	s.Joins, s.DiskPrefix = true, memoryPrefix
+	return s
+}
+
+// IsMemory reports whether a disk ID is that of a store from Memory.
+func IsMemory(disk string) bool { return strings.HasPrefix(disk, memoryPrefix) }
+
+// SetAside moves an edge's outdated data aside as soon as the disk allows, unless ctx ends first.
+func SetAside(ctx context.Context, dir, node string, log hclog.Logger) {
+	for ctx.Err() == nil {
+		select {
+		case err := <-begin(func() error { return setAside(dir, node) }):
+			if err == nil {
+				return
+			}
+			log.Debug("outdated data not set aside yet", "error", err)
+		case <-ctx.Done():
+		}
+		clock.Sleep(ctx, retryEvery)
+	}
+}
+
+func setAside(dir, node string) error {
+	data, err := store.Inspect(dir)
+	switch {
+	case err != nil:
+		return err
+	case data.Running: // the previous process still waits for the disk
+		return store.ErrInUse
+	case data.Node != node: // the directory is empty, or another node's
+		return nil
+	}
+	_, err = store.SetAside(dir)
+	return err
+}
