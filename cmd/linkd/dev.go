@@ -20,7 +20,7 @@ func devCommand() *cli.Command {
 		Description: "Runs on loopback in a temporary directory. Ctrl-C stops all processes and deletes the directory.\n\n" +
 			"Examples:\n" +
 			"  linkd dev                                open a web UI with failure buttons\n" +
-			"  linkd dev --sites 3                      the same at three sites, which can be partitioned\n" +
+			"  linkd dev --sites 3                      the same with phones at each site, and partitions\n" +
 			"  linkd dev --drill                        kill the leader and compare switch, node and client state\n" +
 			"  linkd dev --drill --plant skip-resync    inject a fault that the drill must detect\n" +
 			"  linkd dev --drill --protocol broadworks  kill the leader, then an Application Server of a simulated BroadWorks",
@@ -32,7 +32,7 @@ func devCommand() *cli.Command {
 			&cli.IntFlag{Name: "port", Value: 7700, Usage: "web UI `PORT`; the next ports serve CSTA clients, GED-188 clients and the JSON API, three each"},
 			&cli.Float64Flag{Name: "calls-per-second", Value: 20, Usage: "simulated call rate (0 to 200); without --drill the default is lower and calls last longer"},
 			&cli.IntFlag{Name: "agents", Value: 200, Usage: "number of simulated agents (10 to 800); without --drill the default is lower"},
-			&cli.IntFlag{Name: "sites", Value: 1, Usage: "number of sites: 1, or 3 to put each node at its own site, which you can partition"},
+			&cli.IntFlag{Name: "sites", Value: 1, Usage: "number of sites that have their own phones: 1, or 3, which you can partition; the web UI always puts the nodes at three"},
 			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "random seed for the simulated traffic"},
 			&cli.BoolFlag{Name: "keep", Usage: "keep the nodes' data and logs, and print their location"},
 		},

@@ -29,7 +29,7 @@ func editCommand() *cli.Command {
 			textFlag(&o.Password, "set-password", "replace this node's password for `SWITCH`; CSTA also needs --user or --login-file"),
 			&cli.BoolFlag{Name: "yes", Usage: "skip the confirmation of --remove-switch, or of a password that the switch rejects", DisableDefaultText: true, Destination: &o.Yes},
 			textFlag(&o.RemoveSwitch, "remove-switch", "remove the listeners and webhooks of switch `NAME`, and its block if the cluster no longer has it"),
-			textFlag(&o.AddSwitch, "add-switch", "add switch `NAME` to this node, and to the cluster unless it has it; the following flags describe it"),
+			textFlag(&o.AddSwitch, "add-switch", "add switch `NAME` to this node, and to the cluster unless it has it; the Switch flags describe it"),
 		}, switchFlags(&described)...),
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,

@@ -160,7 +160,7 @@ func (d *draft) printOwnAddresses(ctx context.Context, kind listener) bool {
 	for _, h := range d.clientHosts() {
 		n := d.localNode(ctx, h)
 		if n != nil && n.role == edge {
-			lines = append(lines, h.client+": only "+joinAddress(h.address, kind.Port+n.shift)+", the edge on its host")
+			lines = append(lines, h.client+": "+joinAddress(h.address, kind.Port+n.shift)+", the edge on its host")
 		} else if slices.Contains(d.layout.proxies, h.address) {
 			lines = append(lines, h.client+": only "+joinAddress(h.address, kind.Port)+", HAProxy on its host")
 		}

@@ -36,7 +36,7 @@ func TestAnswersAboutClientHostsEqualTheirFlags(t *testing.T) {
 	}{
 		"defaults": {
 			[]string{"10.1.0.11 (primary) run Linux", "", "[east]", "", "Linux", "", "[west]", ""},
-			"east=10.1.0.11,west=10.2.0.11", "", "backup: only 10.2.0.11:1040, the edge on its host"},
+			"east=10.1.0.11,west=10.2.0.11", "", "backup: 10.2.0.11:1040, the edge on its host"},
 		"corrected mistakes": {
 			[]string{"Linux", "maybe", "Linux", "y", "Site", "a,b", "Site", "south", "Linux", "n", "HAProxy", "10.2.0.1", "HAProxy", ""},
 			"south=10.1.0.11", "10.2.0.11", "backup: only 10.2.0.11:1040, HAProxy on its host"},

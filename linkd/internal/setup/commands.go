@@ -49,6 +49,11 @@ func (d *draft) printNext(ctx context.Context) {
 	if d.hasAppClient() {
 		d.printf("Create the applications' token%s:\n  %s token create --role application %s\n", l.where(), linkctl, appClient)
 	}
+	for _, kind := range d.listeners {
+		if kind.Kind == csta && !d.Island {
+			d.printTServerOptions(ctx, l, kind.Port, d.clients)
+		}
+	}
 }
 
 // printSwitchSettings prints the steps that remain at the switch itself.

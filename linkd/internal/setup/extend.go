@@ -45,7 +45,7 @@ func (r *run) extend(ctx context.Context) (err error) {
 	}
 	replaced, _, _ := strings.Cut(r.Replace, "=")
 	r.Site = cmp.Or(r.Site, e.siteOf(replaced))
-	if e.layout, err = newLayout(r.Options, r.sys, e.from); err != nil {
+	if e.layout, err = e.plan(); err != nil {
 		return err
 	}
 	if e.HAProxy != "" {
@@ -76,7 +76,26 @@ func (r *run) extend(ctx context.Context) (err error) {
 	e.printAssumedSites()
 	e.printNext(ctx)
 	e.printClients(ctx, listenersOf(c))
+	if old := e.replacedEdge(); old != nil {
+		e.printMovedClients(old)
+	}
+	if len(e.from.Listeners) > 0 { // otherwise the voters serve no T-Server
+		_, port := splitAddress(e.from.Listeners[0].Address)
+		e.printTServerOptions(ctx, l, port, e.from.Clients)
+	}
 	return nil
+}
+
+func (e *extension) plan() (*layout, error) {
+	if old := e.replacedEdge(); old != nil {
+		return e.edgeLayout(old)
+	}
+	id, _, _ := strings.Cut(e.Replace, "=")
+	isPeer := slices.ContainsFunc(e.from.Cluster.Peers, func(p config.Peer) bool { return p.ID == id })
+	if e.members == nil && strings.HasPrefix(id, "edge-") && !isPeer {
+		return nil, invalid("only the running cluster knows its edges: start this node, or use --edges")
+	}
+	return newLayout(e.Options, e.sys, e.from)
 }
 
 // nameByAddress names a later client, because the cluster may already use any numbered name.
@@ -140,9 +159,10 @@ func (e *extension) printNext(ctx context.Context) {
 		}
 		e.printf("Switch the old host of %s off, and do not start its node again.\n\n", n.id)
 	}
+	replacesVoter := l.replaced != nil && l.replaced.role != edge
 	for _, sw := range e.from.Switches {
 		switch {
-		case l.inPlace || l.existing == nil && l.replaced == nil:
+		case l.inPlace || l.existing == nil && !replacesVoter:
 		case sw.Protocol == freeswitch:
 			e.printf("Add the nodes to the event socket's ACL of switch %s, and run fs_cli -x reloadacl:\n\n%s\n", sw.Name, e.admitted(ctx, l, nil, aclLines))
 		case sw.Protocol == asterisk:
@@ -160,13 +180,13 @@ func (e *extension) printNext(ctx context.Context) {
 		}
 		e.printf("  %s\n\n", e.restart(from, filepath.Join(l.dir, n.id+".log")))
 	}
-	if n := l.replaced; n != nil && !slices.Contains(e.from.Cluster.Peers, config.Peer{ID: n.id, Address: n.address()}) {
+	if n := l.replaced; replacesVoter && !slices.Contains(e.from.Cluster.Peers, config.Peer{ID: n.id, Address: n.address()}) {
 		e.printf("On every other node's host, edges included, record the new address. No restart is needed:\n")
 		e.printf("  %s%s\n\n", e.sudo(true), shell("linkd", "edit", "--move-peer", n.id+"="+n.address()))
 	}
 	e.printStart(l)
 	wait := "Wait until the edges are listed"
-	if l.replaced != nil {
+	if replacesVoter {
 		wait = "Wait until " + l.replaced.id + " is a voter again. That takes about 30 s if its old host does not respond"
 	} else if l.existing != nil {
 		wait = "Wait until the new voters are listed, which takes seconds"
@@ -204,9 +224,24 @@ func (e *extension) printAuthorisation() {
 	linkctl := e.linkctl(e.from.Node.APISocket)
 	e.printf("\nAuthorise the clients that the cluster does not know yet:\n")
 	for _, k := range e.clients {
+		if name := e.clientAt(k.Addresses); name != "" {
+			e.printf("  # client %s already has %s\n", name, strings.Join(k.Addresses, ","))
+			continue
+		}
 		e.printf("  %s %s\n", linkctl, shell("client", "add", "--addresses", strings.Join(k.Addresses, ","), k.Name))
 	}
 	if len(e.clients) == 0 {
 		e.printf("  %s client add --addresses IP NAME\n", linkctl)
 	}
+}
+
+// clientAt returns the name of the cluster's client that has all of some addresses, or an empty string.
+func (e *extension) clientAt(addresses []string) string {
+	for _, k := range e.from.Clients {
+		lacks := func(address string) bool { return !slices.Contains(k.Addresses, address) }
+		if !slices.ContainsFunc(addresses, lacks) {
+			return k.Name
+		}
+	}
+	return ""
 }

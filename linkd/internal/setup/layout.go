@@ -61,7 +61,7 @@ type layout struct {
 	proxies []string
 	// existing is the running node that gets more peers, if any.
 	existing *node
-	// replaced is the voter that gets a new host, if any.
+	// replaced is the node that gets a new host, if any.
 	replaced *node
 	// inPlace: all nodes run on this host, from dir. Otherwise each host's service gets a copy of its files.
 	inPlace bool
@@ -123,17 +123,22 @@ func newLayout(o Options, sys *System, from *config.Config) (*layout, error) {
 		}
 		l.nodes = append(l.nodes, &node{id: id, role: edge, location: at})
 	}
+	return l, l.place(o, sys, from)
+}
+
+// place gives the nodes their ports, directories and sites.
+func (l *layout) place(o Options, sys *System, from *config.Config) error {
 	l.inPlace = !slices.ContainsFunc(l.nodes, func(n *node) bool { return !sys.isLocal(n.host) })
 	if err := l.assignPorts(from); err != nil {
-		return nil, err
+		return err
 	}
 	if err := l.assignDirs(o, sys); err != nil {
-		return nil, err
+		return err
 	}
 	if err := l.setProxies(o.HAProxy); err != nil {
-		return nil, err
+		return err
 	}
-	return l, l.assignSites(o, from)
+	return l.assignSites(o, from)
 }
 
 func (l *layout) has(id string) bool {
