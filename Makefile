@@ -243,7 +243,7 @@ bench-failover: bin/linkd bin/bench ## how long nothing comes when the leader is
 bench-scale: bin/linkd bin/bench ## 48,000 agents: CPU, memory and failover by size: an hour
 	bin/bench scale $(BENCH)
 
-test-sites: build ## real nodes under network faults and lost sites, on network namespaces: Linux, 6 minutes
+test-sites: build ## real nodes under network faults and lost sites, on network namespaces: Linux, 11 minutes
 	cd cmd/bench && SITES_LINKD=$(CURDIR)/bin/linkd go test ./sites -count $(ROUNDS) -timeout 0 -v
 
 bench-profile: bin/linkdprofile bin/bench ## processor profiles of nodes under load, into bench-out

@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -39,6 +40,15 @@ func (h *Host) Listen(port string) (l net.Listener, err error) {
 		return err
 	})
 	return l, err
+}
+
+// Dial opens a TCP connection from the host to an IP address and port.
+func (h *Host) Dial(ctx context.Context, address string) (conn net.Conn, err error) {
+	err = h.enter(func() error {
+		conn, err = new(net.Dialer).DialContext(ctx, "tcp", address)
+		return err
+	})
+	return conn, err
 }
 
 // Vanish pulls the host's cable, Return plugs it in again.

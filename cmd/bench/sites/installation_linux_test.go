@@ -21,48 +21,86 @@ type installation struct {
 	t     *testing.T
 	ctx   context.Context
 	dir   string
+	hosts []*hosts.Host // three voters, and then the edges
 	nodes []*process.Process
 }
 
+const voters = 3
+
 func nodeID(i int) string { return fmt.Sprint("n", i+1) }
 
-// install runs linkd init, and starts a node on each host. The hosts share a file system, so the
-// service's two directories are replaced. Nothing else in the files is changed.
+// install runs linkd init, and starts a node on each host.
 func install(ctx context.Context, t *testing.T, on []*hosts.Host, flags ...string) *installation {
+	c := initialise(ctx, t, on, flags...)
+	for i := range on {
+		c.start(i, os.Getenv("SITES_LINKD"))
+	}
+	return c
+}
+
+// initialise runs linkd init. The hosts share a file system, so the service's two directories are
+// replaced. Nothing else in the files is changed.
+func initialise(ctx context.Context, t *testing.T, on []*hosts.Host, flags ...string) *installation {
 	dir, err := os.MkdirTemp("", "sites") // short enough for a socket
 	must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	c, linkd := &installation{t: t, ctx: ctx, dir: dir}, os.Getenv("SITES_LINKD")
-	out, err := exec.Command(linkd, append([]string{"init", "--dir", dir}, flags...)...).CombinedOutput()
+	c := &installation{t: t, ctx: ctx, dir: dir, hosts: on, nodes: make([]*process.Process, len(on))}
+	out, err := exec.Command(os.Getenv("SITES_LINKD"), append([]string{"init", "--dir", dir}, flags...)...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("linkd init: %v\n%s", err, out)
 	}
-	for i, host := range on {
-		own := filepath.Join(dir, nodeID(i))
-		file, log := filepath.Join(own, "linkd.hcl"), filepath.Join(own, "log")
-		text, err := os.ReadFile(file)
-		must(t, err)
-		moved := strings.NewReplacer("/etc/holdline", own, "/var/lib/holdline", own+"/data").Replace(string(text))
-		must(t, os.WriteFile(file, []byte(moved), 0o600))
-		node := process.New(process.Spec{Name: nodeID(i), Program: linkd, Args: []string{"run", "--config", file}, Host: host, Log: log})
-		must(t, node.Start())
-		c.nodes = append(c.nodes, node)
+	for i := range on {
+		c.edit(i, "/etc/holdline", c.path(i, ""), "/var/lib/holdline", c.path(i, "data"))
 		t.Cleanup(func() {
-			node.Kill()
 			if t.Failed() {
-				text, _ := os.ReadFile(log)
-				t.Logf("log of %s:\n%s", nodeID(i), text)
+				text, _ := os.ReadFile(c.path(i, "log"))
+				t.Logf("log of host %d:\n%s", i+1, text)
 			}
 		})
 	}
 	return c
 }
 
+// path is that of one of a node's files.
+func (c *installation) path(i int, name string) string {
+	if i >= voters {
+		return filepath.Join(c.dir, "edge-"+c.hosts[i].Address, name)
+	}
+	return filepath.Join(c.dir, nodeID(i), name)
+}
+
+// edit replaces pairs of texts in a node's file.
+func (c *installation) edit(i int, oldNew ...string) {
+	file := c.path(i, "linkd.hcl")
+	text, err := os.ReadFile(file)
+	must(c.t, err)
+	must(c.t, os.WriteFile(file, []byte(strings.NewReplacer(oldNew...).Replace(string(text))), 0o600))
+}
+
+func (c *installation) start(i int, linkd string) {
+	args := []string{"run", "--config", c.path(i, "linkd.hcl")}
+	node := process.New(process.Spec{Name: c.hosts[i].Address, Program: linkd, Args: args, Host: c.hosts[i], Log: c.path(i, "log")})
+	must(c.t, node.Start())
+	c.nodes[i] = node
+	c.t.Cleanup(func() { node.Kill() })
+}
+
+// linkd runs a command that must succeed, with a node's file and on its host.
+func (c *installation) linkd(i int, args ...string) {
+	c.t.Helper()
+	cmd := exec.CommandContext(c.ctx, os.Getenv("SITES_LINKD"), append(args, "--config", c.path(i, "linkd.hcl"))...)
+	cmd.Stderr = c.t.Output()
+	must(c.t, c.hosts[i].Start(cmd))
+	must(c.t, cmd.Wait())
+}
+
 // linkctl runs a command on the first node, and returns its standard output.
-func (c *installation) linkctl(args ...string) (string, error) {
+func (c *installation) linkctl(args ...string) (string, error) { return c.linkctlOn(0, args...) }
+
+func (c *installation) linkctlOn(i int, args ...string) (string, error) {
 	program := filepath.Join(filepath.Dir(os.Getenv("SITES_LINKD")), "linkctl")
 	cmd := exec.CommandContext(c.ctx, program, args...)
-	cmd.Env = append(os.Environ(), "LINKCTL_ENDPOINTS="+filepath.Join(c.dir, "n1/data/linkd.sock"))
+	cmd.Env = append(os.Environ(), "LINKCTL_ENDPOINTS="+c.path(i, "data/linkd.sock"))
 	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%w: %s", err, exit.Stderr)

@@ -37,15 +37,18 @@ func dialFrom(ip string) func(context.Context, string) (net.Conn, error) {
 }
 
 // openLink connects and goes through the implicit association: the server says
-// SystemStatus first. It fails unless that is normal.
-func openLink(ctx context.Context, dial func(context.Context, string) (net.Conn, error), address string) (*link, error) {
+// SystemStatus first. greet reads that.
+func openLink(ctx context.Context, dial func(context.Context, string) (net.Conn, error), address string, greet func(*link) error) (*link, error) {
 	conn, err := dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
 	l := &link{address: address, conn: conn, in: bufio.NewReaderSize(conn, 64<<10), waiting: map[string]func(*element){}}
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
-	err = l.associate()
+	err = greet(l)
+	if err == nil {
+		err = l.registerForStatus()
+	}
 	if !stop() || err != nil {
 		conn.Close()
 		return nil, errors.Join(err, context.Cause(ctx))
@@ -53,7 +56,20 @@ func openLink(ctx context.Context, dial func(context.Context, string) (net.Conn,
 	return l, nil
 }
 
-func (l *link) associate() error {
+var errNotNormal = errors.New("the link reports system status")
+
+// awaitNormal reads each status until one is normal.
+func (l *link) awaitNormal() error {
+	for {
+		err := l.expectNormal()
+		if !errors.Is(err, errNotNormal) {
+			return err
+		}
+	}
+}
+
+// expectNormal reads one status, and fails unless that is normal.
+func (l *link) expectNormal() error {
 	invoke, e, err := readFrame(l.in)
 	if err != nil {
 		return err
@@ -65,8 +81,12 @@ func (l *link) associate() error {
 		return err
 	}
 	if s := e.at("systemStatus").text(); s != "normal" {
-		return fmt.Errorf("the link reports system status %s", s)
+		return fmt.Errorf("%w %s", errNotNormal, s)
 	}
+	return nil
+}
+
+func (l *link) registerForStatus() error {
 	if err := l.request("SystemRegister", "<requestTypes><systemStatus>true</systemStatus><requestSystemStatus>false</requestSystemStatus></requestTypes>", nil); err != nil {
 		return err
 	}

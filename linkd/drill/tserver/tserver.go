@@ -20,6 +20,10 @@ type Options struct {
 	Address string
 	// Links are the addresses of its configured links, in order of preference.
 	Links []string
+	// HA, if set, makes it one of a pair that selects links by Priorities. The first to be made is the primary.
+	HA *HA
+	// Priorities has each link's priority, by its address. A higher one is preferred.
+	Priorities map[string]int
 	// Devices are the numbers that it monitors.
 	Devices []string
 	// PerDevice says that the switch keeps the order of one device's events only: what
@@ -91,6 +95,7 @@ type TServer struct {
 	ready    bool // all monitors are up on the present link
 	link     *link
 	received uint64 // call events, repetitions included
+	previous string // the address of the last link, in an HA
 	links    int    // so many were used
 	changed  chan struct{}
 	lastCall time.Time // when a call event last came; a node that is cut off is silent long before its link ends
@@ -126,6 +131,9 @@ func New(o Options) *TServer {
 		t.monitors[d] = newMonitor(d)
 		t.monitors[d].perDevice, t.monitors[d].rejoins = o.PerDevice, o.Rejoins
 	}
+	if o.HA != nil {
+		o.HA.join(t)
+	}
 	return t
 }
 
@@ -147,6 +155,9 @@ func (t *TServer) Run(ctx context.Context) {
 		}
 		t.o.Logger.Info("link lost", "link", l.address, "error", err)
 		t.linkLost()
+		if t.o.HA != nil {
+			t.o.HA.demote(t)
+		}
 	}
 }
 
@@ -164,13 +175,16 @@ func (t *TServer) linkLost() {
 // selectLink opens all links at once and takes the first that says normal; the
 // others are closed, as a T-Server does.
 func (t *TServer) selectLink(ctx context.Context) (*link, error) {
+	if t.o.HA != nil {
+		return t.selectByPriority(ctx)
+	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	found := make(chan *link)
 	var tries sync.WaitGroup
 	for _, a := range t.o.Links {
 		tries.Go(func() {
-			l, err := openLink(ctx, t.o.Dial, a)
+			l, err := openLink(ctx, t.o.Dial, a, (*link).expectNormal)
 			if err != nil {
 				t.o.Logger.Debug("link not usable", "link", a, "error", err)
 				return
@@ -198,6 +212,9 @@ func (t *TServer) selectLink(ctx context.Context) (*link, error) {
 func (t *TServer) use(ctx context.Context, l *link) error {
 	stop := context.AfterFunc(ctx, func() { l.conn.Close() })
 	defer stop()
+	if t.o.HA != nil {
+		defer t.adopt(l)()
+	}
 	defer l.hurry(t.o.Patience)()
 	t.update(func() { clear(t.byXref); t.link, t.links = l, t.links+1 })
 	for _, d := range t.o.Devices {

@@ -41,6 +41,8 @@ type Options struct {
 
 	// MaxAssociations limits the associations of one link; 0 means no limit.
 	MaxAssociations int
+	// OneRouter refuses a RouteRegister for a route point that another association has registered.
+	OneRouter bool
 	// MaxMonitors limits the monitors of one association. Default 20000.
 	MaxMonitors int
 	// MaxDeviceMonitors and MaxTotalMonitors limit the monitors of one device and all monitors, counted over all

@@ -162,6 +162,10 @@ func serveRouteRegister(q *request) error {
 	if point != "" && q.m.Own(point, model.RoutePoint) == nil {
 		return model.ErrDevice
 	}
+	taken := func(r *router) bool { return r.a != q.a && (r.point == point || r.point == "" || point == "") }
+	if q.a.f.opt.OneRouter && slices.ContainsFunc(q.a.f.routers.registered, taken) {
+		return model.WrongState("invalidObjectState")
+	}
 	r := &router{q.a, q.a.nextRef(), point}
 	q.a.f.routers.registered = append(q.a.f.routers.registered, r)
 	q.w.text("routeRegisterReqID", r.id)
