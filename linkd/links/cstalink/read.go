@@ -202,7 +202,7 @@ func (c *Conn) response(invoke uint16, m csta.Message) {
 	if r == nil {
 		c.strange(m.Name())
 	} else if !r.expired {
-		if retried := exceedsLimit(m) && c.retry(r); !retried {
+		if retried := c.retry(r, m); !retried {
 			r.answered(m, nil)
 		}
 	} else if r.late != nil {

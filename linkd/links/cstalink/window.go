@@ -20,6 +20,9 @@ const (
 	limitRetries  = 30
 	limitPause    = 50 * time.Millisecond
 	limitPauseMax = time.Second
+	// retestAfter is the time without a refusal after which snapshots try a wider window.
+	// The limit may have been that of a busy moment.
+	retestAfter = time.Minute
 )
 
 // exceedsLimit reports whether the switch has refused a request because too many are outstanding.
@@ -31,10 +34,10 @@ func exceedsLimit(m csta.Message) bool {
 // window keeps a connection's outstanding requests within the switch's limit. It starts at
 // max_outstanding, and narrows when the switch refuses a request for that limit.
 type window struct {
-	mu          sync.Mutex
-	size        int
-	narrowed    bool
-	outstanding int
+	mu               sync.Mutex
+	configured, size int
+	refusedAt        time.Time
+	outstanding      int
 	// pausedUntil holds back monitors and snapshots.
 	pausedUntil time.Time
 	// probeDue is when the waiting urgent request is sent anyway; zero: none waits.
@@ -45,7 +48,11 @@ type window struct {
 func (w *window) hold(class driver.Class) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	full := w.outstanding >= w.size
+	size := w.size
+	if class == driver.Background && w.retests() {
+		size = w.configured
+	}
+	full := w.outstanding >= size
 	switch {
 	case class == driver.Urgent && full:
 		if w.probeDue.IsZero() {
@@ -60,6 +67,17 @@ func (w *window) hold(class driver.Class) time.Duration {
 		return time.Until(w.pausedUntil)
 	}
 	return 0
+}
+
+func (w *window) retests() bool { return time.Since(w.refusedAt) >= retestAfter }
+
+// accepted widens the window for a snapshot's request that the switch has taken beyond it.
+func (w *window) accepted(r *request) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if r.class == driver.Background && r.ahead >= w.size && w.retests() {
+		w.size = min(r.ahead+1, w.configured)
+	}
 }
 
 // enter counts a request that is being written, and returns how many are ahead of it.
@@ -82,8 +100,8 @@ func (w *window) leave() {
 func (w *window) slowDown(r *request) (pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.refusedAt = time.Now()
 	if r.ahead > 0 {
-		w.narrowed = w.narrowed || r.ahead < w.size
 		w.size = min(w.size, r.ahead)
 		return 0
 	}
@@ -98,7 +116,7 @@ func (w *window) slowDown(r *request) (pause time.Duration) {
 func (w *window) Advice() []driver.Advice {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !w.narrowed {
+	if w.size == w.configured {
 		return nil
 	}
 	return []driver.Advice{{
@@ -108,8 +126,12 @@ func (w *window) Advice() []driver.Advice {
 	}}
 }
 
-// retry takes a refusal for the limit, and reports whether the request will be repeated.
-func (w *wire) retry(r *request) bool {
+// retry adapts the window to a response, and reports whether the request will be repeated.
+func (w *wire) retry(r *request, response csta.Message) bool {
+	if !exceedsLimit(response) {
+		w.window.accepted(r)
+		return false
+	}
 	pause := w.window.slowDown(r)
 	if r.once || r.retries == limitRetries {
 		return false

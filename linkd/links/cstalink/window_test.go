@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -73,6 +74,27 @@ func TestProbeWaitsOnlyAMomentForAPlace(t *testing.T) {
 		c.AskStatus(nil)
 		if _, body := f.read(); !strings.Contains(body, "RequestSystemStatus") || time.Since(began) != probeWait {
 			t.Errorf("%s after %v", body, time.Since(began))
+		}
+	})
+}
+
+func TestSnapshotsWidenTheWindowAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := window{configured: 8, size: 8}
+		w.enter()
+		second := &request{class: driver.Background, ahead: 1}
+		w.slowDown(second)
+		w.accepted(second)
+		if w.hold(driver.Background) <= 0 {
+			t.Error("a snapshot exceeds the limit just after a refusal")
+		}
+		time.Sleep(retestAfter)
+		if w.hold(driver.Background) > 0 || w.hold(driver.Traffic) <= 0 {
+			t.Error("only a snapshot may test the limit")
+		}
+		w.accepted(second)
+		if w.hold(driver.Traffic) > 0 {
+			t.Error("a client's request waits although the switch takes two")
 		}
 	})
 }

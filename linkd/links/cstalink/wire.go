@@ -60,7 +60,7 @@ func newWire(nc net.Conn, o Options) *wire {
 	w.answered, _ = lru.New[string, struct{}](recentAnswers) // fails only for a size below 1
 	w.reader = tickedReader{from: nc, expectsResponse: w.expectsResponse, closed: w.Done(), wake: make(chan struct{}, 1)}
 	w.Reserve()
-	w.window.size = o.MaxOutstanding
+	w.window.configured, w.window.size = o.MaxOutstanding, o.MaxOutstanding
 	w.Gate(w.window.hold)
 	w.Go(func() {
 		<-w.Done()

@@ -10,7 +10,7 @@ import (
 // Class orders what waits for the switch: the first class that has something is served.
 type Class int
 
-// The classes. Reply and Urgent are neither paced nor held back.
+// The classes. Reply and Urgent are not paced, and only a Gate holds them back.
 const (
 	Reply      Class = iota // to requests of the switch's
 	Urgent                  // of the association
