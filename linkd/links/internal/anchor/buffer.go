@@ -129,7 +129,7 @@ func (b *Buffer) setMonitor(f *fsmpb.Fact) {
 	}
 	if m.Up {
 		b.monitors.Add(m.Device, m.Data)
-		b.streams[m.Device] = &stream{monitor: f, started: time.Now(), overdue: b.delivery.eventless}
+		b.streams[m.Device] = &stream{monitor: f, overdue: b.delivery.eventless}
 		b.restart(m.Device)
 	}
 }
@@ -302,6 +302,7 @@ func (b *Buffer) startSearch(device string, s *stream) {
 // restart drops a device's anchor and events.
 func (b *Buffer) restart(device string) {
 	if s := b.streams[device]; s != nil {
+		s.started = time.Now()
 		b.discard(s, len(s.own), len(s.logged))
 		b.startSearch(device, s)
 	}
@@ -313,6 +314,9 @@ func (b *Buffer) Forget() {
 		b.restart(device)
 	}
 	b.others, b.size = nil, 0
+	if !b.delivery.eventless {
+		b.delivery.missed = missedRun{}
+	}
 }
 
 // Full reports whether the buffer has reached its limit.

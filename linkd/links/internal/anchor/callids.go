@@ -122,6 +122,7 @@ func (b *Buffer) Theirs(own string) (link, call string) {
 
 // Sweep releases the memory of ended calls.
 func (b *Buffer) Sweep(v *fsm.State) {
+	b.expireOverdue()
 	b.callIDs().prune(v, b.sw, b.stamps.link)
 	b.withBacklog()
 }

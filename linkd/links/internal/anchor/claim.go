@@ -186,7 +186,7 @@ func (b *Buffer) Judge(f *fsmpb.Fact) Verdict {
 	ids := b.callIDs()
 	if f.GetMonitor() == nil && ids.copies(s.logged[0], f) {
 		ids.learn(s.logged[0], f)
-		b.delivery.missed = 0
+		b.delivery.missed = missedRun{}
 		b.discard(s, 0, 1)
 		return Skip
 	}

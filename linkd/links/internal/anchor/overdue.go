@@ -13,8 +13,14 @@ import (
 // probe that was sent long after the commit. A backlog on the connection delays that response too, so it
 // makes nothing overdue.
 
-// eventlessAfter is how many overdue copies in a row show that the whole connection receives no events.
-const eventlessAfter = 3
+const (
+	// eventlessAfter is how many overdue copies in a row, of at least two devices, show that the whole
+	// connection receives no events.
+	eventlessAfter = 3
+	// overdueFor is how long a single device stays without an anchor after its last missing copy. One lost
+	// event of a phone that is seldom used must not block a failback for good.
+	overdueFor = time.Minute
+)
 
 // position names a committed fact.
 type position struct{ epoch, ordinal uint64 }
@@ -27,15 +33,33 @@ func (p position) after(o *fsmpb.FactPosition) bool {
 type delivery struct {
 	// awaiting has every stream with a dueSince, and some that no longer have one.
 	awaiting []*stream
-	// missed counts the copies that have become due since the connection's last event. missedAfter is the
-	// fact before the first of them, and missedAt the time at which they reached eventlessAfter.
-	missed      int
-	missedAfter position
-	missedAt    time.Time
+	missed   missedRun
 	// eventless is true from when those are overdue until the connection's next event.
 	eventless bool
 	// matched is the last committed event whose copy has arrived.
 	matched position
+}
+
+// missedRun describes the copies that have become due since the connection's last event.
+type missedRun struct {
+	count int
+	// after is the fact before the first of them, and first its stream.
+	after   position
+	first   *stream
+	several bool // another stream is among them
+	// enoughAt is when they became enough for eventlessAfter; zero: they are not.
+	enoughAt time.Time
+}
+
+func (r *missedRun) add(s *stream, f *fsmpb.Fact, now time.Time) {
+	if r.count == 0 {
+		r.after, r.first = position{f.Epoch, f.Ordinal - 1}, s
+	}
+	r.count++
+	r.several = r.several || s != r.first
+	if r.count >= eventlessAfter && r.several && r.enoughAt.IsZero() {
+		r.enoughAt = now
+	}
 }
 
 // patience is the age from which a copy is overdue.
@@ -44,21 +68,22 @@ func (b *Buffer) patience() time.Duration { return max(MaxLag, b.lag+undeclaredL
 // expectCopy notes that an event has just been committed, before it is added to its stream.
 func (b *Buffer) expectCopy(s *stream, f *fsmpb.Fact) {
 	switch {
+	case f.GetCall() == nil && f.GetAgent() == nil: // other events can be meant for one association
+		return
 	case len(s.own) > 0: // the copy may be among them
 		return
 	case s.search == nil, s.overdue:
-	case s.search.first == nil, b.lastLogged.Sub(s.started) < b.patience(): // the event may predate the search or the monitor
+	case s.search.first == nil, b.lastLogged.Sub(s.started) < b.patience(): // the event may predate the search
 		return
 	}
 	d := &b.delivery
-	d.missed++
-	switch d.missed {
-	case 1:
-		d.missedAfter = position{f.Epoch, f.Ordinal - 1}
-	case eventlessAfter:
-		d.missedAt = b.lastLogged
+	d.missed.add(s, f, b.lastLogged)
+	if s.overdue {
+		s.missedAt = b.lastLogged
+		s.search.refute()
+		return
 	}
-	if s.dueSince.IsZero() && !s.overdue {
+	if s.dueSince.IsZero() {
 		s.dueSince = b.lastLogged
 	}
 	if !s.awaited {
@@ -70,7 +95,7 @@ func (b *Buffer) expectCopy(s *stream, f *fsmpb.Fact) {
 // noteArrival notes an event of the connection, before it is added to its stream.
 func (b *Buffer) noteArrival(device string, s *stream) {
 	d := &b.delivery
-	d.missed, d.missedAt = 0, time.Time{}
+	d.missed = missedRun{}
 	switch {
 	case d.eventless: // that explains each device's missing copies
 		d.eventless = false
@@ -97,7 +122,7 @@ func (b *Buffer) AwaitsCopy() bool {
 		return !s.awaited
 	})
 	now := time.Now()
-	if !d.eventless && b.isOverdue(d.missedAt, now) {
+	if !d.eventless && b.isOverdue(d.missed.enoughAt, now) {
 		return true
 	}
 	return slices.ContainsFunc(d.awaiting, func(s *stream) bool { return b.isOverdue(s.dueSince, now) })
@@ -108,33 +133,48 @@ func (b *Buffer) isOverdue(due, at time.Time) bool {
 }
 
 // DropOverdue removes the anchors of the devices with overdue copies, in the place of the response to a
-// probe that was sent at some time. They get no new anchors before their next event.
+// probe that was sent at some time. Their next event lets them anchor again.
 func (b *Buffer) DropOverdue(sent time.Time) {
 	d := &b.delivery
 	for _, s := range d.awaiting {
 		if b.isOverdue(s.dueSince, sent) {
 			b.mismatches++
 			b.markOverdue(s)
+			s.search.refute() // the copies may yet arrive, and pass for new events
 		}
 	}
-	if !d.eventless && b.isOverdue(d.missedAt, sent) {
+	if !d.eventless && b.isOverdue(d.missed.enoughAt, sent) {
 		d.eventless = true
 		for _, s := range b.streams {
-			b.markOverdue(s)
+			if !s.overdue {
+				b.markOverdue(s)
+			}
 		}
 	}
 }
 
 func (b *Buffer) markOverdue(s *stream) {
 	b.restart(s.monitor.GetMonitor().Device)
-	s.overdue = true
+	s.overdue, s.missedAt = true, time.Now()
+}
+
+// expireOverdue lets single devices anchor again after overdueFor.
+func (b *Buffer) expireOverdue() {
+	if b.delivery.eventless {
+		return
+	}
+	for _, s := range b.searching {
+		if s.overdue && time.Since(s.missedAt) >= overdueFor {
+			s.overdue = false
+		}
+	}
 }
 
 // EventlessSince returns the fact after which this connection has received none of the active link's
 // events; nil unless its own evidence shows that.
 func (b *Buffer) EventlessSince() *fsmpb.FactPosition {
 	if d := &b.delivery; d.eventless {
-		return &fsmpb.FactPosition{Epoch: d.missedAfter.epoch, Ordinal: d.missedAfter.ordinal}
+		return &fsmpb.FactPosition{Epoch: d.missed.after.epoch, Ordinal: d.missed.after.ordinal}
 	}
 	return nil
 }
@@ -161,5 +201,5 @@ func (b *Buffer) Missing() (devices []string, wholeLink bool) {
 		}
 	}
 	slices.Sort(devices)
-	return devices, len(devices) > 0 && b.delivery.missed >= eventlessAfter
+	return devices, len(devices) > 0 && !b.delivery.missed.enoughAt.IsZero()
 }

@@ -38,10 +38,11 @@ type stream struct {
 	listed  bool // it is in Buffer.backlogged
 	gap     bool // after the claim: the device was not covered, so logged is a guess
 
-	started  time.Time // of the monitor
+	started  time.Time // when its events were last discarded
+	missedAt time.Time // of the last copy that it has missed, if it is overdue
 	dueSince time.Time // when the oldest copy became due that has not arrived; zero: none is due
 	awaited  bool      // it is in delivery.awaiting
-	overdue  bool      // a copy is overdue, so the stream stays empty and unanchored until its next event
+	overdue  bool      // a copy is overdue, so the stream stays empty and unanchored
 }
 
 // search is the evidence about a stream's offset, by which own[i] is a copy of logged[i+offset].

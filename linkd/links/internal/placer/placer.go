@@ -110,8 +110,8 @@ func (p *Placer) AwaitedCover(sw string) (node string) {
 	return ""
 }
 
-// HasRoom reports whether the switch last allowed another node a hot standby with all monitors. This
-// node's link then takes nothing that another leader needs.
+// HasRoom reports whether the switch last allowed enough other nodes a hot standby with all monitors.
+// This node's link then takes nothing that another leader needs.
 func (p *Placer) HasRoom(sw string) bool {
 	room, _ := p.room.Load(sw)
 	return room == true
@@ -119,12 +119,15 @@ func (p *Placer) HasRoom(sw string) bool {
 
 func (p *Placer) noteRoom(c *placement.Cluster) {
 	for _, sw := range c.Switches {
-		limited, standsBy := false, false
+		limited, standbys := false, 0
 		for _, m := range c.Others {
 			limited = limited || m.Report[sw.Name].Limited
-			standsBy = standsBy || m.Report[sw.Name].Standby > 0
+			if m.Report[sw.Name].Standby > 0 {
+				standbys++
+			}
 		}
-		if limited || standsBy {
+		// Every majority without this node includes one of so many.
+		if limited || standbys >= max(1, (len(c.Others)+1)/2) {
 			p.room.Store(sw.Name, !limited)
 		}
 	}
