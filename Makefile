@@ -17,11 +17,9 @@ CODE := cmd ctl fsm linkd transport
 # Tests that run clusters, some of them of real processes; each package has the machine for itself.
 CLUSTERS := ./linkd/drill ./linkd/e2e
 
-# Component tests that take several CPU-seconds each; test-quick leaves them out.
-LONG := TestHotStandby_LosesNothing TestSpare_LosesNothing TestServerFailover TestServerFailoverAndLeaderKilled \
-	TestBroadWorksFaults TestBroadWorksLeaderChanges TestBroadWorksBacksOff TestAsteriskToldAsByOneLeader \
-	TestLeaderDiesAfterEachFact TestHandover TestCallIDsUsedAgain TestAudit_Off TestNodesComeAndGo
-SKIP_LONG := ^($(subst $() ,|,$(strip $(LONG))))$$
+# The other packages whose tests do less with -short.
+LONG = $(filter-out $(CLUSTERS) ./cmd/bench%,$(sort $(patsubst %/,./%,$(dir \
+	$(shell grep -rlE --include='*_test.go' 'testing\.Short|testkit/short"' $(CODE))))))
 
 # The packages of the module except $(1).
 except = $$(go list ./... | grep -vxF "$$(go list $(1))")
@@ -64,7 +62,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-long test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -85,16 +83,27 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 	cd dist && sha256sum *.deb *.rpm *.tar.gz > SHA256SUMS
 
 # Less garbage collection saves the compiler and the simulations CPU time.
-test test-quick test-repeat test-programs: export GOGC = 300
+test test-long test-quick test-repeat test-programs: export GOGC = 300
 
-test: test-programs ## every test that fits into minutes; lint runs vet
-	go test -vet=off -timeout 20m $(call except,$(CLUSTERS))
-# Uncached: Go's test cache doesn't see the programs change.
-	$(PROGRAMS) go test -vet=off -p 1 -count 1 -timeout 20m $(CLUSTERS)
-
-test-quick: ## the unit and component tests, without clusters and long variants
 # Some packages mostly wait, so more of them run at once than there may be cores.
-	go test -short -vet=off -p 4 -skip '$(SKIP_LONG)' $(call except,$(CLUSTERS) ./linkd/internal/testkit/sim)
+TEST := go test -vet=off -p 4 -timeout 30m
+# Uncached: Go's test cache doesn't see the programs change.
+TEST_CLUSTERS := $(PROGRAMS) go test -vet=off -p 1 -count 1 -timeout 20m $(CLUSTERS)
+
+test: test-programs ## every package, with one variant of each costly test and one failover of real processes
+ifeq ($(filter test-long,$(MAKECMDGOALS)),)
+	$(TEST) -short $(call except,$(CLUSTERS))
+	$(TEST_CLUSTERS) -short
+else
+	$(TEST) $(call except,$(CLUSTERS) $(LONG))
+endif
+
+test-long: test-programs ## the packages with costly tests, in all variants; make test test-long runs each test once
+	$(TEST) $(LONG)
+	$(TEST_CLUSTERS)
+
+test-quick: ## make test without the simulation and the clusters
+	$(TEST) -short $(call except,$(CLUSTERS) ./linkd/internal/testkit/sim)
 
 test-repeat: test-programs ## each virtual-time test of PACKAGES, COUNT (200) times or for TIME (1m): hours
 	$(PROGRAMS) go run ./linkd/internal/testkit/repeat -count $(COUNT) -time $(TIME) -run '$(value TESTS)' $(PACKAGES)
@@ -176,7 +185,7 @@ release-check: release-linkd test-programs ## a rolling upgrade from the last re
 	$(PROGRAMS) HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
 
 record-release: $(OLD) ## record the last release's Raft logs for TestGoldenRecordings, once: 10 minutes
-	SKIP='$(SKIP_LONG)' fsm/testdata/recorder/record.sh $(OLD) bin/record-$(RELEASE)
+	fsm/testdata/recorder/record.sh $(OLD) bin/record-$(RELEASE)
 
 record-scenarios: $(OLD) ## record this tree's scenarios for TestGoldenScenarios, with the last release's results: minutes
 	fsm/testdata/recorder/scenarios.sh $(OLD) bin/record-scenarios

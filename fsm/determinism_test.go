@@ -205,7 +205,11 @@ func reportCoverage(t *testing.T, m *fsm.Machine) {
 
 // Every state on the way survives a snapshot, with all that is worked out from it.
 func TestRandomHistoriesSurviveSnapshots(t *testing.T) {
-	for n := range uint64(10) {
+	seeds := uint64(10)
+	if testing.Short() {
+		seeds = 1
+	}
+	for n := range seeds {
 		h := &fsmtest.History{Choices: fsmtest.Seed(1000 + n), M: fsm.New(), Now: 1_700_000_000_000}
 		for i := range 300 {
 			e := h.Entry()

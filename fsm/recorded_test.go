@@ -58,8 +58,11 @@ func TestGoldenRecordings(t *testing.T) {
 	files = append(files, filepath.Join("testdata", "golden", "recorded11.gob.zst"))
 	levels := make(map[uint32]bool)
 	for _, file := range files {
-		for _, r := range readRecordings(t, file) {
+		for i, r := range readRecordings(t, file) {
 			levels[r.Level] = true
+			if testing.Short() && i%10 != 0 {
+				continue
+			}
 			if err := r.replay(); err != nil {
 				t.Fatalf("%s: %s at level %d: %v", file, r.Name, r.Level, err)
 			}

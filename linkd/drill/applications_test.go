@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -22,6 +23,7 @@ var protocolVersions = []uint32{14, 19, 20, 24}
 // Applications for Cisco CTI Server, each with two of the three nodes' addresses, hear what T-Servers
 // hear while leaders are killed, and each of their requests is answered once.
 func TestApplicationsAmongTServers(t *testing.T) {
+	short.Skip(t)
 	onVirtualTime(t, SceneOptions{Rate: times(20.0, 3), Agents: times(100, 30), Seed: 41, Journal: true, Serve: "any", Applications: protocolVersions}, func(t *testing.T, s *stage) {
 		answered := s.keepAsking()
 		for i := range times(20, 2) {
@@ -40,6 +42,7 @@ func TestApplicationsAmongTServers(t *testing.T) {
 // A thousand clients, most of them agents' desktops, lose their node with the leader and open again at
 // the other that they know. Each of them gets a session again.
 func TestThousandApplicationsOpenAgain(t *testing.T) {
+	short.Skip(t)
 	const all = 1000
 	onVirtualTime(t, SceneOptions{Rate: 5, Agents: 900, Seed: 42, Serve: "any", Applications: []uint32{24}}, func(t *testing.T, s *stage) {
 		bridge := s.Applications[0]

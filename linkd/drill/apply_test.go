@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/platform"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // relay is a further address of something that listens, until the test ends.
@@ -49,6 +50,7 @@ func (s *stage) relay(to string) string {
 // A PBX moves to another address, a link is added, DNs come by the thousand and a limit rises, under
 // calls, and the leader dies in the middle: all of it is done, and no event is lost.
 func TestApplyUnderCalls(t *testing.T) {
+	short.Skip(t)
 	onVirtualTime(t, SceneOptions{Rate: times(50.0, 10), Seed: 61, Journal: true, Serve: "any"}, func(t *testing.T, s *stage) {
 		if err := sleep(s.ctx, alignTime); err != nil {
 			t.Fatal(err)

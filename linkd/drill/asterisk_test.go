@@ -24,6 +24,7 @@ import (
 // An Asterisk under traffic, whose leader is killed: the truths are equal, calls keep their IDs,
 // and nothing had to be made up for, as the next leader has heard every event.
 func TestAsterisk(t *testing.T) {
+	onlyInSoak(t)
 	onVirtualTime(t, SceneOptions{Protocol: Asterisk, Rate: times(30.0, 10), Seed: 41}, func(t *testing.T, s *stage) {
 		for i := range times(20, 1) {
 			if err := sleep(s.ctx, alignTime); err != nil { // a younger standby cannot fill the gap

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/switchsim/host"
 )
 
 // The first T-Server speaks XML and the second one BER. After each kill both must agree with the switch.
 func TestBERAndXMLClientsThroughKills(t *testing.T) {
+	short.Skip(t)
 	if !soak() {
 		t.Skip("takes minutes")
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -17,6 +18,7 @@ import (
 // The manual's router greets and routes at least 500 callers on the simulated BroadWorks, while the
 // leader is killed 20 times and the router after every fourth.
 func TestBroadWorksRoutingThroughKills(t *testing.T) {
+	short.Skip(t)
 	if !soak() {
 		t.Skip("takes minutes")
 	}

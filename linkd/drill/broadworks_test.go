@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
@@ -23,6 +24,7 @@ import (
 // Planted by hand, each seen to fail: a failover is never recognised (xsilink/doubts.go);
 // a snapshot's absent parties stay; an event is answered before it is committed.
 func TestBroadWorks(t *testing.T) {
+	short.Skip(t)
 	onVirtualTime(t, SceneOptions{Protocol: BroadWorks, Rate: 30, Agents: 200, Seed: 31, ResyncRate: 150}, func(t *testing.T, s *stage) {
 		s.compared(nil)
 		var dead *Process
@@ -50,6 +52,7 @@ func TestBroadWorks(t *testing.T) {
 // No answer to an event is taken for 3 s; then the channel set is forgotten, and its
 // heartbeats are answered as before. After each the truths are equal.
 func TestBroadWorksChannelFaults(t *testing.T) {
+	short.Skip(t)
 	onVirtualTime(t, SceneOptions{Protocol: BroadWorks, Rate: times(30.0, 10), Seed: 32}, func(t *testing.T, s *stage) {
 		cause := func(f switchsim.Fault) {
 			t.Helper()

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // lease is that of the profile metro, which scenes run with: a leader that nobody
@@ -17,6 +19,7 @@ const lease = 750 * time.Millisecond
 // asked for must have a stall of the machine beside it, longer than the lease,
 // that somebody else saw who has nothing to do with the cluster.
 func TestNoNeedlessElection(t *testing.T) {
+	short.Skip(t)
 	length, rate := times(30*time.Minute, 20*time.Second), times(200.0, 10)
 	onVirtualTime(t, SceneOptions{Rate: rate, Seed: 31}, func(t *testing.T, s *stage) {
 		ctx, cancel := context.WithTimeout(s.ctx, length)

@@ -4,15 +4,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 )
 
 // The drill of linkd dev, with the command's defaults.
 func TestDevDrill(t *testing.T) {
-	passDrill(t, SceneOptions{Rate: 20, Agents: 200})
+	passDrill(t, SceneOptions{Rate: short.Or(8.0, 20), Agents: short.Or(40, 200)})
 }
 
 func TestDevDrillInBER(t *testing.T) {
+	short.Skip(t)
 	testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
 		passDrill(t, SceneOptions{BER: true, Rate: 8, Agents: 40, Platform: bed})
 	})
@@ -30,9 +32,6 @@ func TestDevDrillFindsStuckCallsWithoutTheResync(t *testing.T) {
 }
 
 func passDrill(t *testing.T, o SceneOptions) {
-	if testing.Short() {
-		t.Skip("runs a cluster")
-	}
 	o.Linkd, o.Protocol, o.Seed = linkd, CSTA, 1
 	var out strings.Builder
 	err := Dev(t.Context(), DevOptions{Out: &out, Drill: true, SceneOptions: o})

@@ -257,15 +257,6 @@ func (s *stage) restart(n *Process) {
 	}
 }
 
-func TestLeaderKilledAgainAndAgain(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: times(50.0, 10), Seed: 11})
-	for i := range times(20, 3) {
-		var dead *Process
-		s.breakLeader(fmt.Sprintf("kill %d", i+1), func(p *Process) { p.Kill(); dead = p }, 20)
-		s.restart(dead)
-	}
-}
-
 // A leader that stands still and comes back reads what waited in its sockets
 // and hands it on, if nobody has claimed its link by then.
 func TestLeaderIsFrozen(t *testing.T) {

@@ -21,6 +21,7 @@ const alignTime = 10 * time.Second
 // heard what the switch said meanwhile: each client is told every event, whole calls
 // inside the gap included, once and in order.
 func TestLeadersKilledLoseNoEvent(t *testing.T) {
+	onlyInSoak(t)
 	for seed := range uint64(times(10, 2)) {
 		t.Run(fmt.Sprintf("switch %d", seed), func(t *testing.T) {
 			onVirtualTime(t, SceneOptions{Rate: times(50.0, 10), Seed: 21 + seed, Journal: true, Serve: "any", Tune: func(o *switchsim.Options) {
@@ -68,6 +69,7 @@ func (s *stage) killLeader(i int) {
 // The leader loses the link that it drives, closed or reset, and goes on with the other
 // one, whose monitors were up: no event is lost, none is told twice, as after its death.
 func TestLinksLostLoseNoEvent(t *testing.T) {
+	onlyInSoak(t)
 	onVirtualTime(t, SceneOptions{Rate: times(50.0, 10), Seed: 23, Journal: true, Serve: "any", Rename: host.RenameDistinct, Settings: `failback = "manual"`}, func(t *testing.T, s *stage) {
 		for i := range times(50, 2) {
 			if err := sleep(s.ctx, alignTime+6*time.Second); err != nil { // the link that failed is back after 5 s

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/ctl"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // linkd runs a command of linkd that must succeed.
@@ -104,6 +105,7 @@ func (s *stage) move(n *Process) {
 // A cluster's whole life, as operators lead it: calls go on all the time, and after each step
 // the three truths are equal.
 func TestWholeLife(t *testing.T) {
+	short.Skip(t)
 	onVirtualTime(t, SceneOptions{Rate: times(30.0, 10), Agents: 100, Seed: 41, Spares: 1}, func(t *testing.T, s *stage) {
 		n := s.Cluster.Nodes
 		follower := func() *Process {
@@ -191,6 +193,7 @@ func TestWholeLife(t *testing.T) {
 // Real nodes come and go in any order, under calls, at length: see TestNodesComeAndGo in
 // linkd/node for the same in virtual time.
 func TestNodesComeAndGo(t *testing.T) {
+	short.Skip(t)
 	steps := times(200, 0)
 	if steps == 0 {
 		t.Skip("takes a quarter of an hour: make soak")

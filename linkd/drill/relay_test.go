@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -47,6 +48,7 @@ func (s *stage) streamsEqual(when string) {
 
 // Copies differ per monitor and per association, lag, and repeat.
 func TestRelayThroughKills(t *testing.T) {
+	short.Skip(t)
 	onVirtualTime(t, SceneOptions{Rate: 2, Agents: 10, Seed: 71, Relay: true, Serve: "any", Rename: host.RenameDistinct, Tune: varied, Applications: []uint32{24}}, func(t *testing.T, s *stage) {
 		s.aligned()
 		for i := range times(30, 2) {
@@ -126,6 +128,7 @@ func (s *stage) gunzip(file string) []byte {
 }
 
 func TestRelayWithWarmStandbyLeavesNoStuckCall(t *testing.T) {
+	short.Skip(t)
 	onVirtualTime(t, SceneOptions{Rate: 2, Agents: 10, Seed: 72, Relay: true, Gaps: true, Serve: "any", Settings: `standby = "warm"`, Tune: varied}, func(t *testing.T, s *stage) {
 		for i := range times(10, 1) {
 			s.killLeader(i)
@@ -154,6 +157,7 @@ func (s *stage) setRelay(on bool) {
 
 // With HOLDLINE_RELEASE, the cluster starts on that linkd and is upgraded first.
 func TestRelayTurnedOnAndOffUnderCalls(t *testing.T) {
+	short.Skip(t)
 	release := os.Getenv("HOLDLINE_RELEASE")
 	onVirtualTime(t, SceneOptions{Rate: 10, Agents: 40, Seed: 73, Journal: true, Serve: "any", Release: release}, func(t *testing.T, s *stage) {
 		for _, n := range s.Cluster.Nodes {
@@ -182,6 +186,7 @@ func TestRelayTurnedOnAndOffUnderCalls(t *testing.T) {
 }
 
 func TestPairSnapshotsThousandsOfDNs(t *testing.T) {
+	short.Skip(t)
 	if !soak() {
 		t.Skip("takes a minute")
 	}

@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // A cluster of the last release is upgraded node by node, in any order, under calls: nobody
 // loses anything, and what is new is used once all have it.
 func TestRollingUpgrade(t *testing.T) {
+	short.Skip(t)
 	release := os.Getenv("HOLDLINE_RELEASE")
 	if release == "" {
 		t.Skip("needs a linkd of the last release: make release-check")

@@ -2,6 +2,7 @@ package drill
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"syscall"
@@ -14,7 +15,7 @@ import (
 // A killed node resets its Cisco connections, so that clients fail over at once. A connection that is
 // closed on request ends with FIN. An application with per-party connection IDs misses nothing.
 func TestKilledNodeResetsApplications(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 10, Agents: 30, Seed: 43, Serve: "any", Applications: []uint32{13, 20, 24}, PerParty: true})
+	s := newStage(t, SceneOptions{Rate: times(50.0, 10), Agents: times(200, 30), Seed: 43, Serve: "any", Applications: []uint32{13, 20, 24}, PerParty: true})
 	open := func(p *Process, name string) net.Conn {
 		t.Helper()
 		conn, err := net.Dial("tcp", p.Cisco)
@@ -51,4 +52,11 @@ func TestKilledNodeResetsApplications(t *testing.T) {
 		}
 	}, 20)
 	s.restart(dead)
+	for i := range times(20, 2) {
+		s.breakLeader(fmt.Sprint("kill ", i+2), func(p *Process) {
+			p.Kill()
+			dead = p
+		}, 20)
+		s.restart(dead)
+	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // replaced waits until another node than p leads.
@@ -72,6 +74,7 @@ func TestSickDisks(t *testing.T) {
 
 // A node whose state is wrong is made the leader. It finds out, hands over, and joins anew.
 func TestSickState(t *testing.T) {
+	short.Skip(t)
 	onVirtualTime(t, SceneOptions{Rate: times(50.0, 10), Seed: 17}, func(t *testing.T, s *stage) {
 		var odd *Process
 		s.breakLeader("a wrong state", func(p *Process) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"connectrpc.com/connect"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -39,6 +40,7 @@ func (s *stage) await(what string, at *Process, want ...uint32) {
 // A site is cut off, the leader's as well as another one, or all are: a majority goes on without its people, and
 // has them back once it is healed; the others show nobody in service. Nothing is lost of the calls.
 func TestASiteIsCutOff(t *testing.T) {
+	short.Skip(t)
 	onVirtualTime(t, SceneOptions{Rate: times(20.0, 5), Agents: 50, Seed: 15, Serve: "any", Timing: "lan", Sites: true}, func(t *testing.T, s *stage) {
 		for _, n := range s.Cluster.Nodes {
 			s.await("all are signed on", n, signedOn, signedOn, signedOn)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 )
 
@@ -32,6 +33,13 @@ func TestMain(m *testing.M) {
 
 // soak reports whether make soak runs the tests: at full length, and all on real processes.
 func soak() bool { return os.Getenv("HOLDLINE_SOAK") != "" }
+
+// onlyInSoak marks a test whose faults the simulation injects too. It adds something only on real processes.
+func onlyInSoak(t *testing.T) {
+	if !soak() {
+		t.Skip("make soak runs it")
+	}
+}
 
 // times chooses between the soak's value and that of make test.
 func times[T any](long, short T) T {
@@ -66,8 +74,8 @@ func onVirtualTime(t *testing.T, o SceneOptions, test func(*testing.T, *stage)) 
 // newStage starts a scene, by default on real processes.
 func newStage(t *testing.T, o SceneOptions) *stage {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs a cluster")
+	if o.Platform == nil { // TestDevDrill is the one failover of real processes
+		short.Skip(t)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), times(2*time.Hour, 8*time.Minute))
 	t.Cleanup(cancel)

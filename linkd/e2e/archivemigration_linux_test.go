@@ -99,11 +99,11 @@ func migrationYieldsToReaders(t *testing.T, db *postgres) {
 	readers := make(map[string]func(string))
 	for _, view := range views {
 		readers[view] = db.session()
-		readers[view](`BEGIN; TABLE ` + view)
+		readers[view](`SET jit = off; BEGIN; TABLE ` + view)
 	}
 	await, stop := watchArchive(t, db)
 	defer stop()
-	readAll := `SET lock_timeout = 1; TABLE ` + strings.Join(views, `; TABLE `)
+	readAll := `SET lock_timeout = 1; SET jit = off; TABLE ` + strings.Join(views, `; TABLE `)
 	for _, view := range views {
 		await("relation=" + view)
 		db.query(readAll)

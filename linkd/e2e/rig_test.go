@@ -12,6 +12,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -29,8 +30,8 @@ type rig struct {
 // start starts a cluster whose every node serves clients: on a test bed, or if that is nil on real processes.
 func start(t *testing.T, bed *testbed.Bed, o drill.SceneOptions) *rig {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs a cluster")
+	if bed == nil {
+		short.Skip(t)
 	}
 	dir := t.TempDir()
 	if bed != nil {

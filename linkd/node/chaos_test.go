@@ -17,6 +17,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/store"
 )
 
@@ -40,6 +41,7 @@ func orders() (from, to int) {
 // Planted by hand, each seen to fail: an empty disk that votes (admission.Empty), an image that is
 // taken for the disk (Node.isCopy), data set aside that form a cluster (planCluster).
 func TestNodesComeAndGo(t *testing.T) {
+	short.Skip(t)
 	from, to := orders()
 	for order := from; order < to && !t.Failed(); order++ {
 		synctest.Test(t, func(t *testing.T) {

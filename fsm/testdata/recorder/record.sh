@@ -19,8 +19,7 @@ sim=$(echo "$packages" | grep '/sim$')
 capture_scenarios fsm
 # Logs around a gap differ in their data more than in the statements that they reach, so they get a selection of their own.
 capture gaps -short -skip AtTheFirstLevel ./fsm/internal/tracks ./fsm/internal/streams
-capture applications -short $(echo "$packages" | grep -E '/(appserver|subscriber)$')
-capture links -short -skip "$SKIP" ./linkd/links
+capture applications -short -skip 'Libraries|ClientModule' $(echo "$packages" | grep -E '/(appserver|subscriber)$')
 for protocol in xml ber asterisk broadworks freeswitch; do
 	(export SIM_PROTOCOL=$protocol && capture "sim-$protocol" -run "TestEveryProtocolAndClient/$protocol" "$sim")
 done
@@ -33,7 +32,6 @@ rm -rf "$work/selected" && mkdir "$work/selected"
 for dir in "$work"/captured/*; do
 	source=$(basename "$dir")
 	choose "$source" "$level" "$work/selected/$source-$level.gob.zst"
-	[ "$source" = links ] && continue # its logs are the longest
-	choose "$source" $((level - 1)) "$work/selected/$source-$((level - 1)).gob.zst"
 done
+choose fsm $((level - 1)) "$work/selected/fsm-$((level - 1)).gob.zst"
 mv "$work/selected" "$to"

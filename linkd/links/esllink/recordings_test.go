@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 const (
@@ -91,7 +93,11 @@ var flows = map[string]string{
 }
 
 func eachRecording(t *testing.T, test func(t *testing.T, name string, r recording)) {
-	for _, name := range slices.Sorted(maps.Keys(flows)) {
+	eachOf(t, flows, test)
+}
+
+func eachOf(t *testing.T, some map[string]string, test func(t *testing.T, name string, r recording)) {
+	for _, name := range slices.Sorted(maps.Keys(some)) {
 		t.Run(name, func(t *testing.T) { test(t, name, load(t, name)) })
 	}
 }
@@ -188,10 +194,10 @@ func TestDumpsAgreeWithEvents(t *testing.T) {
 
 // With several event threads, any event can be overtaken by those of the next moments.
 func TestDelayedEventLeavesTheSameCalls(t *testing.T) {
-	eachRecording(t, func(t *testing.T, _ string, r recording) {
+	eachOf(t, short.FirstNamed(flows), func(t *testing.T, _ string, r recording) {
 		for i, item := range r.Stream {
 			for to := i + 1; to < min(i+6, len(r.Stream)) && header(item, "Event-Name") != "" && header(r.Stream[to], "Event-Name") != ""; to++ {
-				if to != i+1 && to != i+5 && (testing.Short() || to != i+2) {
+				if to != i+1 && to != i+5 && to != i+2 {
 					continue
 				}
 				moved := r
@@ -207,7 +213,7 @@ func TestDelayedEventLeavesTheSameCalls(t *testing.T) {
 // The leader is cut off before any event, and a standby that connected just before takes over some events
 // later. It continues by position, so numbers that step back lose nothing.
 func TestFailoverChangesNoEvent(t *testing.T) {
-	eachRecording(t, func(t *testing.T, name string, r recording) {
+	eachOf(t, short.FirstNamed(flows), func(t *testing.T, name string, r recording) {
 		if name == "crash-and-recover" {
 			return // no connection survives it
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/linkd/secret"
@@ -315,7 +316,7 @@ func TestNoFieldReachesACommandUnchecked(t *testing.T) {
 		atMark(t, at[0], at[1], func(d *desk) {
 			for service := range scripts {
 				for field, set := range fields {
-					for _, text := range hostile {
+					for _, text := range short.First(hostile) {
 						o := d.order("101", &fsmpb.Request{Service: service, Device: "101", Destination: "102", Option: "notReady", Data: ticket("ticket", "1")})
 						o.Secret.Digits = []byte("1")
 						set(o, text)

@@ -1,3 +1,3 @@
 // Package short reduces a costly test to one variant under go test -short, which make test uses.
-// Without that flag it changes nothing.
+// It never changes a run without that flag.
 package short

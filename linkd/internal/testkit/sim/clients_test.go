@@ -4,15 +4,17 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // Each habit meets an episode without harm, a crash of the leader and a planned switchover.
 func TestSlowAndAbsentClients(t *testing.T) {
 	episodes := []Episode{{{Reconnect, 0, 0, 100, 0}}, {{Crash, 0, 2500, 500, 0}}, {{Transfer, 1, 2000, 100, 0}}}
-	for name, clients := range map[string][]Client{
+	for name, clients := range short.FirstNamed(map[string][]Client{
 		"replay":       {{"any", Slow}, {"leader", Closes}, {"any", HalfOpen}, {"any", Away}, {"leader", Steady}},
 		"messagesLost": {{"brief", Expires}, {"unprobed", Closes}, {"snapshot", Away}},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(setting(t, "SIM_REPEAT", 1)) {
 				r := mustHold(t, Options{Seed: 1 + seed, Relay: (seed%2 == 0) == (name == "replay"), Clients: clients, Episodes: episodes})

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // singleFaults are the failures that hot standby and a quorum must hide.
@@ -60,8 +62,8 @@ func TestFailoverChangesNothing(t *testing.T) {
 		all = []Protocol{Protocol(p)}
 	}
 	first := uint64(setting(t, "SIM_SEED", 1))
-	for _, p := range all {
-		wanted := setting(t, "SIM_FAULTS", 10)
+	for _, p := range short.First(all) {
+		wanted := setting(t, "SIM_FAULTS", short.Or(2, 10))
 		if p == FreeSWITCH { // see directedProtocols
 			wanted = setting(t, "SIM_FAULTS", 4)
 		}
@@ -90,6 +92,7 @@ func TestFailoverChangesNothing(t *testing.T) {
 
 // A difference without a fault is an error of the comparison, or an accident in the product.
 func TestControlNodeAgreesWithoutFaults(t *testing.T) {
+	short.Skip(t)
 	for _, p := range directedProtocols() {
 		t.Run(string(p), func(t *testing.T) {
 			o := drawSingleFaults(t, uint64(setting(t, "SIM_SEED", 1)), p, 0)

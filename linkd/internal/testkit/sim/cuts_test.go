@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 var layouts = map[string]Options{
@@ -35,7 +37,7 @@ func TestEveryCut(t *testing.T) {
 	if os.Getenv("SIM_CUTS") == "" {
 		t.Skip("make simulate-cuts runs it")
 	}
-	for name, o := range layouts {
+	for name, o := range short.FirstNamed(layouts) {
 		if only := os.Getenv("SIM_LAYOUT"); only != "" && only != name {
 			continue
 		}
@@ -62,7 +64,7 @@ func TestEveryCut(t *testing.T) {
 
 func TestLeadershipPlacement(t *testing.T) {
 	const bridge = 1<<0 | 1<<3 // the leader loses the next node and the switch
-	for name, c := range map[string]struct {
+	for name, c := range short.FirstNamed(map[string]struct {
 		o    Options
 		want string
 	}{
@@ -74,7 +76,7 @@ func TestLeadershipPlacement(t *testing.T) {
 		"an island serves Asterisk":               {Options{Protocol: Asterisk, Island: true, With: []ClientKind{AppClient, Router}, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
 		"an island serves FreeSWITCH":             {Options{Protocol: FreeSWITCH, Island: true, With: []ClientKind{AppClient}, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
 		"a firewall forgets its connections":      {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Firewall, 0, 0, 15000, 0}}}}, "replacing silent connections"},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c.o.Seed, c.o.Strict = 1, true
 			if r := mustHold(t, c.o); !strings.Contains(strings.Join(r.History[r.LastEpisode:], "\n"), c.want) {
@@ -89,7 +91,7 @@ func TestLeadershipPlacement(t *testing.T) {
 func TestPathReturnsAfterTheLinkIsClosed(t *testing.T) {
 	const leaderAndWitness = 1<<0 | 1<<3 | 1<<5
 	var episodes []Episode
-	for lasts := 1500; lasts <= 2300; lasts += 200 {
+	for lasts := 1500; lasts <= short.Or(1500, 2300); lasts += 200 {
 		episodes = append(episodes, Episode{{Cut, 0, 425, lasts, leaderAndWitness}})
 	}
 	mustHold(t, Options{Seed: 27, Strict: true, Relay: true, Witness: true, Delay: 15 * time.Millisecond, Episodes: episodes})
@@ -106,6 +108,7 @@ func TestDeadTunnelAfterShortCuts(t *testing.T) {
 // A standby's flows are out of step shortly before the leader loses the switch: it is young, or all
 // links were silent.
 func TestCutSoonAfterAMismatch(t *testing.T) {
+	short.Skip(t)
 	for seed, episodes := range map[uint64][]Episode{
 		117: {{{Cut, 0, 250, 4118, 49}}, {{Cut, 0, 909, 4169, 29}}},
 		81:  {{{Cut, 0, 246, 2123, 50}}, {{Cut, 0, 382, 19949, 34}}, {{Transfer, 0, 0, 100, 0}}, {{Cut, 0, 279, 13826, 58}}, {{Cut, 0, 776, 2821, 9}}},
@@ -128,7 +131,7 @@ func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
 
 // A BER association ends with a release request, for whose response a dead path must not wait.
 func TestSilentLinkIsLeftWithoutARelease(t *testing.T) {
-	for name, o := range map[string]Options{"BER": {Protocol: BER}, "explicit": {Settings: `association = "explicit"`}} {
+	for name, o := range short.FirstNamed(map[string]Options{"BER": {Protocol: BER}, "explicit": {Settings: `association = "explicit"`}}) {
 		t.Run(name, func(t *testing.T) {
 			o.Strict, o.Relay, o.Episodes = true, true, []Episode{{{LinkMute, 0, 0, 10000, 0}}}
 			var gap time.Duration

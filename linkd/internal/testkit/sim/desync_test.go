@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
@@ -29,7 +30,7 @@ func lastEpisode(r Result) string { return strings.Join(r.History[r.LastEpisode:
 
 // mustHoldInBothModes runs with the call model's events and with the relay.
 func mustHoldInBothModes(t *testing.T, o Options) {
-	for _, o.Relay = range []bool{false, true} {
+	for _, o.Relay = range short.First([]bool{false, true}) {
 		t.Run(fmt.Sprint("relay ", o.Relay), func(t *testing.T) { mustHold(t, o) })
 	}
 }
@@ -50,7 +51,7 @@ func TestSwitchoverWithRefusedMonitorsIsReported(t *testing.T) {
 
 // The seed selects the lag of the late monitors: 0.5 s, then 1.5 s.
 func TestHotStandbyPairsTheEventsOfLateMonitors(t *testing.T) {
-	for _, seed := range []uint64{1, 6} {
+	for _, seed := range short.First([]uint64{1, 6}) {
 		r := mustHold(t, Options{Seed: seed, Strict: true, Relay: true, Traits: []Trait{LateMonitors}, Episodes: []Episode{
 			{{LinkDrop, 0, 0, 100, 0}}, {{LinkDrop, 0, 0, 100, 1}},
 		}})

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // logged counts the lines of the last episode that contain a text.
@@ -17,7 +19,7 @@ func TestNodeExitsForItsDiskOnlyBesideAHealthyQuorum(t *testing.T) {
 	const secondPerWrite = 2 // see diskDelay
 	long := setting(t, "SIM_STALL", 12000)
 	stall := func(node int) Fault { return Fault{StalledDisk, node, 1000, long, 0} }
-	for name, test := range map[string]struct {
+	for name, test := range short.FirstNamed(map[string]struct {
 		o      Options
 		faults Episode
 		exits  bool
@@ -36,7 +38,7 @@ func TestNodeExitsForItsDiskOnlyBesideAHealthyQuorum(t *testing.T) {
 		"follower returns":                  {faults: Episode{{Crash, 1, 0, 6000, 0}, stall(0)}, exits: true},
 		"followers are cut":                 {faults: Episode{{Cut, 0, 0, long + 3000, 1 << 2}, stall(0)}},
 		"witness":                           {o: Options{Witness: true}, faults: Episode{stall(0)}, exits: true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			o := test.o
 			o.Seed, o.Episodes = uint64(setting(t, "SIM_SEED", 1)), []Episode{test.faults}
@@ -53,6 +55,7 @@ func TestNodeExitsForItsDiskOnlyBesideAHealthyQuorum(t *testing.T) {
 }
 
 func TestLeadershipDoesNotReturnToASlowDisk(t *testing.T) {
+	short.Skip(t)
 	const fifthOfASecondPerWrite = 1 // see diskDelay
 	r := mustHold(t, Options{Seed: 1, Delay: 15 * time.Millisecond, Episodes: []Episode{
 		{{Nothing, 0, 0, 40000, 0}}, // leadership moves to the node beside the switch
@@ -66,6 +69,7 @@ func TestLeadershipDoesNotReturnToASlowDisk(t *testing.T) {
 // The edge's client needs a response to each request during the stall. The callers who arrive meanwhile
 // must be routed after it, while the nodes still report their lag.
 func TestRequestsAndRoutesOutlastAStall(t *testing.T) {
+	short.Skip(t)
 	stall := []Episode{{{StalledStorage, 0, 300, 35000, 0}}}
 	mustHold(t, Options{Seed: 2, Brief: true, Traits: []Trait{Edge}, Episodes: stall})
 	r := mustHold(t, Options{Seed: 2, Protocol: Asterisk, With: []ClientKind{Router}, Episodes: stall})

@@ -3,10 +3,13 @@ package sim
 import (
 	"slices"
 	"testing"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // Other runs monitor the queue only if their seed draws that trait.
 func TestFailoverChangesNoQueueFigure(t *testing.T) {
+	short.Skip(t)
 	for _, p := range directedProtocols() {
 		if p == BER { // its journal is XML's
 			continue

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 var impairments = []Kind{SlowFollower, SlowFollower, CutLine, LinkRefuses}
@@ -81,7 +83,7 @@ func TestLossDuringAnImpairment(t *testing.T) {
 // Either follower may be the one whose standby outlives the leader's site.
 func TestLostSiteBesideASlowFollowerLosesNothing(t *testing.T) {
 	const sync700ms, sync1s = 6, 7 // see followerSync
-	for name, test := range map[string]struct {
+	for name, test := range short.FirstNamed(map[string]struct {
 		witness       bool
 		node, variant int
 	}{
@@ -89,7 +91,7 @@ func TestLostSiteBesideASlowFollowerLosesNothing(t *testing.T) {
 		"second follower":           {node: 2, variant: sync1s},
 		"beside a witness":          {witness: true, node: 1, variant: sync1s},
 		"second, or is the witness": {witness: true, node: 2, variant: sync1s},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			r := mustHold(t, Options{Seed: 1, Traits: []Trait{Sites}, Witness: test.witness, Delay: 15 * time.Millisecond, Episodes: []Episode{
 				{{Nothing, 0, 0, 35000, 0}}, // leadership moves to the site of the preferred link
@@ -114,6 +116,7 @@ func TestCutLineBesideAWitnessIsDetoured(t *testing.T) {
 
 // Leadership moves to a node whose standby has just stopped receiving events, before its heartbeat shows that.
 func TestSwitchoverDoesNotClaimALinkThatHasJustBegunToRefuse(t *testing.T) {
+	short.Skip(t)
 	var episodes []Episode
 	for link := range 2 {
 		for node := 1; node <= 2; node++ {
@@ -135,6 +138,7 @@ func TestSwitchoverDoesNotClaimALinkThatHasJustBegunToRefuse(t *testing.T) {
 
 // A refusal of everything does not show that the caller has left, so the next link sends the selection again.
 func TestRouteSelectionOutlivesARefusingLink(t *testing.T) {
+	short.Skip(t)
 	var episodes []Episode
 	for i := range 6 {
 		episodes = append(episodes, Episode{{LinkRefuses, 0, 3000 + 250*i, 4000, i}})
@@ -156,14 +160,14 @@ func TestTunnelledLinkDeletesTheChannelAtAnotherXSP(t *testing.T) {
 
 // The lost leader returns while a slow follower still has the only copy of the events.
 func TestReturningLeaderCausesNoGap(t *testing.T) {
-	for name, o := range map[string]Options{
+	for name, o := range short.FirstNamed(map[string]Options{
 		"its draining link was silent": {
 			Seed: 2000, Witness: true, Episodes: []Episode{{{SlowFollower, 1, 300, 10766, 39}, {Isolation, 0, 3658, 6025, 19}}},
 		},
 		"it has just started": {
 			Seed: 2001, Protocol: Asterisk, Delay: betweenSites, Episodes: []Episode{{{SlowFollower, 1, 300, 13886, 14}, {SiteSilent, 0, 2026, 10410, 29}}},
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			o.Traits, o.Brief = []Trait{Sites}, true
 			if r := mustHold(t, o); r.Promised == 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -153,6 +154,7 @@ func (c *crowd) check() {
 }
 
 func TestOverloadEndsByItself(t *testing.T) {
+	short.Skip(t)
 	for name, slowLeader := range map[string]bool{"slow follower": false, "slow leader and follower": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

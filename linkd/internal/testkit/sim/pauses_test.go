@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // betweenSites is the one-way delay of a 30 ms round trip.
@@ -42,7 +44,7 @@ func timesToClaim(t *testing.T, r Result) (times []time.Duration) {
 
 func TestSilentLeaderIsReplacedInItsTime(t *testing.T) {
 	const ms = time.Millisecond
-	for name, c := range map[string]struct {
+	for name, c := range short.FirstNamed(map[string]struct {
 		kind        Kind
 		o           Options
 		least, most time.Duration
@@ -54,7 +56,7 @@ func TestSilentLeaderIsReplacedInItsTime(t *testing.T) {
 		"lost site":                 {SiteSilent, Options{Traits: []Trait{Sites}, Delay: betweenSites}, 500 * ms, 1200 * ms},
 		"lost site, equal links":    {SiteSilent, Options{Seed: 2, Traits: []Trait{Sites}, Delay: betweenSites}, 500 * ms, 1200 * ms},
 		"lost site, Asterisk":       {SiteSilent, Options{Traits: []Trait{Sites}, Delay: betweenSites, Protocol: Asterisk}, 500 * ms, 1200 * ms},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			c.o.Seed = max(c.o.Seed, 1)
 			c.o.Brief = true
@@ -74,12 +76,12 @@ func TestSilentLeaderIsReplacedInItsTime(t *testing.T) {
 }
 
 func TestShortSilenceCausesNoElection(t *testing.T) {
-	for name, o := range map[string]Options{
+	for name, o := range short.FirstNamed(map[string]Options{
 		"host pauses":      {Episodes: onTheLeader(HostPause, 400, 6)},
 		"host pauses, far": {Episodes: onTheLeader(HostPause, 400, 6), Delay: betweenSites},
 		"process stalls":   {Episodes: onTheLeader(ProcessStall, 600, 6)},
 		"packet loss":      {Episodes: onTheLeader(PacketLoss, 30000, 1), Delay: 40 * time.Millisecond},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			o.Seed, o.Brief, o.Hurried = uint64(setting(t, "SIM_SEED", 1)), true, true
 			if r := mustHold(t, o); r.Failovers > 0 {

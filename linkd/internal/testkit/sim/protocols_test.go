@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // directedProtocols are those of the directed tests. FreeSWITCH shares most of its driver with Asterisk,
@@ -21,7 +23,7 @@ func TestEveryProtocolAndClient(t *testing.T) {
 	episodes := []Episode{
 		{{Crash, 0, 700, 500, 0}}, {{Partition, 0, 700, 6000, 0}}, {{SwitchCut, 0, 700, 3000, 0}}, {{Bandwidth, 0, 0, 2000, 2}}, {{Outage, 0, 700, 2000, 0}},
 	}
-	for _, p := range directedProtocols() {
+	for _, p := range short.First(directedProtocols()) {
 		t.Run(string(p), func(t *testing.T) {
 			r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: p, With: ClientKinds(), Control: true, Hurried: true, Episodes: episodes})
 			if protocols[p].noRoutes {
@@ -42,7 +44,7 @@ func TestComebackAtEachStepOfADialogue(t *testing.T) {
 	for i := range steps + 2 {
 		episodes = append(episodes, Episode{{Comeback, 0, 0, 100, i}})
 	}
-	for _, p := range slices.DeleteFunc(directedProtocols(), func(p Protocol) bool { return protocols[p].csta }) {
+	for _, p := range short.First(slices.DeleteFunc(directedProtocols(), func(p Protocol) bool { return protocols[p].csta })) {
 		t.Run(string(p), func(t *testing.T) {
 			r := mustHold(t, Options{Seed: 4 * uint64(setting(t, "SIM_SEED", 1)), Protocol: p, With: []ClientKind{Desk, Router}, Stepwise: true, Episodes: episodes})
 			if r.Steps < steps || r.Routed == 0 && !protocols[p].noRoutes {
@@ -54,7 +56,7 @@ func TestComebackAtEachStepOfADialogue(t *testing.T) {
 
 func TestTwoSwitches(t *testing.T) {
 	episodes := []Episode{{{Crash, 0, 700, 500, 0}}, {{Transfer, 1, 700, 100, 0}}, {{Isolation, 0, 700, 3000, 0}}}
-	for _, pair := range [][2]Protocol{{XML, Asterisk}, {BroadWorks, BER}} {
+	for _, pair := range short.First([][2]Protocol{{XML, Asterisk}, {BroadWorks, BER}}) {
 		if r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: pair[0], Second: pair[1], Episodes: episodes}); r.Events == 0 {
 			t.Errorf("%v: nothing was compared", pair)
 		}
@@ -63,7 +65,7 @@ func TestTwoSwitches(t *testing.T) {
 
 // The leader writes a request to a link that carries nothing. The events of that time are not lost.
 func TestLeaderLosesItsPathToTheSwitch(t *testing.T) {
-	for _, p := range []Protocol{XML, Asterisk, BroadWorks} {
+	for _, p := range short.First([]Protocol{XML, Asterisk, BroadWorks}) {
 		r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: p, Episodes: []Episode{{{SwitchCut, 0, 0, 20000, 0}}}})
 		if p == XML && r.Unknown == 0 { // on the others the client leaves before the responses
 			t.Errorf("%s: none of %d responses left the outcome open", p, r.Responses)
@@ -82,7 +84,7 @@ func TestRouteSelectOnASilentLinkIsSentAgain(t *testing.T) {
 // The leader reconnects before the loss of its link is committed, but only the standbys have overlapped it.
 func TestResetAMIConnectionLeavesNoGap(t *testing.T) {
 	reset := Episode{{LinkReset, 0, 0, 100, 0}}
-	for _, delay := range []time.Duration{0, 5 * time.Millisecond} {
+	for _, delay := range short.First([]time.Duration{0, 5 * time.Millisecond}) {
 		mustHold(t, Options{Seed: 1, Protocol: Asterisk, Delay: delay, Episodes: []Episode{reset, reset, reset}})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -50,6 +51,7 @@ func relayFailovers(t *testing.T, o Options) {
 func TestRelayWithHotStandby(t *testing.T) { relayFailovers(t, Options{}) }
 
 func TestRelayWithWarmStandby(t *testing.T) {
+	short.Skip(t)
 	relayFailovers(t, Options{Traits: []Trait{Warm}})
 }
 
@@ -57,6 +59,7 @@ func TestRelayWithWarmStandby(t *testing.T) {
 // Without linkage IDs or a calling party, no snapshot could identify it. Scheduling varies, so
 // the seed runs several times.
 func TestCallIDLearntAfterTheClaim(t *testing.T) {
+	short.Skip(t)
 	for range 4 {
 		o := relaySeed(t, Options{}, 101)
 		o.Episodes = o.Episodes[:5]

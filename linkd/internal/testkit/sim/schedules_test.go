@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // schedules have each exposed a defect. They are {kind, node, at, for, variant}.
@@ -43,9 +44,9 @@ var schedules = map[string][]Episode{
 
 // Goroutine scheduling differs from run to run, so each schedule runs several times.
 func TestSchedules(t *testing.T) {
-	for name, episodes := range schedules {
+	for name, episodes := range short.FirstNamed(schedules) {
 		t.Run(name, func(t *testing.T) {
-			for seed := range uint64(setting(t, "SIM_REPEAT", 3)) {
+			for seed := range uint64(setting(t, "SIM_REPEAT", short.Or(1, 3))) {
 				mustHold(t, Options{Seed: 7 + seed, Episodes: episodes, Strict: true})
 			}
 		})
@@ -72,7 +73,7 @@ func TestSkippedResyncIsDetected(t *testing.T) {
 
 // The leader's path to the switch falls silent, and leadership is transferred before it has noticed.
 func TestSwitchoverFromASilentLinkIsReported(t *testing.T) {
-	for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
+	for seed := range uint64(setting(t, "SIM_REPEAT", short.Or(1, 2))) {
 		r := mustHold(t, Options{Seed: 1 + seed, Traits: []Trait{Warm}, Episodes: []Episode{{{SwitchCut, 0, 0, 5000, 0}, {Transfer, 1, 1000, 100, 0}}}})
 		if r.Resynced+r.Needless == 0 {
 			t.Errorf("seed %d: the client received no messagesLost", 1+seed)
@@ -83,7 +84,7 @@ func TestSwitchoverFromASilentLinkIsReported(t *testing.T) {
 // The old leader, which is the island's node, offers a switchover and crashes. No node reads the
 // switch for 5 s. The latency harms a second node, which waives the bound on the gap.
 func TestSwitchoverFromARestartedNodeIsReported(t *testing.T) {
-	for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
+	for seed := range uint64(setting(t, "SIM_REPEAT", short.Or(1, 2))) {
 		r := mustHold(t, Options{Seed: 1 + seed, Island: true, Gaps: true, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}, {Crash, 0, 100, 5000, 0}, {Latency, 2, 0, 100, 0}}}})
 		if r.Resynced+r.Needless == 0 {
 			t.Errorf("seed %d: the client received no messagesLost", 1+seed)
@@ -93,7 +94,7 @@ func TestSwitchoverFromARestartedNodeIsReported(t *testing.T) {
 
 // The switch allows one association, and the drained node would keep it as a standby.
 func TestDrainedNodeYieldsTheOnlyAssociation(t *testing.T) {
-	for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
+	for seed := range uint64(setting(t, "SIM_REPEAT", short.Or(1, 2))) {
 		mustHold(t, Options{Seed: 1 + seed, Traits: []Trait{OneAssociation}, Episodes: []Episode{{{Drain, 0, 0, 50000, 0}}}})
 	}
 }

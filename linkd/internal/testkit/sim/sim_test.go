@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // simulate runs one cluster in a bubble of its own. With a log level in SIM_LOG, it prints
@@ -133,7 +134,7 @@ func TestRandomFaults(t *testing.T) {
 		}
 	}
 	total := Result{Injected: map[Kind]int{}, InTraffic: map[Kind]int{}, LongestGap: map[Kind]time.Duration{}}
-	faults, episodes, wanted := 0, 0, setting(t, "SIM_FAULTS", 250)
+	faults, episodes, wanted := 0, 0, setting(t, "SIM_FAULTS", short.Or(10, 250))
 	more := func(uint64) bool { return faults < wanted }
 	runSeeds(t, uint64(setting(t, "SIM_SEED", 1)), more, func(seed uint64) Options {
 		o := Options{Seed: seed, Nodes: 3, Settings: os.Getenv("SIM_SETTINGS"), Strict: os.Getenv("SIM_STRICT") != ""}

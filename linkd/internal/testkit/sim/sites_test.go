@@ -1,6 +1,10 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
+)
 
 // The leader's site is lost twice, so that the second loss meets the layout that the first has left.
 func TestLostSiteChangesNothing(t *testing.T) {
@@ -9,7 +13,7 @@ func TestLostSiteChangesNothing(t *testing.T) {
 	for _, p := range directedProtocols() {
 		runs[string(p)] = Options{Protocol: p}
 	}
-	for name, o := range runs {
+	for name, o := range short.FirstNamed(runs) {
 		t.Run(name, func(t *testing.T) {
 			o.Seed, o.Traits, o.Episodes = uint64(setting(t, "SIM_SEED", 1)), []Trait{Sites}, episodes
 			o.Control, o.With = true, []ClientKind{AppClient}

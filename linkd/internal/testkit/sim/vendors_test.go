@@ -1,9 +1,13 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
+)
 
 func TestEachProfileSurvivesAFailover(t *testing.T) {
-	for _, vendor := range VendorTraits() {
+	for _, vendor := range short.First(VendorTraits()) {
 		t.Run(string(vendor), func(t *testing.T) {
 			r := mustHold(t, Options{Seed: 1, Traits: []Trait{vendor}, Episodes: []Episode{{{Crash, 0, 0, 5000, 0}}}})
 			if r.Events == 0 {
