@@ -1,7 +1,6 @@
 package group
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -50,6 +49,9 @@ func (l Terse) write(as func(string, ...any), text string, args []any) {
 type silence struct {
 	mu   sync.Mutex
 	gone map[raft.ServerID]time.Time
+	// removed is when each ID last left the membership under this leader. Raft's replication to that
+	// member can report a failure after the ID has joined again, and would never report its end.
+	removed map[raft.ServerID]time.Time
 }
 
 // Silent tells whether a member doesn't answer this one, which leads, and since when.
@@ -63,27 +65,38 @@ func (g *Group) Silent(id string) (since time.Time, is bool) {
 // contact notes and logs, on the leader, when a member is no longer reached and when it is
 // again.
 func (g *Group) contact() *raft.Observer {
-	gone := make(map[raft.ServerID]time.Time)
-	g.silence.gone = gone
+	g.silence.reset()
 	return raft.NewObserver(nil, false, func(o *raft.Observation) bool {
-		g.silence.mu.Lock()
-		defer g.silence.mu.Unlock()
-		switch seen := o.Data.(type) {
-		case raft.FailedHeartbeatObservation:
-			if _, known := gone[seen.PeerID]; !known {
-				gone[seen.PeerID] = cmp.Or(seen.LastContact, time.Now())
-				g.log.Warn("member unreachable", "member", seen.PeerID, "last_contact", seen.LastContact)
-			}
-		case raft.ResumedHeartbeatObservation:
-			if _, known := gone[seen.PeerID]; known {
-				delete(gone, seen.PeerID)
-				g.log.Info("member reachable again", "member", seen.PeerID)
-			}
-		case raft.PeerObservation: // another disk, or none: nobody will say that it resumed
-			delete(gone, seen.Peer.ID)
-		case raft.LeaderObservation:
-			clear(gone) // the next leader says it again
-		}
+		g.silence.observe(o.Data, g.log)
 		return false // nobody reads the observations
 	})
+}
+
+func (s *silence) reset() {
+	s.gone = make(map[raft.ServerID]time.Time)
+	s.removed = make(map[raft.ServerID]time.Time)
+}
+
+func (s *silence) observe(observation any, log hclog.Logger) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch seen := observation.(type) {
+	case raft.FailedHeartbeatObservation:
+		if _, known := s.gone[seen.PeerID]; !known && !seen.LastContact.Before(s.removed[seen.PeerID]) {
+			s.gone[seen.PeerID] = seen.LastContact
+			log.Warn("member unreachable", "member", seen.PeerID, "last_contact", seen.LastContact)
+		}
+	case raft.ResumedHeartbeatObservation:
+		if _, known := s.gone[seen.PeerID]; known {
+			delete(s.gone, seen.PeerID)
+			log.Info("member reachable again", "member", seen.PeerID)
+		}
+	case raft.PeerObservation: // another disk, or none: nobody will say that it resumed
+		delete(s.gone, seen.Peer.ID)
+		if seen.Removed {
+			s.removed[seen.Peer.ID] = time.Now()
+		}
+	case raft.LeaderObservation:
+		s.reset() // the next leader says it again
+	}
 }
