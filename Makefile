@@ -112,7 +112,7 @@ test-programs:
 	go build -o bin/test/ ./cmd/linkd ./cmd/linkctl
 
 test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
-	HOLDLINE_PAGE=1 ROUNDS=$(ROUNDS) go test ./linkd/demo -run TestPage -count 1 -timeout 60m -v
+	HOLDLINE_PAGE=1 ROUNDS=$(ROUNDS) go test ./linkd/demo ./linkd/internal/apps/appserver -p 1 -run TestPage -count 1 -timeout 60m -v
 
 race: ## the tests of what runs concurrently, under the race detector
 	go test $(RACE_FLAGS) -timeout 30m $(RACE)
@@ -142,8 +142,8 @@ generate: ## make the committed generated code again
 	done
 	@$(BUF) generate fsm/fsmpb --template '{"version":"v2","plugins":[{"local":["go","run","github.com/planetscale/vtprotobuf/cmd/protoc-gen-go-vtproto@v0.6.0"],"out":"fsm/fsmpb","opt":["paths=source_relative","features=marshal+size"]}]}'
 
-docs: ## regenerate the CLI reference, the settings tables and the manual's OpenAPI file
-	go test ./cmd/linkd ./linkd/config ./linkd/internal/apps/appserver -run 'TestCLIReference|TestSettingsReference|TestOpenAPIReference' -update
+docs: ## regenerate the CLI reference, the settings tables, the manual's OpenAPI file and the TypeScript declarations
+	go test ./cmd/linkd ./linkd/config ./linkd/internal/apps/appserver -run 'TestCLIReference|TestSettingsReference|TestOpenAPIReference|TestDeclarations' -update
 
 docs-examples: test-programs ## run the linkctl guide's examples on a real cluster, and store their output
 	PATH=$(CURDIR)/bin/test:$$PATH ctl/examples.sh

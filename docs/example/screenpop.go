@@ -22,9 +22,9 @@ func main() {
 	}
 	dn := os.Args[1]
 	client, err := appclient.New(appclient.Config{
-		URLs:    os.Args[2:],
-		Token:   os.Getenv("HOLDLINE_TOKEN"),
-		OnError: func(err error) { log.Print(err) },
+		URLs:      os.Args[2:],
+		TokenFunc: func(context.Context) (string, error) { return os.Getenv("HOLDLINE_TOKEN"), nil },
+		OnError:   func(err error) { log.Print(err) },
 	})
 	if err != nil {
 		log.Fatal(err)

@@ -5,7 +5,7 @@
 import {Client} from "./client.mjs";
 
 const [dn, ...urls] = process.argv.slice(2);
-const client = new Client({urls, token: process.env.HOLDLINE_TOKEN, onError: error => console.error(error.message)});
+const client = new Client({urls, token: () => process.env.HOLDLINE_TOKEN, onError: error => console.error(error.message)});
 for await (const e of client.events({dns: [dn]})) {
   if (e.type == "call.ringing" && e.device == dn) {
     console.log(`call ${e.call.id}: https://crm.example/search?phone=${encodeURIComponent(e.call.calling ?? "")}`);

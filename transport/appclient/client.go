@@ -27,6 +27,10 @@ type Config struct {
 	URLs []string
 	// Token is an application's token, from linkctl client add --token.
 	Token string
+	// TokenFunc, if not nil, supplies the token instead, such as a short-lived one. The client calls it
+	// before its first attempt, and again after the nodes have rejected the token. Calls never overlap, and
+	// ctx ends after Timeout at the latest. An error counts as a failed attempt.
+	TokenFunc func(ctx context.Context) (string, error)
 	// Switch selects one switch on a listener of several. Empty selects all of the client's.
 	Switch string
 	// TLS configures https URLs. Nil trusts the system's roots.
@@ -43,6 +47,7 @@ type Config struct {
 type Client struct {
 	config    Config
 	transport *http.Transport
+	tokens    *tokenSource
 	node      atomic.Int32           // the index in config.URLs of the node in use
 	seen      atomic.Pointer[string] // the last response's cursorHeader, or nil
 }
@@ -60,16 +65,16 @@ func New(config Config) (*Client, error) {
 		urls = append(urls, strings.TrimSuffix(text, "/"))
 	}
 	config.URLs = urls
-	config.Token = strings.TrimSpace(config.Token) // a token's file ends with a newline
-	if !isPrintable(config.Token) {
-		return nil, errors.New("the token has characters that are not printable ASCII")
+	tokens, err := newTokenSource(config)
+	if err != nil {
+		return nil, err
 	}
 	if config.Timeout < 0 {
 		return nil, errors.New("the timeout is negative")
 	}
 	config.Timeout = cmp.Or(config.Timeout, defaultTimeout)
 	// The transport speaks only HTTP/1.1, so an abandoned attempt closes its connection to a dead host.
-	return &Client{config: config, transport: &http.Transport{
+	return &Client{config: config, tokens: tokens, transport: &http.Transport{
 		DialContext:         (&net.Dialer{Timeout: defaultTimeout}).DialContext,
 		TLSClientConfig:     config.TLS.Clone(),
 		TLSHandshakeTimeout: defaultTimeout,
@@ -100,8 +105,16 @@ func onlyHTTP1() *http.Protocols {
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
 // round calls attempt for each node once, from the one in use, until one returns nil or a final error.
-// Otherwise it returns a roundError. It starts no attempt after ctx has ended.
-func (c *Client) round(ctx context.Context, attempt func(node string) error) error {
+// Otherwise it returns a roundError. It starts no attempt after ctx has ended. It gives m the present token.
+func (c *Client) round(ctx context.Context, m *message, attempt func(node string) error) error {
+	token, err := c.tokens.get(ctx)
+	if err != nil {
+		if ctx.Err() == nil {
+			c.report(err)
+		}
+		return roundError{err}
+	}
+	m.token = token
 	var failures roundError
 	count := int32(len(c.config.URLs))
 	first := c.node.Load()
@@ -120,11 +133,18 @@ func (c *Client) round(ctx context.Context, attempt func(node string) error) err
 		err = fmt.Errorf("%s: %w", c.config.URLs[i], err)
 		failures = append(failures, err)
 		c.node.CompareAndSwap(i, (i+1)%count)
-		if c.config.OnError != nil {
-			c.config.OnError(err)
-		}
+		c.report(err)
+	}
+	if failures.hasStatus(http.StatusUnauthorized) {
+		c.tokens.discard(token)
 	}
 	return failures
+}
+
+func (c *Client) report(err error) {
+	if c.config.OnError != nil {
+		c.config.OnError(err)
+	}
 }
 
 // sleepUntil returns at a time, or when ctx ends.

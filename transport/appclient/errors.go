@@ -4,14 +4,27 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 )
 
 // ErrOutcomeUnknown means that the switch may or may not have executed a request. Test for it with
-// [errors.Is] before you look for a [Problem]. Repeating the request with the same Key is safe. Check the
-// call before you send it with another.
+// [errors.Is] before you look for a [Problem]. Repeating the request with the Key of its
+// [OutcomeUnknownError] is safe. Check the call before you send it with another.
 var ErrOutcomeUnknown = errors.New("the outcome is unknown")
+
+// OutcomeUnknownError is the [ErrOutcomeUnknown] of one request. Find it with [errors.As].
+type OutcomeUnknownError struct {
+	Key string // the request's idempotency key, also if the client has chosen it
+	Err error  // why the outcome is missing
+}
+
+// Error returns the reason.
+func (e *OutcomeUnknownError) Error() string { return fmt.Sprintf("%v: %v", ErrOutcomeUnknown, e.Err) }
+
+// Unwrap returns ErrOutcomeUnknown and Err.
+func (e *OutcomeUnknownError) Unwrap() []error { return []error{ErrOutcomeUnknown, e.Err} }
 
 // Problem is a node's error response. Find it with [errors.As].
 type Problem struct {
@@ -69,12 +82,20 @@ func (e roundError) isRejection() bool {
 	rejected := false
 	for _, err := range e {
 		p, responded := errors.AsType[*Problem](err)
-		if errors.Is(err, errStreamLost) || responded && p.isTemporary() {
+		if errors.Is(err, errStreamLost) || errors.Is(err, errNoToken) || responded && p.isTemporary() {
 			return false
 		}
 		rejected = rejected || responded
 	}
 	return rejected
+}
+
+// hasStatus reports whether a node has responded with one of some HTTP statuses.
+func (e roundError) hasStatus(statuses ...int) bool {
+	return slices.ContainsFunc(e, func(err error) bool {
+		p, responded := errors.AsType[*Problem](err)
+		return responded && slices.Contains(statuses, p.Status)
+	})
 }
 
 // pause is the least time from this round's start to the next one's. It obeys the shortest Retry-After,

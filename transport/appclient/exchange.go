@@ -35,9 +35,10 @@ type message struct {
 	target string // the path and the query
 	header http.Header
 	body   []byte
+	token  *string // of the present round
 }
 
-// newMessage adds the token and the switch to a request for a path, which may have a query.
+// newMessage adds the switch to a request for a path, which may have a query.
 func (c *Client) newMessage(method, path string) (*message, error) {
 	u, err := url.ParseRequestURI(path)
 	if err != nil || !strings.HasPrefix(path, "/") {
@@ -51,11 +52,7 @@ func (c *Client) newMessage(method, path string) (*message, error) {
 		query.Set("switch", c.config.Switch)
 	}
 	u.RawQuery = query.Encode()
-	m := &message{method: method, target: u.RequestURI(), header: make(http.Header)}
-	if c.config.Token != "" {
-		m.header.Set("Authorization", "Bearer "+c.config.Token)
-	}
-	return m, nil
+	return &message{method: method, target: u.RequestURI(), header: make(http.Header)}, nil
 }
 
 // exchange is one attempt on one node. It fails if the node stays silent while the client waits for it.
@@ -93,6 +90,9 @@ func (x *exchange) send(transport http.RoundTripper, node string, m *message) er
 		return err
 	}
 	req.Header = m.header.Clone()
+	if *m.token != "" {
+		req.Header.Set("Authorization", "Bearer "+*m.token)
+	}
 	x.response, err = transport.RoundTrip(req)
 	x.watchdog.Stop()
 	switch {

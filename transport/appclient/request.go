@@ -64,7 +64,8 @@ func (c *Client) Do(ctx context.Context, r Request, result any) error {
 	if !isPrintable(r.Key) {
 		return errors.New("the idempotency key has characters that are not printable ASCII")
 	}
-	m.header.Set("Idempotency-Key", cmp.Or(r.Key, rand.Text()))
+	key := cmp.Or(r.Key, rand.Text())
+	m.header.Set("Idempotency-Key", key)
 	if r.Body != nil {
 		m.header.Set("Content-Type", "application/json")
 		m.body, err = json.Marshal(r.Body)
@@ -79,7 +80,7 @@ func (c *Client) Do(ctx context.Context, r Request, result any) error {
 		t.inDoubt = err != nil // the caller must not take the request for failed
 	}
 	if t.inDoubt {
-		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
+		return &OutcomeUnknownError{Key: key, Err: err}
 	}
 	return err
 }
@@ -99,10 +100,15 @@ func (t *transaction) run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, t.client.config.Timeout)
 	defer cancel()
 	var last roundError
+	mayRenew := t.client.tokens.renews()
 	for patience := maxSilence; ctx.Err() == nil; patience = min(2*patience, maxPatience) {
 		began := time.Now()
-		err := t.client.round(ctx, func(node string) error { return t.attempt(ctx, node, patience) })
+		err := t.client.round(ctx, t.message, func(node string) error { return t.attempt(ctx, node, patience) })
 		failures, allFailed := errors.AsType[roundError](err)
+		if mayRenew && failures.hasStatus(http.StatusUnauthorized) {
+			mayRenew, last = false, failures
+			continue
+		}
 		if !allFailed || ctx.Err() == nil && failures.isRejection() {
 			return err
 		}

@@ -33,7 +33,9 @@ type Subscription struct {
 // An event of type [EventReset] comes first unless s.After is set, and whenever events may be missing.
 //
 // An error is either a rejection by all nodes that respond, which wraps a [Problem], or an event that cannot
-// be decoded. If the loop continues, Events tries again or skips that event.
+// be decoded. If the loop continues, Events tries again or skips that event. With Config.TokenFunc, a
+// rejection of the token or its rights goes only to Config.OnError: Events gets another token, and tries
+// again after 1 to 10 s.
 func (c *Client) Events(ctx context.Context, s Subscription) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		m, err := c.newMessage(http.MethodGet, "/v1/events?"+url.Values{"dn": s.DNs, "agent": s.Agents}.Encode())
@@ -58,19 +60,33 @@ type reader struct {
 }
 
 func (r *reader) run(ctx context.Context) {
+	backoff := roundTime
 	for ctx.Err() == nil {
 		began := time.Now()
-		err := r.client.round(ctx, func(node string) error { return r.follow(ctx, node) })
+		err := r.client.round(ctx, r.message, func(node string) error { return r.follow(ctx, node) })
 		if err == nil || ctx.Err() != nil {
 			return
 		}
 		failures, allFailed := errors.AsType[roundError](err)
+		if r.needsToken(failures) {
+			r.client.tokens.discard(r.message.token)
+			sleepUntil(ctx, began.Add(backoff))
+			backoff = min(2*backoff, maxPause)
+			continue
+		}
+		backoff = roundTime
 		rejected := !allFailed || failures.isRejection()
 		if rejected && !r.yield(Event{}, err) {
 			return
 		}
 		sleepUntil(ctx, began.Add(failures.pause()))
 	}
+}
+
+// needsToken reports whether a round has failed for want of a token that Config.TokenFunc may yet supply.
+func (r *reader) needsToken(failures roundError) bool {
+	refused := failures.isRejection() && failures.hasStatus(http.StatusUnauthorized, http.StatusForbidden)
+	return refused && r.client.tokens.renews() || errors.Is(failures, errNoToken)
 }
 
 // follow reads one node's stream until that fails. It returns nil if the loop has stopped.

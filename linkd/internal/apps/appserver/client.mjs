@@ -1,5 +1,6 @@
 // A client of Holdline's JSON API that fails over between the nodes, for browsers and Node.js 20 or later.
 // Each node serves this module as /v1/client.mjs, and describes the paths and events in /v1/openapi.json.
+// Its TypeScript declarations are /v1/client.d.mts.
 //
 //   const client = new Client({urls: ["http://10.0.0.1:8480", "http://10.0.0.2:8480"], token});
 //   for await (const event of client.events({dns: ["1001"]})) console.log(event.type);
@@ -9,6 +10,7 @@
 const silenceMS = 2500; // a stream has a heartbeat every second, and a dead host closes no connection
 const firstPatienceMS = 4000, maxPatienceMS = 16000; // for a response; it doubles so that a slow one arrives
 const headStartMS = 250; // of each node over the next, in the search for one that responds
+const firstBackoffMS = 1000, maxBackoffMS = 10000; // before a stream asks for yet another token
 const refreshMS = 60000; // between two updates of the list of nodes
 
 /** A Problem is a node's error response. It has the HTTP status, a stable code, and perhaps a csta_error. */
@@ -32,7 +34,8 @@ export class Client {
   /**
    * @param {object} options
    * @param {string[]} options.urls app_listeners or a load balancer; the client learns the other nodes from them
-   * @param {string} [options.token] an application's token, or a short-lived one
+   * @param {string | (() => string | Promise<string>)} [options.token] a token, or a function that supplies one
+   *   before the first attempt and after each rejection
    * @param {string} [options.switch] selects one switch on a listener of several
    * @param {number} [options.timeout] bounds a get or send with all its attempts, in milliseconds
    * @param {(error: Error) => void} [options.onError] receives the error of each failed attempt
@@ -41,9 +44,8 @@ export class Client {
     if (!Array.isArray(urls) || urls.length == 0 || !urls.every(url => /^https?:\/\/[^/?#\s][^?#\s]*$/.test(url))) {
       throw new TypeError("urls must list the nodes' app_listeners, such as http://10.0.0.1:8480");
     }
-    token = (token || "").trim();
-    if (!isPrintable(token)) throw new TypeError("the token has characters that are not printable ASCII");
-    this._nodes = new Nodes(urls.map(url => url.replace(/\/$/, "")), token, switchName);
+    this._token = new Token(token, timeout);
+    this._nodes = new Nodes(urls.map(url => url.replace(/\/$/, "")), this._token, switchName);
     this._timeout = timeout;
     this._onError = onError;
     this._seen = ""; // the last response's Holdline-Cursor
@@ -63,7 +65,8 @@ export class Client {
   /**
    * events yields each event once and in order, until the loop stops or the signal aborts. It keeps trying
    * while the nodes are down, and throws a Problem if they reject it. A reset comes first unless after is
-   * set, and whenever events may be missing.
+   * set, and whenever events may be missing. With a token function, a rejection of the token or its rights
+   * goes only to onError, and the stream tries again with another token.
    * @param {object} [subscription]
    * @param {string[]} [subscription.dns] only the events of these DNs
    * @param {string[]} [subscription.agents] or of these agent IDs
@@ -72,7 +75,7 @@ export class Client {
    */
   async *events({dns, agents, after = "", signal} = {}) {
     if (!isPrintable(after)) throw new TypeError("after is no cursor");
-    const retries = new Retries(this._nodes, this._onError), stopped = () => signal && signal.aborted;
+    const retries = new Retries(this._nodes, this._onError, streamRenewal), stopped = () => signal && signal.aborted;
     while (!stopped()) {
       let failure;
       const attempt = new Attempt(signal, firstPatienceMS), refresh = setInterval(() => this._nodes.refresh(), refreshMS);
@@ -80,6 +83,7 @@ export class Client {
         const headers = after ? {"Last-Event-ID": after} : {};
         const response = await this._nodes.open(attempt, "/v1/events", {query: {dn: dns, agent: agents}, headers});
         this._streams.add(attempt);
+        retries.renewals = 0;
         for await (const event of eventsOf(response, attempt)) {
           after = event.cursor;
           yield event;
@@ -91,7 +95,7 @@ export class Client {
         clearInterval(refresh);
         attempt.abort();
       }
-      if (!stopped()) await retries.after(attempt, failure);
+      if (!stopped()) await retries.after(attempt, failure, signal);
     }
   }
 
@@ -99,7 +103,7 @@ export class Client {
    * get returns the JSON response for a path. A node that lags returns no older state than the previous
    * get has returned. It throws a Problem if the nodes reject it, or the last error when its time is over.
    * @param {string} path such as /v1/calls
-   * @param {object} [query] its parameters; empty values are omitted
+   * @param {object} [query] its parameters; an array repeats one, and empty values are omitted
    */
   async get(path, query) {
     const headers = this._seen ? {"Holdline-Cursor": this._seen} : {};
@@ -134,7 +138,7 @@ export class Client {
   /** _request makes attempts until one succeeds. onSent receives the error of each that may have reached a node. */
   async _request(path, message, onSent) {
     if (!/^\//.test(path)) throw new TypeError(`${path} is no path of the API, such as /v1/calls`);
-    const retries = new Retries(this._nodes, this._onError), limit = new AbortController();
+    const retries = new Retries(this._nodes, this._onError, requestRenewal), limit = new AbortController();
     const timer = setTimeout(() => limit.abort(), this._timeout);
     try {
       for (let patienceMS = firstPatienceMS; ; ) {
@@ -145,7 +149,7 @@ export class Client {
         } catch (error) {
           if (attempt.url) onSent(error);
           if (attempt.silent) patienceMS = Math.min(2 * patienceMS, maxPatienceMS);
-          if (!limit.signal.aborted) await retries.after(attempt, error);
+          if (!limit.signal.aborted) await retries.after(attempt, error, limit.signal);
           if (limit.signal.aborted) throw retries.last || error;
         } finally {
           attempt.abort();
@@ -157,9 +161,25 @@ export class Client {
   }
 }
 
-const sleep = ms => new Promise(done => setTimeout(done, ms));
+/** sleep ends early if its signal aborts. */
+function sleep(ms, signal = new AbortController().signal) {
+  return new Promise(done => {
+    const end = () => {
+      clearTimeout(timer);
+      signal.removeEventListener("abort", end);
+      done();
+    };
+    const timer = setTimeout(end, signal.aborted ? 0 : ms);
+    signal.addEventListener("abort", end);
+  });
+}
+
 const isPrintable = text => /^[ -~]*$/.test(text);
 const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
+
+/** connectionLimitHint names a cause of silence that a page cannot tell from a dead node. */
+const connectionLimitHint = url => typeof location == "undefined" || url.startsWith("https:") ? "" :
+  " (over plain HTTP a browser opens only six connections to a node, and each tab's events hold one: use HTTPS)";
 
 /** isRejection reports whether a repeat on the same node would fail too. */
 const isRejection = error => error instanceof Problem && (error.code == "outcome_unknown" || error.status < 500 && error.status != 429);
@@ -174,15 +194,72 @@ function inDoubtAfter(before, error) {
   return before && !(error.csta_error && isRejection(error));
 }
 
+/** A TokenFailure is the failure of a token function. */
+class TokenFailure extends Error {
+  constructor(cause) {
+    super(`get a token: ${cause && cause.message || cause}`);
+    this.cause = cause;
+  }
+}
+
+/** credentialOf returns a token's headers. accepted becomes true once a node has accepted them. */
+function credentialOf(token) {
+  token = (token || "").trim();
+  if (!isPrintable(token)) throw new TypeError("the token has characters that are not printable ASCII");
+  return {headers: token ? {Authorization: "Bearer " + token} : {}, accepted: false};
+}
+
+/** Token keeps the credential that all requests and streams of a client share. */
+class Token {
+  constructor(source, timeoutMS) {
+    this.supply = typeof source == "function" ? () => source() : null;
+    this.timeoutMS = timeoutMS;
+    this.current = this.supply ? null : credentialOf(source);
+    this.renewal = null; // the promise of a call of supply that is under way
+  }
+
+  /** get returns the credential, unless the attempt ends first. */
+  async get(attempt) {
+    if (this.current) return this.current;
+    this.renewal = this.renewal || this.renew().finally(() => this.renewal = null);
+    const credential = await Promise.race([this.renewal, attempt.ended]);
+    if (!credential) throw new TokenFailure("the function has not returned");
+    return credential;
+  }
+
+  /** renew returns nothing if the function takes too long. */
+  async renew() {
+    const finished = new AbortController();
+    try {
+      this.current = await Promise.race([Promise.resolve(this.supply()).then(credentialOf), sleep(this.timeoutMS, finished.signal)]);
+      return this.current;
+    } catch (error) {
+      throw new TokenFailure(error);
+    } finally {
+      finished.abort();
+    }
+  }
+
+  /** discard drops a rejected credential, but not its successor. */
+  discard(credential) {
+    if (this.current == credential) this.current = null;
+  }
+}
+
+// After which statuses from all nodes, and how often, the client goes on with another token.
+const streamRenewal = {statuses: [401, 403], times: Infinity}, requestRenewal = {statuses: [401], times: 1};
+
 /** An Attempt is one HTTP request. Only the time in which the client waits for the node counts as silence. */
 class Attempt {
   constructor(signal, patienceMS) {
     this.url = ""; // of its node, once it has one
+    this.credential = null; // that it has sent
     this.silent = false;
     this.patienceMS = patienceMS;
     this.began = performance.now();
     const own = new AbortController();
     this.signal = own.signal;
+    this.ended = new Promise(done => own.signal.addEventListener("abort", () => done()));
     this.abort = () => {
       if (signal) signal.removeEventListener("abort", this.abort);
       own.abort();
@@ -200,7 +277,7 @@ class Attempt {
     try {
       return await promise;
     } catch (error) {
-      const reason = this.signal.aborted ? "no heartbeat or response" : (error.cause || error).message;
+      const reason = this.signal.aborted ? "no heartbeat or response" + connectionLimitHint(this.url) : (error.cause || error).message;
       throw new Error(`${this.url}: ${reason}`);
     } finally {
       clearTimeout(watchdog);
@@ -210,7 +287,9 @@ class Attempt {
 
 /** Retries decides how a request or a stream goes on after each failed attempt. */
 class Retries {
-  constructor(nodes, onError) {
+  constructor(nodes, onError, renewal) {
+    this.renewal = renewal;
+    this.renewals = 0; // without success
     this.nodes = nodes;
     this.onError = onError;
     this.last = null; // error
@@ -219,16 +298,32 @@ class Retries {
   }
 
   /** after throws an error that is final. Otherwise it pauses before the next attempt. */
-  async after(attempt, error) {
-    if (!isRejection(error)) this.rejecting.clear();
-    else if (!dependsOnNode(error) || this.rejecting.has(attempt.url)) throw error;
+  async after(attempt, error, signal) {
+    const final = isRejection(error) && (!dependsOnNode(error) || this.rejecting.has(attempt.url));
+    if (final && !this.mayRenew(error)) throw error;
+    if (final) this.nodes.token.discard(attempt.credential);
+    if (final || !isRejection(error)) this.rejecting.clear();
     else this.rejecting.add(attempt.url);
     this.last = error;
     this.nodes.leave(attempt.url);
     this.onError(error);
-    this.failures = performance.now() - attempt.began > silenceMS ? 1 : this.failures + 1;
+    const pauseMS = final || error instanceof TokenFailure ? this.nextBackoff() : this.nextPause(attempt);
     // The jitter keeps all clients of a lost node from arriving at once.
-    await sleep((this.failures <= this.nodes.urls.length ? 50 : 1000) * (1 + Math.random()));
+    await sleep(pauseMS * (1 + Math.random()) / 2, signal || undefined);
+  }
+
+  mayRenew(problem) {
+    return this.nodes.token.supply && this.renewal.statuses.includes(problem.status) && this.renewals < this.renewal.times;
+  }
+
+  nextBackoff() {
+    this.failures = 0;
+    return Math.min(firstBackoffMS * 2 ** this.renewals++, maxBackoffMS);
+  }
+
+  nextPause(attempt) {
+    this.failures = performance.now() - attempt.began > silenceMS ? 1 : this.failures + 1;
+    return this.failures <= this.nodes.urls.length ? 100 : 2000;
   }
 }
 
@@ -237,7 +332,7 @@ class Nodes {
   constructor(given, token, switchName) {
     this.given = given;
     this.urls = given;
-    this.headers = token ? {Authorization: "Bearer " + token} : {};
+    this.token = token;
     this.switch = switchName;
     this.url = ""; // in use, or the one that has failed
     this.id = "";
@@ -247,11 +342,12 @@ class Nodes {
 
   /** open sends a message to the node in use, and returns a response with status 200. */
   async open(attempt, path, message) {
+    await this.token.get(attempt);
     if (!this.working) {
       this.search = this.search || this.find().finally(() => this.search = null);
-      await Promise.race([this.search, new Promise(done => attempt.signal.addEventListener("abort", done))]);
+      await Promise.race([this.search, attempt.ended]);
     }
-    if (attempt.signal.aborted) throw new Error("no node responds");
+    if (attempt.signal.aborted) throw new Error("no node responds" + connectionLimitHint(this.given[0]));
     return this.send(attempt, this.url, path, message);
   }
 
@@ -259,14 +355,33 @@ class Nodes {
     if (url == this.url) this.working = false;
   }
 
-  async send(attempt, node, path, {query, headers, ...init} = {}) {
+  /** send replaces an expired token at once. A token that no node has accepted may only be too new for this one. */
+  async send(attempt, node, path, message) {
+    try {
+      return await this.sendOnce(attempt, node, path, message);
+    } catch (error) {
+      if (error.status != 401 || !this.token.supply || !attempt.credential.accepted) throw error;
+      this.token.discard(attempt.credential);
+      attempt.url = ""; // the node has executed nothing
+      return this.sendOnce(attempt, node, path, message);
+    }
+  }
+
+  async sendOnce(attempt, node, path, {query, headers, ...init} = {}) {
     const url = new URL(node + path);
     for (const [name, value] of Object.entries({switch: url.searchParams.get("switch") || this.switch, ...query})) {
-      if (![undefined, null].includes(value) && String(value) != "") url.searchParams.set(name, value);
+      if ([undefined, null].includes(value) || String(value) == "") continue;
+      url.searchParams.delete(name);
+      for (const item of [].concat(value)) url.searchParams.append(name, item); // an agent's ID may have a comma
     }
+    const credential = await this.token.get(attempt);
+    attempt.credential = credential;
     attempt.url = node;
-    const response = await attempt.wait(fetch(url.href, {...init, headers: {...this.headers, ...headers}, redirect: "manual", signal: attempt.signal}));
-    if (response.ok) return response;
+    const response = await attempt.wait(fetch(url.href, {...init, headers: {...credential.headers, ...headers}, redirect: "manual", signal: attempt.signal}));
+    if (response.ok) {
+      credential.accepted = true;
+      return response;
+    }
     const problem = await attempt.wait(response.json()).catch(() => null); // a proxy's error is no JSON
     throw new Problem(response.status, problem || {});
   }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "copy openapi.json to the manual")
+var update = flag.Bool("update", false, "copy openapi.json to the manual, and generate client.d.mts")
 
 // A package can embed only its own files, so the manual has a copy.
 func TestOpenAPIReference(t *testing.T) {

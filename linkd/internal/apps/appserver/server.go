@@ -117,6 +117,9 @@ var description []byte
 //go:embed client.mjs
 var clientModule []byte
 
+//go:embed client.d.mts
+var clientDeclarations []byte
+
 // New makes a Server.
 func New(o Options, d Deps) (*Server, error) {
 	labels := prometheus.Labels{"listener": o.Name}
@@ -214,6 +217,7 @@ func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
 	return map[string]map[string]http.HandlerFunc{
 		"/v1/openapi.json":          {"GET": s.publicFile("application/json", description)},
 		"/v1/client.mjs":            {"GET": s.publicFile("text/javascript; charset=utf-8", clientModule)},
+		"/v1/client.d.mts":          {"GET": s.publicFile("text/plain; charset=utf-8", clientDeclarations)},
 		"/v1/nodes":                 get(s.nodes),
 		tokensPath:                  {"POST": s.handle(s.createToken)},
 		"/v1/events":                {"GET": s.events},

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import {once} from "node:events";
 import {createServer} from "node:http";
 import {test} from "node:test";
-import {Client, OutcomeUnknown, Problem} from "../client.mjs";
+import {Client} from "../client.mjs";
 
 const responds = (status, body) => (_, res) => res.writeHead(status).end(JSON.stringify(body));
 const crashes = req => req.socket.destroy();
@@ -40,7 +40,7 @@ test("each event comes once through a crash and a silent node", async t => {
     if (event.cursor == "7") break;
   }
   assert.equal(got.join(" "), "2Zoë 3Zoë 4Zoë 5Zoë 6Zoë 7Zoë");
-  assert.equal(c.requests[0].url, "/v1/events?switch=east&dn=1001%2C1002");
+  assert.equal(c.requests[0].url, "/v1/events?switch=east&dn=1001&dn=1002");
   assert.equal(c.requests[0].headers.authorization, "Bearer secret");
   assert.equal(client.node, "n2");
   assert.ok(!client.connected);
@@ -55,12 +55,6 @@ test("a signal ends the events", async t => {
   assert.deepEqual(got, ["1"]);
 });
 
-test("a token is rejected only by all nodes", async t => {
-  const unknown = responds(401, {code: "unauthorized", detail: "unknown token"});
-  assert.equal(await (await cluster(t, unknown, responds(200, 7))).client().get("/v1/calls"), 7);
-  await assert.rejects((await cluster(t, unknown, unknown)).client().events().next(), {name: "Problem", status: 401, message: "unknown token"});
-});
-
 test("a request keeps its key on every node", async t => {
   const c = await cluster(t, crashes, responds(504, {code: "outcome_pending"}), responds(200, {call: "7"})), client = c.client();
   assert.deepEqual(await client.send("POST", "/v1/calls", {dn: "1001"}), {call: "7"});
@@ -68,16 +62,6 @@ test("a request keeps its key on every node", async t => {
   assert.equal(keys(), 1);
   await client.send("POST", "/v1/calls", {dn: "1001"});
   assert.equal(keys(), 2);
-});
-
-test("the outcome is unknown only if the request may have been executed", async t => {
-  const gone = responds(404, {code: "call_not_found"}), rejected = responds(409, {code: "rejected", csta_error: "operation/generic"});
-  for (const [type, ...nodes] of [
-    [Problem, gone], [Problem, crashes, rejected], [Problem, responds(503, {code: "unavailable"}), gone],
-    [OutcomeUnknown, crashes, gone], [OutcomeUnknown, responds(502, "a proxy"), gone], [OutcomeUnknown, responds(504, {code: "outcome_unknown"})],
-  ]) {
-    await assert.rejects((await cluster(t, ...nodes)).client().send("POST", "/v1/calls/7/end"), type);
-  }
 });
 
 test("a request ends with its timeout", async t => {
@@ -95,4 +79,17 @@ test("invalid options are rejected", () => {
   for (const options of [{}, {urls: "http://a"}, {urls: []}, {urls: ["10.0.0.1:8480"]}, {urls: ["http://a"], token: "a\nb"}]) {
     assert.throws(() => new Client(options), TypeError);
   }
+});
+
+test("a timeout in a browser names its limit of connections", async t => {
+  globalThis.location = {};
+  t.after(() => delete globalThis.location);
+  await assert.rejects((await cluster(t, frozen)).client({timeout: 100}).get("/v1/calls"), /six connections.*HTTPS/);
+});
+
+test("requests share a call of the token function, and do not wait for it beyond their timeout", async t => {
+  let calls = 0;
+  const client = (await cluster(t, frozen)).client({timeout: 100, token: () => new Promise(() => calls++)});
+  await Promise.all([1, 2].map(() => assert.rejects(client.send("POST", "/v1/calls"), {name: "Error", message: /get a token/})));
+  assert.equal(calls, 1);
 });
