@@ -10,6 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -18,6 +19,7 @@ import (
 // A script restarts both followers and then stops the leader. Their standbys need 50 s for their
 // monitors, which is longer than the overlap of a planned switchover.
 func TestLeaderStopsOnceASuccessorCovers(t *testing.T) {
+	short.Skip(t)
 	testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
 		r := start(t, bed, drill.SceneOptions{Sites: true, Agents: 400, Settings: "monitor_all = true\n"})
 		time.Sleep(10 * time.Second)

@@ -7,6 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -28,6 +29,7 @@ func withStartingStandbys(t *testing.T, bed *testbed.Bed) *rig {
 }
 
 func TestSwitchoverWaitsForAStartingStandby(t *testing.T) {
+	short.Skip(t)
 	for _, command := range []string{"leader transfer", "members drain"} {
 		inTurn(t, func(t *testing.T, bed *testbed.Bed) {
 			r := withStartingStandbys(t, bed)
