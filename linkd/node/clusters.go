@@ -23,7 +23,7 @@ type ledCluster struct {
 func ledClusters(responses map[string]standing) (all []ledCluster) {
 	longestFirst := func(a, b standing) int { return cmp.Or(cmp.Compare(b.Last, a.Last), cmp.Compare(a.ID, b.ID)) }
 	for _, s := range slices.SortedFunc(maps.Values(responses), longestFirst) {
-		if s.Leader == "" || len(s.Members) == 0 {
+		if s.Leader == "" || !s.listsOwnDisk() {
 			continue
 		}
 		i := slices.IndexFunc(all, func(c ledCluster) bool { return c.includesAny(s.Members) })
@@ -35,6 +35,12 @@ func ledClusters(responses map[string]standing) (all []ledCluster) {
 	}
 	slices.SortStableFunc(all, func(a, b ledCluster) int { return cmp.Compare(b.Generation, a.Generation) })
 	return all
+}
+
+// listsOwnDisk is false until a node that has joined receives its own admission. Its members are then from
+// earlier in the Raft log, perhaps from before a recovery, and do not identify its cluster.
+func (s standing) listsOwnDisk() bool {
+	return slices.ContainsFunc(s.Members, func(m raft.Server) bool { return diskOf(m) == s.Disk })
 }
 
 // includesAny reports whether the data directory of any of some members belongs to the cluster.
