@@ -204,6 +204,9 @@ func (n *Node) leaderlessCensus(ctx context.Context, members []raft.Server) (cen
 // checkQuorumLost fails if most voters of a configuration still have their data.
 func (n *Node) checkQuorumLost(c census, members []raft.Server) error {
 	voters, intact := votersOf(members), 0
+	if len(voters) == 1 && n.isThisDisk(voters[0]) && n.DataRejected() {
+		return nil // it does not start Raft, so its cluster never has a leader that could readmit it
+	}
 	for _, m := range voters {
 		_, disk := raftnet.SplitDisk(string(m.Address))
 		if s, responds := c.responses[string(m.ID)]; n.isThisDisk(m) || responds && !s.Blank && !s.Out && s.Disk == disk {

@@ -76,6 +76,37 @@ func TestRejoinEndsASplitBrainEitherWay(t *testing.T) {
 	}
 }
 
+func TestRejectedOnlyVoterCanBeRecoveredAgain(t *testing.T) {
+	withEdge(t, func(t *testing.T, v *virtual, _ *Node) {
+		v.splitBrain()
+		v.kill("n3")
+		v.staysOut("n3", "no longer belongs")
+		has, err := ReadRemains(v.stores["n3"])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := v.open("n3").Survey(t.Context(), has); err == nil {
+			t.Error("a recovery is allowed while the other cluster runs")
+		}
+		for _, id := range []string{"n1", "n2", "n3"} {
+			v.kill(id)
+		}
+		v.staysOut("n3", "rejected this node's data earlier")
+
+		n := v.open("n3")
+		if _, err := n.Survey(t.Context(), has); err != nil {
+			t.Fatal(err)
+		}
+		if err := n.Recover(has); err != nil {
+			t.Fatal(err)
+		}
+		v.kill("n3")
+		v.restart("n3")
+		v.register("n3")
+		v.wantGeneration("n3", 2)
+	})
+}
+
 func TestStoppedVoterPostponesARejoinThatNeedsItsVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := newVirtual(t, 3)
