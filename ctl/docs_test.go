@@ -99,6 +99,7 @@ func TestJSONContract(t *testing.T) {
 		"members":           {"members", "members-member-down"},
 		"leader show":       {"leader-show"},
 		"leader transfer":   {"leader-transfer", "leader-transfer-already"},
+		"gaps":              {"gaps"},
 		"failover list":     {"failover-list"},
 		"links":             {"links"},
 		"calls":             {"calls", "calls-one"},

@@ -107,6 +107,16 @@ func (f *fake) ChangeLink(_ context.Context, q *connect.Request[apipb.ChangeLink
 func (f *fake) Failover(context.Context, *connect.Request[apipb.FailoverRequest]) (*connect.Response[apipb.FailoverResponse], error) {
 	return answer(&apipb.FailoverResponse{
 		Applied: f.applied(), Unreachable: []string{"n2"},
+		GapHistory: &apipb.GapHistory{
+			Gaps: []*apipb.GapInfo{
+				{Switch: "pbx1", FromMs: 1789999999900, ToMs: 1790000001200, Cause: "crash", Devices: 3},
+				{Switch: "pbx1", FromMs: 1790000060000, Cause: "no_link", Detail: "connection refused", Devices: 40},
+			},
+			ClientLosses: []*apipb.AlarmInfo{{
+				Id: 4, Name: "client_lost_events", Object: "primary", Health: "degraded", RaisedMs: 1790000030000, ClearedMs: 1790000030000,
+				Text: "client primary may have lost events of switch pbx1: the client's earlier monitor has expired",
+			}},
+		},
 		History: []*apipb.PastFailover{
 			{Node: "n2", Term: 5, Kind: "start", BeganMs: 1789990000000},
 			{Node: "n3", Term: 6, Kind: "planned", BeganMs: 1789999000000, Previous: "n2", PauseUs: 9100, Gaps: []*apipb.FailoverGap{{Switch: "pbx1"}}},

@@ -23,6 +23,7 @@ func TestGolden(t *testing.T) {
 		{"members-remove", "members remove n4"},
 		{"members-remove-already", "members remove n9"},
 		{"failover-show", "failover show"},
+		{"gaps", "gaps"},
 		{"failover-list", "failover list"},
 		{"links", "links"},
 		{"links-enable", "links enable pbx1-b"},

@@ -38,10 +38,11 @@ var layers = []struct{ name, imports string }{
 	{"requests", "state callmodel streams"},
 	{"sessions", "state callmodel streams signon requests"},
 	{"links", "state callmodel streams requests sessions"},
-	{"journal", "state callmodel"},
+	{"gaps", "state callmodel links"},
+	{"journal", "state callmodel gaps"},
 	{"sites", "state callmodel journal streams signon requests sessions links"},
 	{"admin", "state callmodel streams signon requests sessions sites"},
-	{"machine", "state callmodel journal streams tracks signon requests sessions links sites admin"},
+	{"machine", "state callmodel journal streams tracks signon requests sessions links gaps sites admin"},
 }
 
 // parse returns the files of a package, without its tests.

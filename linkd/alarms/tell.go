@@ -32,10 +32,7 @@ func (a *Alarms) tell(ctx context.Context, term uint64, changed <-chan struct{})
 	for pause := retryFirst; ctx.Err() == nil; {
 		all := a.untold(a.o.Replica.View())
 		if len(all) == 0 {
-			select {
-			case <-changed:
-			case <-ctx.Done():
-			}
+			wait(ctx, changed, lookEvery) // Apply adds some alarms itself
 			continue
 		}
 		var messages []syslog.Message

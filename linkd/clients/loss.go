@@ -13,8 +13,13 @@ const (
 	lostNoReplay    = `the listener has resume = "snapshot"`
 )
 
-// messagesLost reports to the client that events may be missing, as soon as the ledger allows it.
+// messagesLost reports to the client that events may be missing, as soon as the ledger allows it. The
+// switch's link had no gap, so the loss goes into the alarm history.
 func (c *Conn) messagesLost(reason string) {
+	c.Session.joinProgress()
+	if r := c.Session.reports; r != nil && c.View().Level() >= fsm.LevelGapList {
+		r.lost(reason)
+	}
 	c.ledger.OweLoss(reason)
 	c.reportLoss()
 }

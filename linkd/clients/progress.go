@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -86,6 +87,7 @@ type Report struct {
 	sent     int       // events since last that need a commit
 	deferred int       // other events since last; below ProgressBurst
 	alive    time.Time // last sign of life
+	loss     string    // the reason for a loss that awaits its commit
 }
 
 // Join reports a session's deliveries until Leave. at is what the log has; the
@@ -121,6 +123,14 @@ func (r *Report) Sent(events int) {
 	} else {
 		signal(r.p.soon)
 	}
+}
+
+// lost has the next commit record a loss that only this client has.
+func (r *Report) lost(reason string) {
+	r.p.mu.Lock()
+	r.loss, r.alive = reason, time.Time{}
+	r.p.mu.Unlock()
+	r.Sent(1)
 }
 
 // sentDeferred notes events whose position can wait for the session's next commit, unless they add up to
@@ -201,7 +211,9 @@ func (p *Progress) items(among map[*Report]struct{}, now time.Time) (items []*fs
 		if pending {
 			r.sent, p.active[r] = 1, struct{}{}
 		}
-		items = append(items, r.item(r.last))
+		item := r.item(r.last)
+		item.Loss, r.loss = r.loss, ""
+		items = append(items, item)
 	}
 	return items, more
 }
@@ -235,6 +247,7 @@ func (p *Progress) again(items []*fsmpb.SessionProgress_Item) {
 		for _, i := range items {
 			if i.Session == r.session && i.Attachment == r.attachment {
 				r.last, r.sent, r.alive = positions{}, max(r.sent, 1), time.Time{}
+				r.loss = cmp.Or(r.loss, i.Loss)
 				p.active[r] = struct{}{}
 			}
 		}

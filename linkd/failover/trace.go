@@ -69,6 +69,9 @@ type Gap struct {
 // election.
 const fresh = 10 * time.Second
 
+// inFlight is how long after a sign of its end a leader's last message may still be read.
+const inFlight = 100 * time.Millisecond
+
 // maxMarks bounds a trace: a cluster may have many switches.
 const maxMarks = 512
 
@@ -107,12 +110,16 @@ func New(metrics prometheus.Registerer) (*Recorder, error) {
 }
 
 // Sign notes what came before an election that may follow, and what kind it would
-// be; an empty kind leaves that open. Only the first sign of each step counts.
+// be; an empty kind leaves that open. Only the first sign of each step counts, but a request to lead
+// shows that the leader has outlived all earlier signs.
 func (r *Recorder) Sign(step Step, kind Kind, at time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.signs) > 0 && time.Since(r.signs[len(r.signs)-1].At) > fresh {
+	if step == Asked || len(r.signs) > 0 && time.Since(r.signs[len(r.signs)-1].At) > fresh {
 		r.signs, r.kind = nil, ""
+	}
+	if step == LastHeard { // the leader has outlived those
+		r.signs = slices.DeleteFunc(r.signs, func(m Mark) bool { return at.Sub(m.At) > inFlight })
 	}
 	if kind != "" {
 		r.kind = kind

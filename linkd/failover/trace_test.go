@@ -97,3 +97,20 @@ func TestTrace_IsBounded(t *testing.T) {
 		t.Errorf("%d marks are kept", len(got.Marks))
 	}
 }
+
+func TestFailoverOmitsSignsThatTheLeaderHasOutlived(t *testing.T) {
+	for step, kind := range map[Step]Kind{Asked: Planned, LastHeard: Silence} {
+		synctest.Test(t, func(t *testing.T) {
+			r, _ := New(nil)
+			r.Sign(StreamEnded, "", time.Now())
+			r.Sign(step, kind, time.Now())
+			time.Sleep(9 * time.Second)
+			r.Sign(step, kind, time.Now())
+			time.Sleep(700 * time.Millisecond)
+			r.Elected(7)
+			if got, _ := r.Last(); !slices.Equal(steps(got), []string{string(step) + "  0s", "elected  700ms"}) {
+				t.Errorf("steps %q", steps(got))
+			}
+		})
+	}
+}

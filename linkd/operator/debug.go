@@ -143,7 +143,7 @@ func (s *Service) answers(ctx context.Context, v *fsm.State, numbers bool) []ans
 	}
 	return []answer{
 		{"status", status}, {"alarms", alarms.Msg}, {"links", &apipb.LinksResponse{Applied: s.applied(v), Links: links}}, {"sessions", sessions.Msg},
-		{"monitors", monitors}, {"intents", intents.Msg}, {"failover", &apipb.FailoverResponse{Applied: s.applied(v), Failover: s.lastFailover()}},
+		{"monitors", monitors}, {"intents", intents.Msg}, {"failover", &apipb.FailoverResponse{Applied: s.applied(v), Failover: s.lastFailover(), GapHistory: gapHistory(v, nil)}},
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"connectrpc.com/connect"
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/internal/cluster/failoverlog"
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -36,10 +37,22 @@ func (s *Service) Failover(ctx context.Context, req *connect.Request[apipb.Failo
 		}
 	})
 	slices.Sort(r.Unreachable)
+	failoverlog.CountGaps(v, r.Failover.GetTerm(), r.Failover.GetGaps())
 	if req.Msg.History {
 		r.History = failoverlog.Merge(v, r.History)
+		r.GapHistory = gapHistory(v, r.History)
 	}
 	return connect.NewResponse(r), nil
+}
+
+func gapHistory(v *fsm.State, failovers []*apipb.PastFailover) *apipb.GapHistory {
+	h := &apipb.GapHistory{Gaps: failoverlog.Gaps(v, failovers), Partial: v.Level() < fsm.LevelGapList}
+	for a := range v.Alarms() {
+		if a.Name == fsm.ClientLostEvents {
+			h.ClientLosses = append(h.ClientLosses, alarmInfo(v, a))
+		}
+	}
+	return h
 }
 
 func (s *Service) ownFailovers() []*apipb.PastFailover {

@@ -77,6 +77,7 @@ const (
 	clientUnprotected
 	linkEventless
 	moveWaiting
+	clientLostEvents
 	loginFailing
 	switchPending
 	clientsUnserved
@@ -125,6 +126,7 @@ var kinds = [...]struct{ name, cause string }{
 	clientUnprotected:    {"client_unprotected", "configurationOrCustomizationError"},
 	clientsUnserved:      {"clients_unserved", "outOfService"},
 	EdgeInMemory:         {"edge_in_memory", "underlyingResourceUnavailable"},
+	clientLostEvents:     {fsm.ClientLostEvents, "informationMissing"},
 	loginFailing:         {"login_failing", "authenticationFailure"},
 	switchPending:        {"switch_pending", "configurationOrCustomizationError"},
 	LimitReached:         {"limit_reached", "resourceAtOrNearingCapacity"},

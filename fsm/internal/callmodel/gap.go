@@ -42,7 +42,20 @@ func (src *Source) NeedsRepair(d *fsmpb.Device) bool {
 // repaired when there is one again.
 func (src *Source) MonitorEnded(d *fsmpb.Device) {
 	d.EventsLost = src.Level >= state.LevelMissedEvents && src.HasClients(d)
+	if d.RefusedEpoch == 0 {
+		src.ListGapIfWatched(d)
+	}
 	d.MonitoredEpoch = 0
+}
+
+// ListGap adds a device, or with "" all, to its switch's list of gaps.
+func (src *Source) ListGap(device string) { src.calls.notify.Gaps.Lost(src.Switch, device) }
+
+// ListGapIfWatched is ListGap for a device whose events have been received, and are still wanted.
+func (src *Source) ListGapIfWatched(d *fsmpb.Device) {
+	if src.Wanted(d) && (d.Compared || src.HasClients(d)) {
+		src.ListGap(d.Id)
+	}
 }
 
 // BeginGap notes that nothing proves a CSTA device's events complete before the present fact.
@@ -55,7 +68,11 @@ func (src *Source) BeginGap(device string) {
 // MissEvents begins a gap of a device, on any kind of switch.
 func (src *Source) MissEvents(device string) {
 	d, ok := src.DeviceByID(src.Switch, device)
-	if !ok || src.Level < state.LevelMissedEvents || !src.NeedsRepair(d) {
+	if !ok || src.Level < state.LevelMissedEvents {
+		return
+	}
+	src.ListGapIfWatched(d)
+	if !src.NeedsRepair(d) {
 		return
 	}
 	src.VoidUnobservedIDs(src.devices.Edit(d, func(d *fsmpb.Device) {

@@ -65,6 +65,10 @@ type Observers struct {
 		// Dequeued reports that some connection left the queued state.
 		Dequeued()
 	}
+	Gaps interface {
+		// Lost reports that events of a device, or with "" of all, may be missing.
+		Lost(sw, device string)
+	}
 	Alarms interface {
 		// StuckCallCleared reports a call that ended because the switch no longer had it.
 		StuckCallCleared(sw string)

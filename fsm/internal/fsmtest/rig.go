@@ -19,6 +19,7 @@ type Rig struct {
 	*testing.T
 	M       *fsm.Machine
 	Index   uint64
+	Term    uint64
 	Now     int64
 	Link    string
 	Epoch   uint64
@@ -32,7 +33,7 @@ type Rig struct {
 // devices. Link one is claimed, the devices are monitored and verified.
 func NewRig(t *testing.T, devices ...string) *Rig {
 	t.Helper()
-	r := &Rig{T: t, M: newMachine(), Now: 1_000_000}
+	r := &Rig{T: t, M: newMachine(), Term: 1, Now: 1_000_000}
 	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx"}}}},
 		&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{Name: "one", Switch: "pbx"}}}},
 		&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{Name: "two", Switch: "pbx"}}}})
@@ -62,7 +63,7 @@ func (r *Rig) Change(device string, f func(*fsmpb.Device)) {
 // Txn begins an entry whose commands the test plays itself.
 func (r *Rig) Txn() *machine.Layers {
 	r.Index++
-	return Begin(r.M, r.Index, 1, r.Now)
+	return Begin(r.M, r.Index, r.Term, r.Now)
 }
 
 func (r *Rig) Apply(cmds ...*fsmpb.Command) []fsm.Result {
@@ -72,7 +73,7 @@ func (r *Rig) Apply(cmds ...*fsmpb.Command) []fsm.Result {
 		r.Fatal(err)
 	}
 	r.Index++
-	res, err := r.M.Apply(r.Index, 1, data)
+	res, err := r.M.Apply(r.Index, r.Term, data)
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -82,7 +83,7 @@ func (r *Rig) Apply(cmds ...*fsmpb.Command) []fsm.Result {
 // Claim claims a link and takes its monitors for up.
 func (r *Rig) Claim(link string) {
 	r.Helper()
-	res := r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "pbx", Link: link, Node: "n1", Term: 1}}})
+	res := r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "pbx", Link: link, Node: "n1", Term: r.Term}}})
 	if res[0].Err != nil {
 		r.Fatal(res[0].Err)
 	}

@@ -149,7 +149,12 @@ func NewReplay(s *state.View) *Replay {
 func (p *Replay) Add(x *fsmpb.Record) {
 	ch := changeOf(x)
 	unseen := ch != nil && p.lacksStart(ch)
-	fold(state.DataOf(p.s), p, x, state.InstantOf(x))
+	s := state.DataOf(p.s)
+	at := state.InstantOf(x)
+	if s.Level >= state.LevelGapList {
+		at = timeOf(s, p, x)
+	}
+	fold(s, p, x, at)
 	if c := p.calls[cmp.Or(ch.GetResultCall(), ch.GetCall())]; unseen && c != nil {
 		c.Gap = true
 	}

@@ -1,8 +1,6 @@
 package journal
 
 import (
-	"iter"
-
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
@@ -40,7 +38,7 @@ func (t *Journals) noteGap(sw string) {
 // awaitResync postpones a gap's event, and notes how much of the resync remains.
 func (t *Journals) awaitResync(sw string) {
 	t.openOutage(sw)
-	t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { j.Awaited = t.countResyncSteps(sw) })
+	t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { j.Awaited = t.CountResyncSteps(sw) })
 	t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw, t.TimeMS+gapStall)
 }
 
@@ -50,34 +48,10 @@ func (t *Journals) checkResync(sw string) {
 	if due <= t.TimeMS+gapDelay || !t.LinkUp(sw) {
 		return
 	}
-	for range t.resyncSteps(sw) {
+	for range t.ResyncSteps(sw) {
 		return
 	}
 	t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw, t.TimeMS+gapDelay)
-}
-
-// resyncSteps yields the remaining steps of each device: a monitor and a snapshot, or only a snapshot.
-// A device whose MonitorStart the switch ignores has none, because no repair is in sight.
-func (t *Journals) resyncSteps(sw string) iter.Seq[uint32] {
-	return func(yield func(uint32) bool) {
-		for range t.Unverified(sw) {
-			if !yield(1) {
-				return
-			}
-		}
-		for d := range t.Unwatched(sw) {
-			if t.Wanted(d) && d.Silent == 0 && !yield(2) {
-				return
-			}
-		}
-	}
-}
-
-func (t *Journals) countResyncSteps(sw string) (n uint32) {
-	for steps := range t.resyncSteps(sw) {
-		n += steps
-	}
-	return n
 }
 
 // GapDue handles the deadline of an owed event. The wait is extended only while the switch has no link,
@@ -85,7 +59,7 @@ func (t *Journals) countResyncSteps(sw string) (n uint32) {
 func (t *Journals) GapDue(sw string) {
 	j, ok := t.Journals.Get(sw)
 	if ok && t.Level >= state.LevelOneReset {
-		if steps := t.countResyncSteps(sw); !t.LinkUp(sw) || steps > 0 && steps < j.Awaited {
+		if steps := t.CountResyncSteps(sw); !t.LinkUp(sw) || steps > 0 && steps < j.Awaited {
 			t.awaitResync(sw)
 			return
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/gaps"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
 )
@@ -26,6 +27,7 @@ type Journals struct {
 	tables  Tables
 	calls   *callmodel.Calls
 	devices *callmodel.Devices
+	gaps    *gaps.Lists
 	touched []uint64 // the calls that the present command has changed
 
 	touchedDevices []deviceRef // the same for devices, with duplicates
@@ -33,8 +35,8 @@ type Journals struct {
 }
 
 // New returns the journal layer.
-func New(txn *state.Txn, w Tables, calls *callmodel.Calls, devices *callmodel.Devices) *Journals {
-	return &Journals{Txn: txn, tables: w, calls: calls, devices: devices}
+func New(txn *state.Txn, w Tables, calls *callmodel.Calls, devices *callmodel.Devices, lists *gaps.Lists) *Journals {
+	return &Journals{Txn: txn, tables: w, calls: calls, devices: devices, gaps: lists}
 }
 
 // Follow applies the feed's records after a position, which are those of one command.
@@ -115,7 +117,7 @@ func (t *Journals) add(x *fsmpb.Record) {
 	}
 	id := callFoundBy(x)
 	found := id != 0 && t.get(id) == nil && t.hasSuspended(x.Switch)
-	fold(t.Data, t, x, t.timeOf(x))
+	fold(t.Data, t, x, timeOf(t.Data, t, x))
 	if found && t.get(id) != nil {
 		t.tables.CallRecords.Edit(t.get(id), func(c *fsmpb.CallRecord) { c.Found = true })
 	}
@@ -158,6 +160,8 @@ func (t *Journals) begin(sw string) {
 	if !t.LinkUp(sw) {
 		t.openOutage(sw)
 	}
+	t.gaps.NoLink(sw)
+	t.GapsChanged(sw)
 	t.adoptAgents(sw)
 }
 
@@ -178,6 +182,7 @@ func (t *Journals) NoteLink(sw string, up bool) {
 // linkChanged handles the claim or the loss of a switch's link.
 func (t *Journals) linkChanged(sw string, up bool) {
 	t.noteLinkChange(sw)
+	t.beginWithFirstLink(sw)
 	for _, c := range t.at(sw, "") {
 		t.touched = append(t.touched, c.Id) // below LevelSuspendedRecords, one without a call ends now
 	}
@@ -271,7 +276,7 @@ func (t *Journals) endTouched() {
 		case c == nil || c.Suspended || t.Calls.At(id) != nil:
 		case t.neverReturned(c):
 			t.end(edit(t.Data, c, lastChange(c)))
-		case !t.suspends(c.Switch) && c.Gap && t.RecordsOnlyShown(c.Switch):
+		case !t.suspends(c.Switch) && c.Gap && (t.RecordsOnlyShown(c.Switch) || t.Level >= state.LevelGapList):
 			t.end(edit(t.Data, c, lastChange(c))) // see timeOf
 		case !t.suspends(c.Switch):
 			t.end(edit(t.Data, c, t.Now()))

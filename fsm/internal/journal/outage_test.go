@@ -103,7 +103,7 @@ func TestSuspendedRecordEndsUnknownAfterFourHours(t *testing.T) {
 		t.Errorf("within the limit: %s", got)
 	}
 	r.Pass(1)
-	if c, _ := r.M.View().CallRecord("pbx", 1); records(r) != "1 UNKNOWN" || c.AnsweredBy != "A" || c.TalkMs != fsm.DefaultLinger {
+	if c, _ := r.M.View().CallRecord("pbx", 1); records(r) != "1 UNKNOWN" || c.AnsweredBy != "A" || c.TalkMs != 0 {
 		t.Errorf("at the limit: %v", c)
 	}
 }

@@ -5,91 +5,108 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
 )
 
-// An outage opens when the switch is reported down or events are reported missing, and closes when the
-// resync is complete. A loss is noticed late, so the outage counts from the last event before it. A
-// failover that loses no event opens none.
-
-// maxOutages bounds a journal's list. Beyond it the oldest outages merge, so that none is forgotten.
-const maxOutages = 64
-
-// openOutageOf returns the outage that lasts, or nil.
-func openOutageOf(j *fsmpb.Journal) *fsmpb.Outage {
-	if n := len(j.Outages); n > 0 && j.Outages[n-1].ToMs == 0 {
-		return j.Outages[n-1]
-	}
-	return nil
-}
-
-// lastEventMS is the wall time up to which a journal is known to have received the switch's events.
-func (t *Journals) lastEventMS(j *fsmpb.Journal) int64 {
-	ms := j.CoveredMs
-	if x, ok := t.JournalEntries.Get(state.JournalKey(j.Switch, j.Events.Last)); ok {
-		ms = EventOf(x).TimeMs
-	}
-	return min(ms, t.Now().WallMS)
-}
-
-// noteLinkChange notes from when an outage would count. A journal that has waited for its first link
-// begins with that link instead.
-func (t *Journals) noteLinkChange(sw string) {
-	if t.Level < state.LevelOutages {
+// GapsChanged derives a journal's outages: they are its switch's gaps within its coverage.
+func (t *Journals) GapsChanged(sw string) {
+	j, l := t.Journals.At(sw), t.GapLists.At(sw)
+	if j == nil || l == nil {
 		return
 	}
-	t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) {
-		if o := openOutageOf(j); o != nil && o.FromMs == j.CoveredMs && j.Events.Last+j.Ended.Last == 0 {
-			j.CoveredMs, j.Outages = t.Now().WallMS, nil
-		}
-		j.LinkChangedMs = cmp.Or(j.LinkChangedMs, t.noticedMS(sw))
-		j.UnsureFromMs = cmp.Or(j.UnsureFromMs, t.lastEventMS(j))
-	})
+	j = copyJournal(j)
+	j.Outages = slices.DeleteFunc(slices.Clone(l.Gaps), func(g *fsmpb.Outage) bool { return g.ToMs != 0 && g.ToMs <= j.CoveredMs })
+	t.tables.Journals.Put(j)
 }
 
-func (t *Journals) openOutage(sw string) {
-	j := t.Journals.At(sw)
-	if t.Level < state.LevelOutages || openOutageOf(j) != nil {
+// beginWithFirstLink has a journal that has waited for its switch's first link begin with that link.
+func (t *Journals) beginWithFirstLink(sw string) {
+	j, l := t.Journals.At(sw), t.GapLists.At(sw)
+	if len(l.GetGaps()) == 0 || l.Change != nil {
 		return
 	}
-	t.tables.Journals.Edit(j, func(j *fsmpb.Journal) {
-		j.SeenUntilMs = cmp.Or(j.LinkChangedMs, t.noticedMS(sw))
-		addOutages(j, &fsmpb.Outage{FromMs: cmp.Or(j.UnsureFromMs, t.lastEventMS(j))})
-	})
-}
-
-// closeOutage notes that the journal receives all events again.
-func (t *Journals) closeOutage(sw string) {
-	j := t.Journals.At(sw)
-	if t.Level < state.LevelOutages || j == nil || !t.LinkUp(sw) {
+	wait := l.Gaps[len(l.Gaps)-1]
+	if !wait.Provisional {
 		return
 	}
-	t.tables.Journals.Edit(j, func(j *fsmpb.Journal) {
-		j.UnsureFromMs, j.LinkChangedMs = 0, 0
-		if o := openOutageOf(j); o != nil {
-			o.ToMs = max(t.Now().WallMS, o.FromMs+1)
-		}
-	})
+	hasRecords := j.CoveredMs < wait.FromMs || j.Events.Last+j.Ended.Last > 0
+	if !hasRecords {
+		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.CoveredMs = t.Now().WallMS })
+	}
+	t.gaps.EndFirstWait(sw, hasRecords)
 }
 
-// addOutages merges outages into a journal that the caller owns, and drops those before its coverage.
-func addOutages(j *fsmpb.Journal, more ...*fsmpb.Outage) {
-	all := slices.Concat(j.Outages, more)
-	slices.SortStableFunc(all, func(a, b *fsmpb.Outage) int { return cmp.Compare(a.FromMs, b.FromMs) })
-	end := func(o *fsmpb.Outage) int64 { return cmp.Or(o.ToMs, 1<<63-1) }
-	var merged []*fsmpb.Outage
-	for _, o := range all {
-		switch n := len(merged); {
-		case end(o) <= j.CoveredMs:
-		case n == 0 || o.FromMs > end(merged[n-1]):
-			merged = append(merged, &fsmpb.Outage{FromMs: o.FromMs, ToMs: o.ToMs})
-		case end(o) > end(merged[n-1]):
-			merged[n-1].ToMs = o.ToMs
+// restoreOutages lists the outages of a backup that precede a journal's own coverage, which began at ownMS.
+func (t *Journals) restoreOutages(sw string, c *fsmpb.RestoredCoverage, ownMS int64) {
+	var saved []*fsmpb.Outage
+	for _, o := range c.Outages {
+		o = proto.CloneOf(o)
+		o.ToMs = min(cmp.Or(o.ToMs, ownMS), ownMS)
+		saved = append(saved, o)
+	}
+	t.gaps.Restore(sw, saved, &fsmpb.Outage{FromMs: c.ToMs, ToMs: ownMS})
+}
+
+// timeOf returns the time up to which a feed record counts its call's durations. A call that has
+// vanished in a gap is only known to have lasted until the gap was noticed, or the cluster stopped.
+func timeOf(s *state.Data, calls store, x *fsmpb.Record) state.Instant {
+	at, ch := state.InstantOf(x), changeOf(x)
+	vanished := ch.GetCause() == callmodel.CauseTerminated
+	switch {
+	case ch.GetCourse().GetUnseen(), vanished && ch.Type == fsmpb.EventType_CALL_CLEARED: // these can follow the resync
+		return beforeLastGap(s, x.Switch, at)
+	case vanished, x.GetUnsynced() != nil && calls.get(x.GetUnsynced().Call) != nil:
+		return beforeOpenGap(s, x.Switch, at)
+	}
+	return at
+}
+
+// beforeLastGap limits a time to the start of the last gap before it.
+func beforeLastGap(s *state.Data, sw string, at state.Instant) state.Instant {
+	if s.Level < state.LevelGapList {
+		return beforeLastOutage(s, sw, at)
+	}
+	return beforeGap(s, sw, lastGapAt(s, sw, at), at)
+}
+
+// beforeOpenGap limits a time to the start of the gap that contains it.
+func beforeOpenGap(s *state.Data, sw string, at state.Instant) state.Instant {
+	if s.Level < state.LevelGapList {
+		return beforeOpenOutage(s, sw, at)
+	}
+	g := lastGapAt(s, sw, at)
+	if g.GetToMs() != 0 && g.ToMs < at.WallMS {
+		g = nil
+	}
+	if g == nil && !s.LinkUp(sw) { // its gap opens a second later
+		g = s.GapLists.At(sw).GetChange()
+	}
+	return beforeGap(s, sw, g, at)
+}
+
+// lastGapAt returns the last gap that began before a time, or nil.
+func lastGapAt(s *state.Data, sw string, at state.Instant) (last *fsmpb.Outage) {
+	for _, g := range s.GapLists.At(sw).GetGaps() {
+		if g.FromMs <= at.WallMS {
+			last = g
 		}
 	}
-	if extra := len(merged) - maxOutages; extra > 0 {
-		merged[extra].FromMs = merged[0].FromMs
-		merged = merged[extra:]
+	return last
+}
+
+// beforeGap limits a time to the start of a gap, which may be nil. Unless that is open, a later loss of a
+// server takes its place.
+func beforeGap(s *state.Data, sw string, g *fsmpb.Outage, at state.Instant) state.Instant {
+	untilMS := g.GetSeenUntilMs()
+	for _, server := range s.Switches.At(sw).GetServers() {
+		if g == nil || g.ToMs != 0 {
+			untilMS = max(untilMS, server.LostMs)
+		}
 	}
-	j.Outages = merged
+	if untilMS != 0 {
+		at.WallMS = min(at.WallMS, untilMS+at.SteppedMS)
+	}
+	return at
 }

@@ -24,10 +24,10 @@ func (t *Journals) Restore(c *fsmpb.Restore) {
 		if rows := t.missingCalls(c); len(rows) > 0 {
 			t.mergeCalls(j, rows)
 		}
-		if c.Coverage != nil {
-			t.restoreCoverage(j, c.Coverage)
-		}
 	})
+	if c.Coverage != nil {
+		t.restoreCoverage(t.Journals.At(c.Switch), c.Coverage)
+	}
 }
 
 // datedCall is an ended call with the wall time of its end.
@@ -105,7 +105,7 @@ func (t *Journals) takeCallsBefore(j *fsmpb.Journal, ms int64) (rows []datedCall
 	return rows
 }
 
-// restoreCoverage extends the coverage of a journal that the caller owns back over a backup's. The time
+// restoreCoverage extends the coverage of a journal back over a backup's. The time
 // between the two is an outage.
 func (t *Journals) restoreCoverage(j *fsmpb.Journal, c *fsmpb.RestoredCoverage) {
 	from, own := c.FromMs, j.CoveredMs
@@ -119,12 +119,10 @@ func (t *Journals) restoreCoverage(j *fsmpb.Journal, c *fsmpb.RestoredCoverage) 
 	if from <= 0 || from >= own {
 		return
 	}
-	var missed []*fsmpb.Outage
-	for _, o := range append(slices.Clone(c.Outages), &fsmpb.Outage{FromMs: c.ToMs}) {
-		if o.FromMs < own {
-			missed = append(missed, &fsmpb.Outage{FromMs: o.FromMs, ToMs: min(cmp.Or(o.ToMs, own), own)})
-		}
+	j = t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.CoveredMs = from })
+	if t.Level < state.LevelGapList {
+		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { addRestoredOutages(j, c, own) })
+		return
 	}
-	j.CoveredMs = from
-	addOutages(j, missed...)
+	t.restoreOutages(j.Switch, c, own)
 }

@@ -14,10 +14,8 @@ func (t *Journals) followServer(sw string, f *fsmpb.Fact) {
 		return
 	}
 	t.publishAllAgents(sw)
-	s, now := state.ServerNamed(t.Switches.At(sw), f.Server), t.Now()
-	if r.Kind == fsmpb.ServerReport_JOINED && s.GetGap() && s.LostMs != 0 { // it may have had calls meanwhile
-		outage := &fsmpb.Outage{FromMs: min(s.LostMs+now.SteppedMS, now.WallMS), ToMs: now.WallMS}
-		t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { addOutages(j, outage) })
+	if t.Level < state.LevelGapList {
+		t.addServerOutage(sw, f)
 	}
 }
 

@@ -141,14 +141,14 @@ func TestLegacyCallBetweenServersHasOneRecordWhicheverEndsFirst(t *testing.T) {
 	}
 }
 
-func TestServersGapIsAnOutageFromItsLoss(t *testing.T) {
+func TestServersGapIsAnOutageFromBeforeItsLoss(t *testing.T) {
 	r := newTwoServers(t)
 	r.Pass(1000)
 	lost := r.Now
 	r.report("one", fsmpb.ServerReport_LOST)
 	r.Pass(5000)
 	r.Fact(&fsmpb.Fact{Server: "one", Body: &fsmpb.Fact_ServerReport{ServerReport: &fsmpb.ServerReport{Kind: fsmpb.ServerReport_JOINED, Gap: true}}})
-	if got := outages(r.Rig, lost); got != "0..5000 " {
+	if got := outages(r.Rig, lost); got != "-61000..0 " { // the switch was idle, and the resync of its claim is under way
 		t.Errorf("outages %q", got)
 	}
 }

@@ -15,8 +15,7 @@ import (
 //   - ends as lost when the resync is complete, or
 //   - ends as unknown after suspensionLimit, unless its switch's island is still cut off.
 //
-// In the last two cases its times stop at the suspension, because the end was never seen. Those of a
-// softswitch's call stop at the loss of the link.
+// In the last two cases its times stop at the loss of the link, because the end was never seen.
 
 const suspensionLimit = 4 * state.Hour
 
@@ -35,7 +34,7 @@ func (t *Journals) suspend(id uint64) {
 		r.lost()
 		t.put(r)
 	default:
-		r := edit(t.Data, c, t.beforeOpenOutage(c.Switch, t.Now()))
+		r := edit(t.Data, c, beforeOpenGap(t.Data, c.Switch, t.Now()))
 		r.Suspended, r.Gap = true, true
 		t.put(r)
 		t.SetDeadline(fsmpb.DeadlineKind_SUSPENDED_RECORD, state.Decimal(id), t.TimeMS+suspensionLimit)

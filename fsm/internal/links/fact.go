@@ -41,8 +41,23 @@ func (t *Links) Accept(f *fsmpb.Fact) (*fsmpb.Link, state.Result) {
 		t.table.Put(l)
 	}
 	l.LastOrdinal = f.Ordinal
+	if t.Level >= state.LevelGapList && f.GetCall() != nil {
+		t.noteEvent(l, f.Server)
+	}
 	t.Counters.Facts++
 	return l, state.Result{ID: f.Ordinal}
+}
+
+// noteEvent dates the last event of the link that Accept has copied, or to the second that of a separate server.
+func (t *Links) noteEvent(l *fsmpb.Link, server string) {
+	nowMS := t.Now().WallMS
+	if server == "" || server == l.Name {
+		l.LastEventMs = nowMS
+		return
+	}
+	if own, ok := t.Links.Get(server); ok && own.LastEventMs/state.Second != nowMS/state.Second {
+		t.table.Edit(own, func(own *fsmpb.Link) { own.LastEventMs = nowMS })
+	}
 }
 
 // Lost applies a link's report of a gap, at one device or at all.
@@ -59,11 +74,13 @@ func (t *Links) Lost(src *callmodel.Source, lost *fsmpb.EventsLost) {
 		}
 		src.RequestSnapshots(id)
 	case lost.Missed && t.Level >= state.LevelMissedEvents:
+		src.ListGap("")
 		for _, d := range slices.Collect(t.DevicesOf(src.Switch)) {
 			src.MissEvents(d.Id)
 		}
 		t.eventsLost(src)
 	case src.Ordinal == 1 && t.Level >= state.LevelGaps: // the claim has already made everything unverified
+		src.ListGap("")
 		t.EmitStatus(t.Switches.At(src.Switch), state.StatusMessagesLost, lost.Reason, "")
 	default:
 		t.eventsLost(src)

@@ -43,7 +43,7 @@ func TestLinger_LinkReturns(t *testing.T) {
 	r := fsmtest.Connected(t).Down().Pass(fsm.DefaultLinger - 1)
 	r.Claim("two")
 	r.Seen()
-	r.Pass(state.Hour).Want("")
+	r.Pass(state.Hour).Pass(state.Hour).Want("")
 	if c, ok := fsmtest.Live(r.M).Call(1); !ok || c.Epoch == r.Epoch {
 		t.Errorf("call %v, want it unverified", c)
 	}

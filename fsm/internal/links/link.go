@@ -26,6 +26,7 @@ type Links struct {
 	intents     *requests.Intents
 	routes      *requests.Routes
 	monitors    *sessions.Monitors
+	gaps        GapLists
 
 	copied *fsmpb.Link // made by this entry, so no view has it and facts may change it in place
 }
@@ -46,13 +47,24 @@ type Deps struct {
 	Intents  *requests.Intents
 	Routes   *requests.Routes
 	Monitors *sessions.Monitors
+	Gaps     GapLists
+}
+
+// GapLists follows the switches' links.
+type GapLists interface {
+	// LinkClaimed precedes a claim.
+	LinkClaimed(sw string)
+	// LinkLost precedes the end of the active link.
+	LinkLost(sw, reason string)
+	// NoLink reports that no link has replaced the lost one.
+	NoLink(sw string)
 }
 
 // New returns the link layer.
 func New(txn *state.Txn, w Tables, d Deps) *Links {
 	return &Links{
 		Txn: txn, table: w.Links, switchTable: w.Switches, eventTable: w.SeenEvents, noteTable: w.Notes,
-		calls: d.Calls, devices: d.Devices, relay: d.Relay, intents: d.Intents, routes: d.Routes, monitors: d.Monitors,
+		calls: d.Calls, devices: d.Devices, relay: d.Relay, intents: d.Intents, routes: d.Routes, monitors: d.Monitors, gaps: d.Gaps,
 	}
 }
 
@@ -79,6 +91,7 @@ func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 			return state.Refuse(state.FactStale, "term", "claim link %s for term %d: term %d claimed link %s", c.Link, c.Term, o.Term, o.Name)
 		}
 	}
+	t.gaps.LinkClaimed(s.Name)
 	t.Counters.Epoch++
 	epoch, replaced := t.Counters.Epoch, s.Epoch
 	for _, o := range others {
@@ -168,6 +181,7 @@ func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
 	case c.Up || !l.Up:
 		return state.Result{ID: c.Epoch}
 	}
+	t.gaps.LinkLost(s.Name, c.Reason)
 	l = t.SetUp(l, false, c.Reason)
 	s = proto.CloneOf(s)
 	s.LinkUp, s.Ready, s.DownReason = false, false, c.Reason
@@ -186,6 +200,7 @@ func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
 // FailoverExpired rejects what has waited for a link to replace the lost one.
 func (t *Links) FailoverExpired(sw string) {
 	if !t.LinkUp(sw) {
+		t.gaps.NoLink(sw)
 		t.monitors.LinkDown(sw)
 		t.intents.RejectWaiting(sw)
 	}

@@ -21,6 +21,7 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 	}
 	if m.Unanswered && t.Level >= state.LevelUnansweredMonitor {
 		if src.TracksGaps() && d.Silent == 0 && src.HasClients(d) { // no repair is in sight
+			src.ListGap(d.Id)
 			t.EmitStatus(t.Switches.At(d.Switch), state.StatusMessagesLost, "the switch did not answer for the monitor of device "+d.Id, d.Id)
 		}
 		t.monitorUnanswered(d)
@@ -30,6 +31,7 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		unproven := !t.Reported(d) && !continues(src, d, m)
 		resumes := unproven && src.NeedsRepair(d)
 		if unproven {
+			src.ListGapIfWatched(d)
 			d.VerifiedEpoch = 0
 		}
 		if !t.Reported(d) {

@@ -61,6 +61,9 @@ func (t *Links) ServerReport(src *callmodel.Source, r *fsmpb.ServerReport) {
 		t.editServer(sw, link, func(s *fsmpb.Server) { s.Gap, s.Behind, s.LostMs = false, false, 0 })
 	case fsmpb.ServerReport_JOINED:
 		t.joinServer(sw, link, r)
+		if state.ServerNamed(t.Switches.At(sw), link).Gap {
+			src.ListGap("")
+		}
 	case fsmpb.ServerReport_LOST:
 		t.setReachable(sw, link, false)
 	case fsmpb.ServerReport_DUPLICATE:

@@ -17,9 +17,11 @@ func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
 	before := t.Txn.Feed.Last()
 	t.Txn.ReceivedMS = c.GetFact().GetReceivedMs()
 	r, err := t.dispatch(c)
+	t.Gaps.ListLosses(c.GetFact())
 	t.follow(before)
 	if r.Err == nil && !r.Again {
 		t.Journals.Applied(c)
+		t.Gaps.Applied(c)
 	}
 	return r, err
 }
@@ -28,7 +30,9 @@ func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
 func (t *Layers) follow(before state.Position) {
 	t.Journals.Follow(before)
 	for _, f := range t.released {
-		t.Journals.Applied(&fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}})
+		c := &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}}
+		t.Journals.Applied(c)
+		t.Gaps.Applied(c)
 	}
 	t.released = nil
 }
@@ -42,6 +46,7 @@ func (t *Layers) flushBefore(c *fsmpb.Command) {
 			t.Tracks.Flush(s.Name)
 		}
 	}
+	t.Gaps.ListLosses(nil)
 	t.follow(before)
 }
 
@@ -77,6 +82,7 @@ func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 	case *fsmpb.Command_DetachSession:
 		return t.Sessions.Detach(k.DetachSession), nil
 	case *fsmpb.Command_SessionProgress:
+		t.Alarms.RecordClientLosses(k.SessionProgress)
 		return t.Sessions.Progress(k.SessionProgress), nil
 	case *fsmpb.Command_EndSession:
 		return t.Sessions.Close(k.EndSession), nil

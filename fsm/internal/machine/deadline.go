@@ -49,6 +49,8 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 		t.Islands.Import(c.Key)
 	case fsmpb.DeadlineKind_RECHECK:
 		t.Devices.Recheck(c.Key)
+	case fsmpb.DeadlineKind_GAP_RESYNC:
+		t.Gaps.ResyncDue(c.Key)
 	case fsmpb.DeadlineKind_JOURNAL_GAP:
 		t.Journals.GapDue(c.Key)
 	case fsmpb.DeadlineKind_SUSPENDED_RECORD:

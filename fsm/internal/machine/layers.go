@@ -4,6 +4,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/admin"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/gaps"
 	"github.com/holdline/holdline/fsm/internal/journal"
 	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/requests"
@@ -32,6 +33,7 @@ type Layers struct {
 	Sessions     *sessions.Sessions
 	Monitors     *sessions.Monitors
 	Links        *links.Links
+	Gaps         *gaps.Lists
 	Sites        *sites.Sites
 	Islands      *sites.Islands
 	Operators    *admin.Operators
@@ -66,13 +68,15 @@ func NewLayers(store *state.Store) *Layers {
 	t.Sessions, t.Monitors = sessions.New(txn,
 		sessions.Tables{Sessions: w.Sessions, Monitors: w.Monitors, Expired: w.ExpiredMonitors, Switches: w.Switches},
 		sessions.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Routes: t.Routes, Routers: t.Routers})
+	t.Gaps = gaps.New(txn, w.GapLists, t.Devices)
 	t.Links = links.New(txn,
 		links.Tables{Links: w.Links, Switches: w.Switches, SeenEvents: w.SeenEvents, Notes: w.Notes},
-		links.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, Intents: t.Intents, Routes: t.Routes, Monitors: t.Monitors})
+		links.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, Intents: t.Intents, Routes: t.Routes, Monitors: t.Monitors, Gaps: t.Gaps})
 	t.Journals = journal.New(txn, journal.Tables{
 		Subscriptions: w.Subscriptions, Journals: w.Journals, Entries: w.JournalEntries,
 		CallRecords: w.CallRecords, JoinedCalls: w.JoinedCalls, EndedCalls: w.EndedCalls, Webhooks: w.Webhooks,
-	}, t.Calls, t.Devices)
+	}, t.Calls, t.Devices, t.Gaps)
+	t.Gaps.Observer = t.Journals
 	t.Sites, t.Islands = sites.New(txn,
 		sites.Tables{
 			Nodes: w.Nodes, IslandParts: w.IslandParts, Switches: w.Switches, Links: w.Links,
@@ -86,7 +90,7 @@ func NewLayers(store *state.Store) *Layers {
 			Sessions: t.Sessions, Sites: t.Sites, Islands: t.Islands, Operators: t.Operators,
 		})
 
-	*notify = callmodel.Observers{Streams: t.Relay, Monitors: t.Monitors, Intents: t.Intents, Routes: t.Routes, Alarms: t.Alarms, Journals: t.Journals}
+	*notify = callmodel.Observers{Streams: t.Relay, Monitors: t.Monitors, Intents: t.Intents, Routes: t.Routes, Gaps: t.Gaps, Alarms: t.Alarms, Journals: t.Journals}
 	return t
 }
 
@@ -94,7 +98,9 @@ func NewLayers(store *state.Store) *Layers {
 func (t *Layers) Begin(index, term uint64, timeMS int64) {
 	t.Links.BeginEntry()
 	t.Relay.SetSource(nil)
+	previousMS := t.Txn.TimeMS
 	if newTerm := t.Store.Begin(index, term, timeMS); newTerm {
 		t.Sessions.NewTerm()
+		t.Gaps.NewTerm(previousMS)
 	}
 }

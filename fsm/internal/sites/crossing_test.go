@@ -52,7 +52,7 @@ func (r branch) island() branch { return r.islandAfter(0) }
 
 // islandAfter is island for a client that comes late.
 func (r branch) islandAfter(ms int64) branch {
-	i := branch{&fsmtest.Rig{T: r.T, M: fsmtest.CheckRestored(r.T, r.M), Now: r.Now}}
+	i := branch{&fsmtest.Rig{T: r.T, M: fsmtest.CheckRestored(r.T, r.M), Term: r.Term, Now: r.Now}}
 	i.Index = fsm.IslandIndex(r.M.View(), "west", r.Now) - 1
 	i.Apply(&fsmpb.Command{Kind: &fsmpb.Command_BeginIsland{BeginIsland: &fsmpb.BeginIsland{Node: "west"}}})
 	i.Told = i.M.View().Feed().Last()

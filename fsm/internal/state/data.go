@@ -65,6 +65,7 @@ type Data struct {
 	Journals       Table[string, *fsmpb.Journal]
 	JournalEntries Table[string, *fsmpb.JournalEntry] // by JournalKey
 	CallRecords    Table[uint64, *fsmpb.CallRecord]   // of the live calls of switches with a journal
+	GapLists       Table[string, *fsmpb.GapList]      // by switch
 	JoinedCalls    Table[uint64, *fsmpb.JoinedCall]   // by the ID of the record
 	EndedCalls     Table[string, *fsmpb.EndedCall]    // by JournalKey
 	Webhooks       Table[string, *fsmpb.Webhook]
@@ -160,6 +161,7 @@ func (s *Data) init() {
 		Journals:       newTable((*fsmpb.Journal).GetSwitch, nil),
 		JournalEntries: newTable(func(e *fsmpb.JournalEntry) string { return JournalKey(e.Switch, e.Number) }, nil),
 		CallRecords:    newTable((*fsmpb.CallRecord).GetId, s.callRecordChanged),
+		GapLists:       newTable((*fsmpb.GapList).GetSwitch, nil),
 		JoinedCalls:    newTable(func(j *fsmpb.JoinedCall) uint64 { return j.GetRecord().GetId() }, s.joinedCallChanged),
 		EndedCalls:     newTable(func(c *fsmpb.EndedCall) string { return JournalKey(c.Switch, c.Number) }, s.endedCallChanged),
 		Webhooks:       newTable((*fsmpb.Webhook).GetName, nil),
@@ -187,7 +189,7 @@ func (s *Data) tables() [tableCount]stored {
 		storedOf(&s.Clients), storedOf(&s.Plans), storedOf(&s.Steps), storedOf(&s.Alarms), storedOf(&s.SignOns),
 		storedOf(&s.IslandParts), storedOf(&s.RelayedCalls), storedOf(&s.ExpiredMonitors), storedOf(&s.Notes), storedOf(&s.ClientCallIDs),
 		storedOf(&s.Subscriptions), storedOf(&s.Journals), storedOf(&s.JournalEntries), storedOf(&s.CallRecords), storedOf(&s.EndedCalls),
-		storedOf(&s.Webhooks), storedOf(&s.KeyedOutcomes), storedOf(&s.WaitingFacts), storedOf(&s.JoinedCalls),
+		storedOf(&s.Webhooks), storedOf(&s.KeyedOutcomes), storedOf(&s.WaitingFacts), storedOf(&s.JoinedCalls), storedOf(&s.GapLists),
 	}
 }
 

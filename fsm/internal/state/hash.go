@@ -47,6 +47,7 @@ const (
 	tableKeyedOutcome
 	tableWaitingFact
 	tableJoinedCall
+	tableGapList
 	tableCount
 
 	// The kinds that are hashed besides the tables.

@@ -366,6 +366,12 @@ const (
 
 	// LevelEarlierParties: a merged call remembers the former parties of the calls that it has absorbed.
 	LevelEarlierParties = 15
+
+	// LevelGapList: every switch lists its gaps, and a call that vanishes in one ends where it began.
+	LevelGapList = 16
+
+	// LevelClientLosses: the alarm history records the losses of single clients.
+	LevelClientLosses = 16
 )
 
 const (

@@ -229,3 +229,28 @@ func (s *Data) UnverifiedCount() (n int) {
 	}
 	return n
 }
+
+// ResyncSteps yields the remaining steps of each device: a monitor and a snapshot, or only a snapshot.
+// A device whose MonitorStart the switch ignores has none, because no repair is in sight.
+func (s *Data) ResyncSteps(sw string) iter.Seq[uint32] {
+	return func(yield func(uint32) bool) {
+		for range s.Unverified(sw) {
+			if !yield(1) {
+				return
+			}
+		}
+		for d := range s.Unwatched(sw) {
+			if s.Wanted(d) && d.Silent == 0 && !yield(2) {
+				return
+			}
+		}
+	}
+}
+
+// CountResyncSteps sums ResyncSteps.
+func (s *Data) CountResyncSteps(sw string) (n uint32) {
+	for steps := range s.ResyncSteps(sw) {
+		n += steps
+	}
+	return n
+}

@@ -67,6 +67,7 @@ var fields = map[byte]protowire.Number{
 	tableRelayedCall: 41, tableExpiredMonitor: 45, tableNote: 50,
 	tableWaitingFact:   90,
 	tableJoinedCall:    91,
+	tableGapList:       92,
 	tableClientCallID:  80,
 	tableSubscriptions: 60, tableJournal: 61, tableJournalEntry: 62, tableCallRecord: 63, tableEndedCall: 64, tableWebhook: 65, tableKeyedOutcome: 66,
 }

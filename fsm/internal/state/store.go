@@ -147,6 +147,7 @@ type Writers struct {
 	Subscriptions  Writer[string, *fsmpb.Subscriptions]
 	Journals       Writer[string, *fsmpb.Journal]
 	JournalEntries Writer[string, *fsmpb.JournalEntry]
+	GapLists       Writer[string, *fsmpb.GapList]
 	JoinedCalls    Writer[uint64, *fsmpb.JoinedCall]
 	CallRecords    Writer[uint64, *fsmpb.CallRecord]
 	EndedCalls     Writer[string, *fsmpb.EndedCall]
@@ -188,6 +189,7 @@ func (st *Store) Writers() Writers {
 		Subscriptions:  writerOf(&s.Subscriptions),
 		Journals:       writerOf(&s.Journals),
 		JournalEntries: writerOf(&s.JournalEntries),
+		GapLists:       writerOf(&s.GapLists),
 		JoinedCalls:    writerOf(&s.JoinedCalls),
 		CallRecords:    writerOf(&s.CallRecords),
 		EndedCalls:     writerOf(&s.EndedCalls),

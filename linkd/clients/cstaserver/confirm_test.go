@@ -263,6 +263,31 @@ func TestMonitorAfterAnExpiredOneReceivesMessagesLost(t *testing.T) {
 	})
 }
 
+func TestClientsOwnLossIsOneAlarmAndNoGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001")
+		n := start(t, cl, probing)
+		c := n.client(4)
+		n.monitored(c, "1000")
+		n.monitored(c, "1001")
+		c.close()
+		synctest.Wait()
+		cl.Must(&fsmpb.Command{Kind: &fsmpb.Command_EndSession{EndSession: &fsmpb.EndSession{Session: 1}}})
+		d := n.client(4)
+		for _, device := range []string{"1000", "1001"} {
+			d.send("0002", "<MonitorStart><monitorObject><deviceObject>"+device+"</deviceObject></monitorObject></MonitorStart>")
+			time.Sleep(2 * time.Second)
+		}
+		var got []string
+		for a := range cl.View().Alarms() {
+			got = append(got, a.Name)
+		}
+		if gaps := cl.View().Gaps(testSwitch); len(got) != 1 || got[0] != "client_lost_events" || len(gaps) > 0 {
+			t.Errorf("alarms %q, gaps %v", got, gaps)
+		}
+	})
+}
+
 func TestSessionThatItsClientStoppedLeavesNoLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")

@@ -316,6 +316,32 @@ func TestSnapshotOfABroadWorksDevice(t *testing.T) {
 	})
 }
 
+func TestBroadWorksCallsAreNotConfirmedBeforeTheirRefresh(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, c := twoCalls(t, Options{}, 4)
+		n.cl.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{
+			Name: testSwitch, Protocol: "broadworks", Settings: []*fsmpb.Option{{Name: "request_timeout", Value: "3s"}},
+		}}}})
+		const request = "<SnapshotDevice><snapshotObject>1000</snapshotObject></SnapshotDevice>"
+		began := time.Now()
+		c.send("0041", request)
+		time.Sleep(3 * time.Second)
+		if got := c.next().String(); !strings.Contains(got, "resourceBusy") || time.Since(began) >= 4*time.Second {
+			t.Fatalf("without a refresh: %s after %v", got, time.Since(began))
+		}
+		c.send("0042", request)
+		time.Sleep(2 * time.Second)
+		n.cl.Snapshot("1000")
+		got := c.next().String()
+		for !strings.HasPrefix(got, "0042") {
+			got = c.next().String()
+		}
+		if !strings.Contains(got, "SnapshotDeviceResponse") || strings.Contains(got, "callID") {
+			t.Errorf("after a late refresh without calls: %s", got)
+		}
+	})
+}
+
 // A long answer comes in segments.
 func TestLongSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

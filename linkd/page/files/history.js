@@ -1,4 +1,4 @@
-// The history of failovers and alarms, newest first.
+// The history of gaps, failovers and alarms, newest first.
 import {ask} from "./api.js";
 import {ago, count, el, nodeLink, number, table, time} from "./page.js";
 
@@ -8,11 +8,30 @@ export const causes = {crash: "leader process exited", planned: "planned switcho
 export const span = ms => (ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`);
 
 export async function history() {
-  const [{history: failovers = []}, {alarms = []}] = await Promise.all([ask("Failover", {history: true}), ask("Alarms")]);
+  const [{history: failovers = [], gapHistory}, {alarms = []}] = await Promise.all([ask("Failover", {history: true}), ask("Alarms")]);
   return [
+    gapHistory && gapSection(gapHistory),
     el("section", {}, el("h2", {}, "Failovers"), failoverTable(failovers)),
     el("section", {}, el("h2", {}, "Alarms"), alarmTable(alarms)),
   ];
+}
+
+const gapCauses = {...causes, no_link: "no link", link_change: "change of link", server_lost: "server lost", switch_fault: "switch fault",
+  monitor_lost: "monitor lost", missed_events: "missed events"};
+
+function gapSection({gaps = [], clientLosses = [], partial}) {
+  const rows = gaps.toReversed().map(g => [
+    time(g.fromMs, true), gapLength(g), g.switch, g.devices, gapCauses[g.cause] ?? g.cause ?? "unknown", g.detail,
+  ]);
+  return el("section", {}, el("h2", {}, "Gaps"),
+    table(["Began", "Lasted", "Switch", "Devices", "Cause", "Detail"], rows, "No gap is recorded."),
+    clientLosses.length > 0 && el("p", {class: "more"}, "Single clients may have lost further events: see the alarm client_lost_events below."),
+    partial && el("p", {class: "more"}, "This list is incomplete below feature level 16."));
+}
+
+function gapLength({fromMs, toMs}) {
+  if (!toMs) return el("span", {class: "bad"}, "ongoing");
+  return toMs - fromMs < 120000 ? span(toMs - fromMs) : ago(toMs - fromMs);
 }
 
 export function failoverTable(failovers) {

@@ -3,6 +3,7 @@ package report
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -120,11 +121,17 @@ func (r *ArchiveReader) Page() *ArchivePage {
 }
 
 // untilMS is the time up to which the archive has read. It stops at the oldest visit of a live call,
-// because a visit is archived only with its ended call.
+// because a visit is archived only with its ended call. It also stops at a provisional outage, which an
+// archive could not withdraw.
 func (r *ArchiveReader) untilMS() int64 {
 	ms := min(r.calls.timeMS, r.events.timeMS)
 	for _, x := range liveVisits(r.v, r.journal.Switch) {
 		ms = min(ms, x.EnteredMs)
+	}
+	for _, o := range r.journal.Outages {
+		if o.Provisional {
+			ms = min(ms, o.FromMs)
+		}
 	}
 	return ms
 }
@@ -140,8 +147,13 @@ func (r *ArchiveReader) callGaps() []Gap {
 	case r.callsRestart && readMS < j.CoveredMs:
 		gaps = append(gaps, Gap{j.Switch, callsOverrun, Period{readMS, j.CoveredMs}})
 	}
+	// A new outage can come with earlier ones, so the archive then receives all again.
+	isNew := func(o *fsmpb.Outage) bool { return o.ToMs == 0 || o.ToMs >= min(readMS, r.settledMS) }
+	if !slices.ContainsFunc(j.Outages, isNew) {
+		return gaps
+	}
 	for _, o := range j.Outages {
-		if o.ToMs == 0 || o.ToMs >= readMS {
+		if !o.Provisional && (o.ToMs == 0 || o.ToMs > r.inheritedMS) {
 			gaps = append(gaps, Gap{j.Switch, Outage, Period{max(o.FromMs, r.inheritedMS), o.ToMs}})
 		}
 	}

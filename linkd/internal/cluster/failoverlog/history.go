@@ -22,6 +22,9 @@ func Merge(v *fsm.State, summaries []*apipb.PastFailover) []*apipb.PastFailover 
 		byTerm[f.Term] = proto.CloneOf(f)
 	}
 	all := slices.SortedFunc(maps.Values(byTerm), func(a, b *apipb.PastFailover) int { return cmp.Compare(a.Term, b.Term) })
+	for _, f := range all {
+		CountGaps(v, f.Term, f.Gaps)
+	}
 	for i := len(all) - 2; i >= 0; i-- {
 		f, next := all[i], all[i+1]
 		if f.PassedOnUs != 0 && next.Previous == f.Node && next.PauseUs != 0 {

@@ -1,0 +1,136 @@
+package gaps
+
+import (
+	"cmp"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// sameIncidentMS is how soon after a gap a loss on the same link still belongs to it. A resync waits 5 s
+// before it repairs some differences.
+const sameIncidentMS = 10 * state.Second
+
+// loss is a finding that events may be missing. An empty device stands for all.
+type loss struct{ sw, device string }
+
+// Lost notes a loss for ListLosses. It changes no table, because its caller may hold a copy of the device.
+func (t *Lists) Lost(sw, device string) {
+	if t.Level >= state.LevelGapList {
+		t.losses = append(t.losses, loss{sw, device})
+	}
+}
+
+// ListLosses lists the losses of the present command, before the journals follow it. f is the command's
+// fact, or nil.
+func (t *Lists) ListLosses(f *fsmpb.Fact) {
+	for len(t.losses) > 0 {
+		sw := t.losses[0].sw
+		var devices []string
+		for len(t.losses) > 0 && t.losses[0].sw == sw {
+			devices = append(devices, t.losses[0].device)
+			t.losses = t.losses[1:]
+		}
+		t.edit(sw, func(l list) {
+			t.openFor(l, t.faultOf(sw, f))
+			for _, id := range devices {
+				t.count(l, id)
+			}
+		})
+		t.checkResync(sw)
+	}
+}
+
+// faultOf returns the gap that a fact, which may be nil, has revealed on a link that stays active.
+func (t *Lists) faultOf(sw string, f *fsmpb.Fact) *fsmpb.Outage {
+	now := t.Now()
+	g := &fsmpb.Outage{Detail: truncate(f.GetLost().GetReason()), SeenUntilMs: now.WallMS - now.SteppedMS}
+	switch {
+	case f.GetServerReport() != nil:
+		g.Cause, g.Detail = causeServer, truncate("server "+f.Server)
+		g.SeenUntilMs = cmp.Or(state.ServerNamed(t.Switches.At(sw), f.Server).GetLostMs(), g.SeenUntilMs)
+		g.FromMs = max(t.Links.At(f.Server).GetLastEventMs(), g.SeenUntilMs+now.SteppedMS-t.unnoticedMS(sw))
+	case f.GetMonitor() != nil:
+		d, _ := t.Device(sw, f.GetMonitor().Device)
+		g.Cause = causeMonitor
+		g.FromMs = cmp.Or(d.GetUnmonitoredMs(), now.WallMS-faultUnnoticedMS)
+	case f.GetStatus() != nil:
+		g.Detail = "the switch reported " + truncate(f.GetStatus().Status)
+		fallthrough
+	case f.GetLost() != nil && f.GetLost().Device == "":
+		g.Cause = causeSwitch
+		g.FromMs = min(t.workedUntilMS(sw, now.WallMS), now.WallMS-faultUnnoticedMS)
+	default: // other devices' events prove nothing
+		g.Cause = causeEvents
+		g.FromMs = now.WallMS - defaultUnnoticedMS
+	}
+	return g
+}
+
+// openFor has a list end with an open gap that is not provisional.
+func (t *Lists) openFor(l list, fault *fsmpb.Outage) {
+	switch {
+	case l.Change.GetFromMs() != 0:
+		if fault.Cause == causeServer {
+			l.Change.FromMs = min(l.Change.FromMs, fault.FromMs)
+		}
+		t.openChange(l)
+	case l.isOpen():
+	case t.continues(l.last(), fault):
+		l.last().ToMs = 0
+	default:
+		l.open(fault, t.nowMS())
+	}
+	l.confirm()
+	if fault.Cause == causeServer { // other gaps may have ended since its loss
+		t.fillSince(l, fault.SeenUntilMs+t.Now().SteppedMS, &fsmpb.Outage{Cause: causeServer, Detail: fault.Detail, Devices: t.allDevices(l)})
+	}
+	if !t.HasDeadline(fsmpb.DeadlineKind_GAP_RESYNC, l.Switch) {
+		t.awaitResync(l)
+	}
+}
+
+// continues reports whether a fault belongs to the incident of an ended gap, which may be nil.
+func (t *Lists) continues(g, fault *fsmpb.Outage) bool {
+	switch {
+	case g == nil, g.FromMs > t.nowMS(), g.Cause == causeRestore:
+		return false
+	case g.Cause == causeMonitor && fault.Cause == causeMonitor:
+		return fault.FromMs <= g.ToMs
+	}
+	return t.nowMS()-g.ToMs <= sameIncidentMS
+}
+
+// fillSince lists the time from fromMS up to the open gap.
+func (t *Lists) fillSince(l list, fromMS int64, g *fsmpb.Outage) {
+	g.FromMs, g.ToMs = max(fromMS, l.SinceMs), l.last().FromMs
+	l.fill(g)
+}
+
+func (t *Lists) allDevices(l list) uint32 { return uint32(t.Demand(l.Switch).Count) }
+
+// count adds a device, or with "" all, to the open gap.
+func (t *Lists) count(l list, id string) {
+	g := l.last()
+	if l.Change.GetFirstTerm() != 0 {
+		g.FirstTerm, g.LastTerm = cmp.Or(g.FirstTerm, l.Change.FirstTerm), t.Term
+	}
+	d, ok := t.DeviceByID(l.Switch, id)
+	if !ok {
+		g.Devices = max(g.Devices, t.allDevices(l))
+		return
+	}
+	if d.CountedGap != l.Opened && g.Devices < max(t.allDevices(l), 1) {
+		g.Devices++
+	}
+	if d.UnmonitoredMs != 0 && t.Reported(d) {
+		t.fillSince(l, d.UnmonitoredMs, &fsmpb.Outage{Cause: causeMonitor, Devices: 1})
+	}
+	var unmonitoredMS int64
+	if !t.Reported(d) {
+		unmonitoredMS = cmp.Or(d.UnmonitoredMs, t.nowMS())
+	}
+	if d.CountedGap != l.Opened || d.UnmonitoredMs != unmonitoredMS {
+		t.devices.Edit(d, func(d *fsmpb.Device) { d.CountedGap, d.UnmonitoredMs = l.Opened, unmonitoredMS })
+	}
+}
