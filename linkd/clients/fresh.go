@@ -11,7 +11,7 @@ import (
 )
 
 // Fresh is Present after a resync of those devices that are unverified. It calls refused instead if the client
-// may not monitor the object, or the resync is rejected.
+// may not monitor the object, the resync is rejected, or the switch does not confirm calls that it may have forgotten.
 func (c *Conn) Fresh(about Object, devices []string, respond func(*fsm.State), refused func(error)) {
 	if err := c.allow(MayMonitor, about); err != nil {
 		refused(err)
@@ -31,15 +31,19 @@ func (c *Conn) Fresh(about Object, devices []string, respond func(*fsm.State), r
 	}
 	c.Session.queries++
 	by := "client " + c.client.Name
+	r := resyncs{c.l.place.Switch, stale, make(map[string]uint64, len(stale))}
 	c.Task(awaitSnapshot, func(ctx context.Context) func() {
-		err := c.verify(ctx, stale, by)
+		err := c.verify(ctx, r, by)
 		return func() {
 			c.Session.queries--
-			if err != nil {
+			switch {
+			case err != nil:
 				refused(err)
-				return
+			case !c.Leaderless() && c.hasUnconfirmedCalls(c.l.d.Replica.View(), r):
+				c.awaitRefresh(r, respond, refused)
+			default:
+				c.feed.whenAtEnd(respond)
 			}
-			c.feed.whenAtEnd(respond)
 		}
 	})
 }
@@ -80,40 +84,44 @@ func (c *Conn) stale(v *fsm.State, device string) bool {
 }
 
 // verify resyncs devices. It waits until that is done, ctx ends or the leader is lost.
-func (c *Conn) verify(ctx context.Context, devices []string, by string) error {
+func (c *Conn) verify(ctx context.Context, r resyncs, by string) error {
 	ctx, stop := c.whileLeaderKnown(ctx)
 	defer stop()
-	sw := c.l.place.Switch
-	asked := make(map[string]uint64, len(devices)) // each device's resync before this request
-	for _, d := range devices {
-		if known, ok := c.l.d.Replica.View().Device(sw, d); ok {
-			asked[d] = known.Resync
+	for _, d := range r.devices {
+		if known, ok := c.l.d.Replica.View().Device(r.sw, d); ok {
+			r.before[d] = known.Resync
 		}
 		_, err := c.l.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_RequestResync{
-			RequestResync: &fsmpb.RequestResync{Switch: sw, Device: d, By: by, ForClient: true},
+			RequestResync: &fsmpb.RequestResync{Switch: r.sw, Device: d, By: by, ForClient: true},
 		}})
 		var refused *fsm.Refusal
 		switch {
 		case errors.As(err, &refused):
 			return err
 		case err != nil:
-			return nil // the response uses the unverified state
+			return nil // the devices stay unverified
 		}
 	}
-	_, _ = replica.WaitFor(ctx, c.l.d.Replica, func(v *fsm.State) bool { return verified(v, sw, asked, devices) })
-	return nil // after a timeout, the response uses the unverified state
+	_, _ = replica.WaitFor(ctx, c.l.d.Replica, r.areDone)
+	return nil // after a timeout, the devices stay unverified
 }
 
-func verified(v *fsm.State, sw string, asked map[string]uint64, devices []string) bool {
-	s, ok := v.Switch(sw)
-	if !ok || !s.LinkUp {
-		return true // nothing to wait for
-	}
-	for _, id := range devices {
-		d, ok := v.Device(sw, id)
-		if ok && (d.Resync == asked[id] || d.VerifiedEpoch != s.Epoch) {
-			return false
-		}
-	}
-	return true
+// resyncs are those that one request has asked for.
+type resyncs struct {
+	sw      string
+	devices []string
+	before  map[string]uint64 // each device's Resync before the request
+}
+
+// areDone also holds without a link, because nothing is then left to wait for.
+func (r resyncs) areDone(v *fsm.State) bool {
+	sw, _ := v.Switch(r.sw)
+	return !sw.GetLinkUp() || !slices.ContainsFunc(r.devices, func(id string) bool {
+		d, ok := v.Device(r.sw, id)
+		return ok && r.awaits(sw, d)
+	})
+}
+
+func (r resyncs) awaits(sw *fsm.Switch, d *fsm.Device) bool {
+	return d.Resync == r.before[d.Id] || d.VerifiedEpoch != sw.Epoch
 }

@@ -47,6 +47,8 @@ type Session struct {
 	requests requests
 	// queries counts the snapshot requests that wait for a resync.
 	queries int
+	// refreshes counts those that have gone on to awaitRefresh.
+	refreshes int
 	// starting has the ordinals of the MonitorStarts that were sent and are not applied here, ascending.
 	starting  []uint64
 	applicant applicant
