@@ -2,6 +2,7 @@ package links
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"time"
 
@@ -9,7 +10,7 @@ import (
 )
 
 // An open connection never logs in again, so a wrong password would stay unnoticed until the next
-// outage. A link therefore remembers that the switch has rejected a discovery's login.
+// outage. A reload therefore tests a changed password, and a link remembers that the switch has rejected it.
 
 const (
 	// firstRetest is the pause before a rejected password is tried again, for an operator who changes the
@@ -18,6 +19,8 @@ const (
 	// retestLimit bounds one such attempt.
 	retestLimit = 30 * time.Second
 )
+
+var errUntested = errors.New("no login has reached the switch")
 
 // rejectedLogin is a rejection after which no login has succeeded on a link.
 type rejectedLogin struct {
@@ -96,11 +99,63 @@ func (l *link) retestLogin(ctx context.Context, rejected *rejectedLogin) {
 func (l *link) testLogin(ctx context.Context) {
 	shown := l.shown()
 	c := shown.config.Load()
-	discover := l.m.o.Drivers.Named(c.sw.Protocol).Discover
-	if discover == nil || c.Disabled || shown.dialler.isFailing() {
+	if c.Disabled || shown.dialler.isFailing() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, retestLimit)
 	defer cancel()
-	_, _ = discover(ctx, l.m.sideLink(c, shown.info().Via), nil) // the driver reports the login's result
+	side := l.m.sideLink(c, shown.info().Via)
+	side.Password = shown.presentPassword
+	result := errUntested
+	side.LoggedIn = func(err error) { result = err }
+	switch d := l.m.o.Drivers.Named(c.sw.Protocol); {
+	case d.TestLogin != nil:
+		result = d.TestLogin(ctx, side)
+	case d.Discover != nil:
+		_, _ = d.Discover(ctx, side, nil) // only its login counts
+	}
+	if result != nil && !errors.Is(result, driver.ErrDenied) {
+		shown.testedPassword.Store(nil)
+	}
+	l.m.noteLogin(l.name, result)
+}
+
+// presentPassword returns the password for a login of the link.
+func (l *link) presentPassword() (string, error) {
+	password, err := l.m.password(l.config.Load().Switch)
+	if err == nil {
+		l.testedPassword.Store(new(sha256.Sum256([]byte(password))))
+	}
+	return password, err
+}
+
+// hasUntestedPassword is false after a rejection, because retestLogin then paces the attempts.
+func (l *link) hasUntestedPassword() bool {
+	sw := l.config.Load().sw
+	if _, needed := l.m.o.Drivers.Named(sw.Protocol).Settings.(driver.Guarded); !needed || l.rejectedLogin.Load() != nil {
+		return false
+	}
+	password, err := l.m.password(sw.Name)
+	tested := l.shown().testedPassword.Load()
+	return err == nil && (tested == nil || *tested != sha256.Sum256([]byte(password)))
+}
+
+// checkCredentials tests changed passwords after each reload, and looks for renewed certificates, until ctx ends.
+func (m *Manager) checkCredentials(ctx context.Context) {
+	for {
+		select {
+		case <-m.reloaded:
+			for _, l := range m.all() {
+				if l.hasUntestedPassword() {
+					l.testLogin(ctx)
+				}
+			}
+		case <-time.After(recheckEvery):
+		case <-ctx.Done():
+			return
+		}
+		for _, l := range m.all() {
+			l.recheckCertificate(ctx)
+		}
+	}
 }

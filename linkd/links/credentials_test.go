@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/transport/switchsim"
 )
 
 func TestRejectedPasswordIsReportedUntilALoginSucceeds(t *testing.T) {
@@ -55,4 +56,34 @@ func TestRejectedPasswordIsReportedUntilALoginSucceeds(t *testing.T) {
 		missing.Store(true)
 		want("without a password", true)
 	})
+}
+
+func TestReloadTestsAChangedPassword(t *testing.T) {
+	for name, protocol := range map[string]func(*switchsim.Options){"Asterisk": linktest.Asterisk, "BroadWorks": linktest.BroadWorks} {
+		synctest.Test(t, func(t *testing.T) {
+			r := linktest.NewUnstarted(t, protocol, "a")
+			defer r.Close()
+			var mistyped atomic.Bool
+			n := r.Nodes["a"]
+			n.Adjust = func(o *links.Options) {
+				working := o.Password
+				o.Password = func(sw string) (string, error) {
+					if mistyped.Load() {
+						return "secert", nil
+					}
+					return working(sw)
+				}
+			}
+			n.Start()
+			r.Begin("a")
+			for _, wrong := range []bool{false, true, false} {
+				mistyped.Store(wrong)
+				n.Links.RetryFailed()
+				time.Sleep(time.Second)
+				if err := n.Links.LoginError("l1"); (err != nil) != wrong || !linktest.Ready(r.State()) {
+					t.Errorf("%s, mistyped %t: login error %v, in service: %t", name, wrong, err, linktest.Ready(r.State()))
+				}
+			}
+		})
+	}
 }

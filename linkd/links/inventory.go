@@ -76,6 +76,9 @@ func (m *Manager) sideLink(c *config, via string) *driver.Link {
 			return m.o.Dial(ctx, address)
 		},
 	}
+	if m.o.TokenFile != nil {
+		l.TokenFile = m.o.TokenFile(c.Switch)
+	}
 	if m.o.Files != nil {
 		l.Files = m.o.Files(c.Switch)
 	}

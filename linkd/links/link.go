@@ -1,11 +1,13 @@
 package links
 
 import (
+	"crypto/sha256"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links/internal/certwatch"
 	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/linkd/links/internal/work"
 )
@@ -63,6 +65,9 @@ type link struct {
 	rejection rejection
 	// rejectedLogin is nil unless the switch has rejected this node's password: see credentials.go.
 	rejectedLogin atomic.Pointer[rejectedLogin]
+	// testedPassword is the hash of the password that the link has last presented, or nil.
+	testedPassword atomic.Pointer[[sha256.Size]byte]
+	certificates   certwatch.Watch
 	// isServer is true for a carrier's link to one server, and servers has a carrier's links: see servers.go.
 	isServer bool
 	servers  atomic.Pointer[map[string]*link]

@@ -40,7 +40,9 @@ type Manager struct {
 	changed chan struct{}                // closed when a link or the leadership changes
 	run     context.Context
 	looked  chan struct{} // closed once the state's links are there
-	wg      work.Tasks
+	// reloaded wakes checkCredentials.
+	reloaded work.Signal
+	wg       work.Tasks
 }
 
 // New makes a Manager; it does nothing until Run.
@@ -49,7 +51,7 @@ func New(o Options) *Manager {
 	cancel() // a leader may come and go before Run
 	o = o.withDefaults()
 	m := &Manager{
-		run: none, looked: make(chan struct{}),
+		run: none, reloaded: work.NewSignal(), looked: make(chan struct{}),
 		o: o, log: o.Logger, metrics: newMetrics(o.Metrics, o.Logger),
 		links: make(map[string]*link), plans: make(map[string]placement.Standby), changed: make(chan struct{}),
 	}
@@ -85,6 +87,7 @@ func (m *Manager) Run(ctx context.Context) error {
 	m.mu.Lock()
 	m.run = ctx
 	m.mu.Unlock()
+	m.wg.Go(func() { m.checkCredentials(ctx) })
 	check := time.NewTicker(followCheck)
 	defer check.Stop()
 	for first := true; ; first = false {

@@ -69,7 +69,9 @@ func (l *link) loginDue() time.Time {
 }
 
 // RetryFailed has the links that are down log in at once, because the node's credentials may have changed.
+// The others test a changed password.
 func (m *Manager) RetryFailed() {
+	m.reloaded.Raise()
 	m.retestNow(func(string) bool { return true })
 	for _, l := range m.all() {
 		if l.dialler.isFailing() {

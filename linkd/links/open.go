@@ -74,7 +74,7 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 			}
 			return nc, err
 		},
-		Password: func() (string, error) { return l.m.password(c.Switch) },
+		Password: l.presentPassword,
 		State:    driverState{l.m, c.Switch, l.name}, Odd: func(what string) { l.m.metrics.frames.WithLabelValues(l.name, what).Inc() }, Logger: l.m.log,
 	}
 	own.Relay, own.MayOverhear = messageRelay{l}, l.m.mayOverhear(c.Switch)
@@ -97,6 +97,7 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 		}
 	}
 	own.Memory = &l.memory
+	own.WatchTLS = l.certificates.Config
 	if l.m.o.TokenFile != nil {
 		own.TokenFile = l.m.o.TokenFile(c.Switch)
 	}

@@ -1,6 +1,8 @@
 package daemon
 
 import (
+	"crypto/x509"
+
 	"github.com/holdline/holdline/linkd/alarms"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
@@ -33,5 +35,7 @@ func newChecks(env *environment, deps checksDeps) *diagnose.Checks {
 		Links:     func() []links.LinkInfo { return s.links().Status() },
 		Listeners: func() []*clients.Listener { return s.plane().runningServers() },
 		Overload:  func() clients.Overload { return s.plane().pressure.Overload() },
+
+		LinkCertificate: func(link string) (*x509.Certificate, error) { return s.links().Certificate(link) },
 	}
 }

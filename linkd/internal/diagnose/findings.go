@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"crypto/x509"
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/alarms"
@@ -39,6 +40,8 @@ type Checks struct {
 	Listeners func() []*clients.Listener
 	Overload  func() clients.Overload
 
+	LinkCertificate func(link string) (*x509.Certificate, error) // may be nil
+
 	compared comparison
 	ignored  switchCache[[]config.Ignored]
 	siteless switchCache[int]
@@ -54,7 +57,7 @@ func (d *Checks) running() *config.Config {
 
 // Findings runs every check.
 func (d *Checks) Findings() (out []*apipb.Finding) {
-	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.overloadFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskFindings, d.certificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
+	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.overloadFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskFindings, d.certificates, d.linkCertificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
 		out = append(out, source()...)
 	}
 	return out

@@ -20,6 +20,10 @@ import (
 // Connect is Open with the TLS handshake and the login that the settings ask for. address is the
 // one that nc leads to.
 func Connect(ctx context.Context, nc net.Conn, address string, o Options) (*Conn, error) {
+	return connect(ctx, nc, address, o, o.loadTLS)
+}
+
+func connect(ctx context.Context, nc net.Conn, address string, o Options, loadTLS func() (*tls.Config, error)) (*Conn, error) {
 	var err error
 	if o.LoginFile != "" && o.Encoding == relay.BER {
 		o.BERLogin, err = readBERLogin(o.LoginFile)
@@ -27,8 +31,8 @@ func Connect(ctx context.Context, nc net.Conn, address string, o Options) (*Conn
 		o.Login, err = readLogin(o.LoginFile)
 	}
 	secured := nc
-	if err == nil && o.TLS {
-		secured, err = o.handshake(ctx, nc, address)
+	if err == nil {
+		secured, err = handshake(ctx, nc, address, loadTLS)
 	}
 	if err != nil {
 		_ = nc.Close()
@@ -37,13 +41,26 @@ func Connect(ctx context.Context, nc net.Conn, address string, o Options) (*Conn
 	return Open(ctx, secured, o)
 }
 
-func (s *Settings) handshake(ctx context.Context, nc net.Conn, address string) (net.Conn, error) {
+// loadTLS returns nil for a link without TLS.
+func (s *Settings) loadTLS() (*tls.Config, error) {
+	if !s.TLS {
+		return nil, nil
+	}
 	config, err := tlsfiles.Client(s.CAFile, s.CertFile, s.KeyFile)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		config.ServerName = s.ServerName
+	}
+	return config, err
+}
+
+// handshake secures a connection, if its link has TLS.
+func handshake(ctx context.Context, nc net.Conn, address string, loadTLS func() (*tls.Config, error)) (net.Conn, error) {
+	config, err := loadTLS()
+	if config == nil {
+		return nc, err
 	}
 	host, _, _ := net.SplitHostPort(address)
-	config.ServerName = cmp.Or(s.ServerName, host)
+	config.ServerName = cmp.Or(config.ServerName, host)
 	secured := tls.Client(nc, config)
 	if err := secured.HandshakeContext(ctx); err != nil {
 		if errors.As(err, new(*tls.CertificateVerificationError)) {

@@ -96,7 +96,8 @@ func TestTLSVerifiesTheSwitch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := test.handshake(t.Context(), nc, "pbx.invalid:1"); (err == nil) != test.ok {
+		test.TLS = true
+		if _, err := handshake(t.Context(), nc, "pbx.invalid:1", test.loadTLS); (err == nil) != test.ok {
 			t.Errorf("%s: %v", name, err)
 		}
 		nc.Close()

@@ -2,6 +2,7 @@ package cstalink
 
 import (
 	"context"
+	"crypto/tls"
 	"time"
 
 	"github.com/holdline/holdline/linkd/cstamap"
@@ -83,10 +84,14 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := Connect(ctx, nc, l.Address, Options{
+	loadTLS := s.loadTLS
+	if l.WatchTLS != nil {
+		loadTLS = func() (*tls.Config, error) { return l.WatchTLS(s.loadTLS) }
+	}
+	conn, err := connect(ctx, nc, l.Address, Options{
 		Link: l.Name, Settings: s, Limits: l.Limits, ApplicationID: l.Application,
 		Device: l.State.Known, BadFrame: l.Odd, Logger: l.Logger, Trace: l.Trace, Relay: l.Relay, State: l.State,
-	})
+	}, loadTLS)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package driver
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"math"
@@ -42,6 +43,9 @@ type Protocol struct {
 	// Discover lists the phones and queues over a connection of its own. contexts may select another
 	// tenant than the switch's. Nil: the protocol has no such lists.
 	Discover func(ctx context.Context, l *Link, contexts []string) (Inventory, error)
+	// TestLogin logs in over a connection of its own, for a protocol without Discover. Its error is ErrDenied
+	// if the switch rejects the password. May be nil.
+	TestLogin func(ctx context.Context, l *Link) error
 	// Said reads what the driver had Link.Trace keep, for people. Nil: nothing.
 	Said *trace.Protocol
 }
@@ -145,6 +149,8 @@ type Link struct {
 	// LoggedIn receives the result of Discover's login: nil, or an error that is ErrDenied if the switch
 	// has rejected it. May be nil.
 	LoggedIn func(error)
+	// WatchTLS wraps the loading of the link's TLS configuration, which is nil without TLS. May be nil.
+	WatchTLS func(load func() (*tls.Config, error)) (*tls.Config, error)
 	// Via is the node through which Dial tunnels; empty: none.
 	Via string
 	// Relay is for a driver that relays messages. Nil: it relays none.

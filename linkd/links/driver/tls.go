@@ -23,6 +23,13 @@ type switchTLS struct {
 // name a CA file too; nil: the link is not encrypted. Without a ServerName, the driver must verify
 // the link's host.
 func (l *Link) TLS(on bool, caFile string) (config *tls.Config, err error) {
+	if l.WatchTLS == nil {
+		return l.loadTLS(on, caFile)
+	}
+	return l.WatchTLS(func() (*tls.Config, error) { return l.loadTLS(on, caFile) })
+}
+
+func (l *Link) loadTLS(on bool, caFile string) (config *tls.Config, err error) {
 	s := setting.Of[switchTLS](l.Options)
 	if !s.Applied {
 		s = switchTLS{}

@@ -16,7 +16,7 @@ import (
 // Protocol is BroadWorks' Xsi-Events and Xsi-Actions. standby = hot is warm there:
 // BroadWorks delivers again what was not committed.
 func Protocol() driver.Protocol {
-	return driver.Protocol{Name: "broadworks", Level: 2, Forgets: true, Settings: (*Settings)(nil), Open: open, Said: said}
+	return driver.Protocol{Name: "broadworks", Level: 2, Forgets: true, Settings: (*Settings)(nil), Open: open, TestLogin: testLogin, Said: said}
 }
 
 // Settings are what a BroadWorks has of its own.
@@ -113,12 +113,8 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	if o.TLSConfig, err = l.TLS(o.TLS, ""); err != nil {
 		return nil, err
 	}
-	scheme := "http://"
-	if o.TLSConfig != nil {
-		scheme = "https://"
-	}
 	for _, a := range l.Addresses {
-		o.Servers = append(o.Servers, scheme+a)
+		o.Servers = append(o.Servers, o.urlOf(a))
 	}
 	conn, err := Open(ctx, o)
 	if err != nil {
