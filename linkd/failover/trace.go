@@ -33,6 +33,7 @@ const (
 	Elected     Step = "elected"
 	Applied     Step = "log applied"
 	Chosen      Step = "link chosen"
+	Overlapped  Step = "links overlapped" // the old leader's link has delivered events until now
 	Claimed     Step = "link claimed"
 	MonitorsUp  Step = "monitors up"
 	Normal      Step = "normal"

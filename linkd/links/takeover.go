@@ -138,6 +138,9 @@ func (t *tenure) claim(ctx context.Context) error {
 	inheritance := t.ownInheritance(before, sw, result.Replaced)
 	gaps := t.sink.Open(factsink.Epoch{Number: t.epoch, Before: before, Claim: handover, Inheritance: inheritance, Status: t.c.conn.Status()})
 	t.attach() // only now, because a driver may have kept more facts than the sink can buffer
+	if handover.HandedOver {
+		t.m.o.Mark(failover.Overlapped, t.leader.sw)
+	}
 	t.m.o.Mark(failover.Claimed, t.leader.sw)
 	t.active.Begin()
 	if sw.Epoch == 0 || inheritance != nil {

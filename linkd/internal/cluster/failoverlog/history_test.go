@@ -52,3 +52,20 @@ func TestFailureKeepsItsEntryWhenLeadershipIsPassedOn(t *testing.T) {
 		}
 	})
 }
+
+func TestOverlapOfTwoLinksIsNoPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, _ := failover.New(nil)
+		n.Sign(failover.Asked, failover.Planned, time.Now())
+		n.Elected(5)
+		time.Sleep(700 * time.Millisecond)
+		n.Mark(failover.Applied, "")
+		time.Sleep(9 * time.Second)
+		n.Mark(failover.Overlapped, "pbx")
+		n.Mark(failover.Claimed, "pbx")
+		n.Gaps("pbx", 0)
+		if got := Summarise("n", n.Recent())[0].PauseUs; got != 700_000 {
+			t.Errorf("the pause is %d µs", got)
+		}
+	})
+}

@@ -41,12 +41,19 @@ func summary(node string, t failover.Trace) *apipb.PastFailover {
 	return f
 }
 
-// pauseOf returns when a switch's events resumed: with the claim, or after a gap with the new monitors.
+// pauseOf returns when a switch's events resumed: with the claim, or after a gap with the new monitors. The
+// events of a link that was read until the claim have only waited for the new leader's Raft log.
 func pauseOf(t failover.Trace, g failover.Gap) (pause time.Duration) {
+	var applied time.Duration
 	for _, m := range t.Marks {
-		resumes := m.Step == failover.Claimed || m.Step == failover.Normal && g.Devices > 0
-		if after := m.At.Sub(t.Marks[0].At); resumes && m.Switch == g.Switch && after <= Span {
-			pause = max(pause, after)
+		switch after := m.At.Sub(t.Marks[0].At); {
+		case m.Step == failover.Applied:
+			applied = after
+		case m.Switch != g.Switch || after > Span:
+		case m.Step == failover.Overlapped && pause == 0:
+			return applied
+		case m.Step == failover.Claimed, m.Step == failover.Normal && g.Devices > 0:
+			pause = after
 		}
 	}
 	return pause
