@@ -125,13 +125,13 @@ func TestLossesOnAWorkingLinkCountEachDeviceOnce(t *testing.T) {
 func TestReturningMonitorListsItsAbsenceAroundOtherGaps(t *testing.T) {
 	r := newSite(t, fsm.MaxLevel, withJournal()...)
 	r.monitor(&fsmpb.UpstreamMonitor{Device: "B", Category: "operation", Value: "generic"})
-	r.want("-15..0 monitor_lost 1")
+	r.want("-60..0 monitor_lost 1")
 	r.Pass(100_000)
 	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: fsm.StatusMessagesLost}}})
 	r.Snapshot("A", r.Ordinal).Pass(100_000)
 	r.monitor(&fsmpb.UpstreamMonitor{Device: "B", Up: true})
 	r.Snapshot("B", r.Ordinal)
-	r.want("-15..0 monitor_lost 1, 0..40 monitor_lost 1, 40..100 switch_fault 1, 100..200 monitor_lost 1")
+	r.want("-60..0 monitor_lost 1, 0..40 monitor_lost 1, 40..100 switch_fault 1, 100..200 monitor_lost 1")
 }
 
 func TestDeviceWithoutASnapshotDoesNotKeepAGapOpen(t *testing.T) {

@@ -53,7 +53,7 @@ func (t *Lists) faultOf(sw string, f *fsmpb.Fact) *fsmpb.Outage {
 	case f.GetMonitor() != nil:
 		d, _ := t.Device(sw, f.GetMonitor().Device)
 		g.Cause = causeMonitor
-		g.FromMs = cmp.Or(d.GetUnmonitoredMs(), now.WallMS-faultUnnoticedMS)
+		g.FromMs = cmp.Or(d.GetUnmonitoredMs(), now.WallMS-t.unnoticedMS(sw))
 	case f.GetStatus() != nil:
 		g.Detail = "the switch reported " + truncate(f.GetStatus().Status)
 		fallthrough
