@@ -31,7 +31,8 @@ func (t *Lists) workedUntilMS(sw string, noticedMS int64) int64 {
 	s := t.Switches.At(sw)
 	active := t.Links.At(s.Link)
 	lagMS := durationOf(s.Settings, "monitor_lag", 0)
-	if eventMS != 0 && active.GetUp() && active.Reason != "" { // a standby has received events that it lacks
+	isReported := active.GetUp() && active.Reason != ""
+	if eventMS != 0 && (isReported || active.GetEventless() != nil) { // it responds, but lacks a standby's events
 		return eventMS - lagMS
 	}
 	return max(eventMS-lagMS, noticedMS-t.unnoticedMS(sw), 1)
