@@ -21,6 +21,9 @@ type site struct {
 func newSite(t *testing.T, level uint32, setUp ...*fsmpb.Command) site {
 	r := site{Rig: fsmtest.NewRig(t, "A", "B")}
 	r.Raise(level)
+	if level < state.LevelGapList { // the rig has started at the highest level
+		fsmtest.LayersOf(r.M).Store.Writers().GapLists.Clear()
+	}
 	r.Apply(setUp...)
 	r.ready()
 	r.Snapshot("A", r.Ordinal).Snapshot("B", r.Ordinal).Pass(state.Hour)

@@ -148,7 +148,7 @@ func TestServersGapIsAnOutageFromBeforeItsLoss(t *testing.T) {
 	r.report("one", fsmpb.ServerReport_LOST)
 	r.Pass(5000)
 	r.Fact(&fsmpb.Fact{Server: "one", Body: &fsmpb.Fact_ServerReport{ServerReport: &fsmpb.ServerReport{Kind: fsmpb.ServerReport_JOINED, Gap: true}}})
-	if got := outages(r.Rig, lost); got != "-61000..0 " { // the switch was idle, and the resync of its claim is under way
+	if got := outages(r.Rig, lost); got != "-1000..0 " { // it has had no event, and its resync is under way
 		t.Errorf("outages %q", got)
 	}
 }

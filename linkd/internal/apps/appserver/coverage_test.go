@@ -127,7 +127,7 @@ func TestArchiveGetsNoOutageForTimeReadFromAnEarlierCluster(t *testing.T) {
 		archive := r.client(&fsm.Client{Name: "db", May: []string{"archive"}})
 		r.call("x", "1001")
 		r.Lose()
-		pass(time.Minute)
+		r.expire(time.Minute)
 		read := r.now()
 		page := report.ArchivePage{Cursor: fmt.Sprintf("1-0-%[1]d.1-0-%[1]d.%[1]d-0", time.Now().UnixMilli())}
 		for range 2 {
