@@ -2,7 +2,6 @@ package clients
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -18,8 +17,8 @@ const (
 	// maxRefreshes bounds a connection's requests that wait for that. They do not count towards maxRequests,
 	// because a starting T-Server requests all its devices faster than resync_rate allows.
 	maxRefreshes = 16 * maxRequests
-	// maxRefreshQueue bounds the time that such a request is allowed for the other devices' snapshots.
-	maxRefreshQueue = 30 * time.Second
+	// maxRefreshWait bounds such a request's wait behind other devices.
+	maxRefreshWait = 2 * time.Minute
 )
 
 var errNoRefresh = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "resourceBusy", Text: "the switch has not confirmed the device's calls in time"}
@@ -27,7 +26,6 @@ var errNoRefresh = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "
 // refreshSettings are the settings of a switch that decide how long its snapshots take.
 type refreshSettings struct {
 	RequestTimeout time.Duration `hcl:"request_timeout" range:"100ms..1m" default:"5s"`
-	ResyncRate     int           `hcl:"resync_rate" range:"1..10000" default:"100"`
 }
 
 // hasUnconfirmedCalls reports whether a device with calls that its switch may have forgotten awaits its snapshot.
@@ -49,14 +47,11 @@ func (c *Conn) awaitRefresh(r resyncs, respond func(*fsm.State), refused func(er
 		return
 	}
 	c.Session.refreshes++
-	c.Task(refreshLimit(c.l.d.Replica.View(), r.sw)-awaitSnapshot, func(ctx context.Context) func() {
-		led, stop := c.whileLeaderKnown(ctx)
-		defer stop()
-		_, err := replica.WaitFor(led, c.l.d.Replica, func(v *fsm.State) bool { return !c.hasUnconfirmedCalls(v, r) })
-		timedOut := err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded)
+	c.Task(maxRefreshWait, func(ctx context.Context) func() {
+		confirmed := c.waitForConfirmation(ctx, r)
 		return func() {
 			c.Session.refreshes--
-			if timedOut {
+			if !confirmed && !c.Leaderless() {
 				refused(errNoRefresh)
 				return
 			}
@@ -65,12 +60,25 @@ func (c *Conn) awaitRefresh(r resyncs, respond func(*fsm.State), refused func(er
 	})
 }
 
-// refreshLimit is request_timeout, after the time that resync_rate needs for the other waiting devices.
-func refreshLimit(v *fsm.State, name string) time.Duration {
-	sw, _ := v.Switch(name)
-	s := setting.Of[refreshSettings](sw.GetSettings())
-	census := v.Census(name)
-	unmonitored := max(0, v.Demand(name).Count-census.Monitored)
-	others := max(0, census.Unverified+unmonitored-1)
-	return s.RequestTimeout + min(time.Duration(others)*time.Second/time.Duration(s.ResyncRate), maxRefreshQueue)
+// waitForConfirmation gives up after a request_timeout in which the queue of snapshots has not moved. While it
+// moves, the delay is the leader's own pacing.
+func (c *Conn) waitForConfirmation(ctx context.Context, r resyncs) (confirmed bool) {
+	ctx, stop := c.whileLeaderKnown(ctx)
+	defer stop()
+	queue := func() [2]int {
+		census := c.l.d.Replica.View().Census(r.sw)
+		return [2]int{census.Monitored, census.Unverified}
+	}
+	sw, _ := c.l.d.Replica.View().Switch(r.sw)
+	timeout := setting.Of[refreshSettings](sw.GetSettings()).RequestTimeout
+	for wait := max(timeout-awaitSnapshot, timeout/2); ctx.Err() == nil; wait = timeout {
+		before := queue()
+		period, cancel := context.WithTimeout(ctx, wait)
+		_, err := replica.WaitFor(period, c.l.d.Replica, func(v *fsm.State) bool { return !c.hasUnconfirmedCalls(v, r) })
+		cancel()
+		if err == nil || queue() == before {
+			return err == nil
+		}
+	}
+	return false
 }
