@@ -59,7 +59,8 @@ HTTP
       stopsession  {"link": 1, "association": 0}
       grant        {"link": 1, "association": 0, "seconds": 15}   limit session timer resets
       clear        {}
-   With --protocol ami there are crash, drop, refuse, forget and clear only.
+   With --protocol ami there are crash, drop, refuse, detach, lose, slow, forget and clear only.
+   Without CSTA, slow delays only the response.
    With --protocol xsi a link is an XSP, and there are also
       failover     {"server": 1, "notice": "resync", "percent": 0, "uncontrolled": 0}
                    notice is resync, unsolicited or none; percent of the calls are kept

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/transport/switchsim/host"
+	"github.com/holdline/holdline/transport/switchsim/internal/impair"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
@@ -32,6 +33,7 @@ func (o *Options) SetDefaults() error {
 
 // Face is the switch as an Asterisk. The switch's lock guards all of it.
 type Face struct {
+	impaired impair.Faults
 	detached map[int]time.Time // by link: until when its server lacks the switch
 	s        *host.Switch
 	opt      Options
@@ -100,6 +102,9 @@ func (f *Face) Hear(events []*model.Event) {
 
 // Cause causes a fault of ports and connections.
 func (f *Face) Cause(x host.Fault) (known bool, err error) {
+	if done, err := f.impaired.Cause(x, f.s.Model.Now); done {
+		return true, err
+	}
 	switch x.Kind {
 	case "drop", "crash":
 		f.drop(x.Link)
@@ -137,7 +142,7 @@ func (f *Face) tell(name string, headers ...any) {
 	f.last = now
 	text := fmt.Sprintf("Event: %s\r\nPrivilege: call,all\r\nTimestamp: %d.%06d\r\n", name, now.Unix(), now.Nanosecond()/1000) + lines(headers) + "\r\n"
 	for _, s := range slices.Clone(f.sessions) {
-		if s.booted && !s.isDetached() {
+		if s.booted && !s.isDetached() && !f.impaired.Loses(s.link, f.rng) {
 			s.write(text)
 		}
 	}

@@ -155,6 +155,10 @@ func (s *session) take(q map[string]string) {
 		if s.f.s.Settle(r, err); err == errReported {
 			err = nil
 		}
+		if delay := s.f.impaired.Delay(r, s.f.s.Model.Now, s.f.rng); delay > 0 {
+			s.f.s.Model.After(delay, func() { answer("Successfully queued", err) })
+			return
+		}
 		answer("Successfully queued", err)
 	}
 }

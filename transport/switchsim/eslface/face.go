@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/transport/switchsim/host"
+	"github.com/holdline/holdline/transport/switchsim/internal/impair"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
@@ -50,6 +51,7 @@ func (o *Options) SetDefaults() error {
 
 // Face is the switch as a FreeSWITCH. The switch's lock guards all of it.
 type Face struct {
+	impaired impair.Faults
 	detached map[int]time.Time // by link: until when its server lacks the switch
 	s        *host.Switch
 	opt      Options
@@ -134,6 +136,9 @@ func (f *Face) inEachTenant(do func(*tenant)) {
 
 // Cause causes a fault of ports and connections, or a restart.
 func (f *Face) Cause(x host.Fault) (known bool, err error) {
+	if done, err := f.impaired.Cause(x, f.s.Model.Now); done {
+		return true, err
+	}
 	switch x.Kind {
 	case "drop", "crash", "recover":
 		f.drop(x)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
@@ -94,7 +95,7 @@ func (s *session) read(commands chan<- command) {
 func (s *session) queue(events []event) {
 	for _, ev := range events {
 		switch {
-		case s.isDetached():
+		case s.isDetached(), s.f.impaired.Loses(s.link, s.f.rng):
 		case !s.kinds[ev.kind] && !s.kinds["ALL"]:
 		case len(s.filters) > 0 && !slices.ContainsFunc(s.filters, func(line string) bool { return strings.Contains(ev.text, line) }):
 		case len(s.events) >= s.f.s.QueueFrames:
@@ -141,11 +142,17 @@ func (s *session) serve(commands <-chan command) {
 				n, _ := strconv.Atoi(ms) // as atoi does
 				<-s.f.s.Clock.After(time.Duration(min(n, 10000)) * time.Millisecond)
 			}
+			var delay time.Duration
 			s.f.s.Locked(func() {
 				out, last = s.execute(c)
 				s.f.s.Tell()
 				s.f.deliver()
+				service, _, _ := strings.Cut(c.arguments, " ")
+				delay = s.f.impaired.Delay(&host.Request{Link: s.link, Service: service}, s.f.s.Model.Now, s.f.rng)
 			})
+			if delay > 0 { // the session's events wait too
+				<-s.f.s.Clock.After(delay)
+			}
 		case <-s.pending:
 			if poll == nil {
 				poll = s.f.s.Clock.After(pollTime)

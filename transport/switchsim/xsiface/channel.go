@@ -172,7 +172,7 @@ func (x *channels) endSet(s *set, reason string) {
 
 // write puts a document on a channel's stream. A client that reads too slowly loses the channel.
 func (x *channels) write(c *channel, document string) {
-	if c.ended || c.mute {
+	if c.ended || c.mute || x.f.impaired.Loses(c.xsp.Number, x.f.rng) {
 		return
 	}
 	select {

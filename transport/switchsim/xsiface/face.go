@@ -7,17 +7,19 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/transport/switchsim/host"
+	"github.com/holdline/holdline/transport/switchsim/internal/impair"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
 // Face is the switch as BroadWorks. The switch's lock guards all of it.
 type Face struct {
-	s      *host.Switch
-	opt    Options
-	rng    *rand.Rand
-	counts Counters
-	losses map[string]*host.Loss
-	ruled  []*host.Rule // requests that are answered with a status
+	impaired impair.Faults
+	s        *host.Switch
+	opt      Options
+	rng      *rand.Rand
+	counts   Counters
+	losses   map[string]*host.Loss
+	ruled    []*host.Rule // requests that are answered with a status
 
 	book          book // what the users have
 	subscriptions subscriptions

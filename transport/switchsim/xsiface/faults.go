@@ -30,6 +30,9 @@ var reasons = []string{"DuplicateChannelSet", "UserDeleted", "NonResponsiveChann
 
 // Cause causes a fault of XSPs, channels, subscriptions, requests or application servers.
 func (f *Face) Cause(x host.Fault) (known bool, err error) {
+	if done, err := f.impaired.Cause(x, f.s.Model.Now); done {
+		return true, err
+	}
 	if f.losses[x.Kind] != nil {
 		l, err := x.Loss()
 		if err == nil {

@@ -39,6 +39,7 @@ type reply struct {
 	body    string
 	header  map[string]string
 	channel *channel // whose stream follows
+	delay   time.Duration
 }
 
 // say answers with a document.
@@ -120,6 +121,7 @@ func (x *xsp) answer(r *http.Request, body []byte) reply {
 	if refused, is := errors.AsType[*refusal](err); is {
 		return refused.reply()
 	}
+	q.reply.delay = f.impaired.Delay(q.log, q.m.Now, f.rng)
 	return q.reply
 }
 

@@ -119,6 +119,12 @@ func (x *xsp) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	var reply reply
 	x.f.s.Locked(func() { reply = x.answer(r, body) })
+	if reply.delay > 0 {
+		select {
+		case <-x.f.s.Clock.After(reply.delay):
+		case <-r.Context().Done():
+		}
+	}
 	for name, value := range reply.header {
 		w.Header().Set(name, value)
 	}

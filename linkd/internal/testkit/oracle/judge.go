@@ -34,6 +34,8 @@ type Promise struct {
 	NoLoss, NoNotice bool
 	// GapFrom is the earliest time of an event that may be lost or reconstructed.
 	GapFrom time.Time
+	// Listed, if set, reports whether the cluster admits that it may have lost an event that was sent at a time.
+	Listed func(sent time.Time) bool
 	// NoLinkage says that events have no linkage IDs.
 	NoLinkage bool
 	// KeepsCalls forbids clearing a connection that continues at the switch.

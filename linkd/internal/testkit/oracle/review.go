@@ -45,6 +45,7 @@ func (j *Judge) bestReview(m *monitor, p Promise, paired pairing) (best *review)
 		if problem != "" {
 			r.fail(at, "%s", problem)
 		}
+		j.checkListed(r, ofSwitch, p)
 		if r.problem == "" && !r.lost {
 			return r
 		}

@@ -52,6 +52,7 @@ type domain struct {
 	links     string        // their blocks of the configuration
 	observed  observed      // the client
 	requests  requests
+	checked   checkedGaps
 	recovery  recovery
 	cue       *pendingCue // the switch's mutex guards it
 	faults    int         // of the client, at the last check
@@ -306,6 +307,9 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 		allowed += timedOut
 	}
 	if d.o.Protocol == BroadWorks && want.episode.has(CutLine) { // only the heartbeat finds a tunnel over that line dead
+		allowed += timedOut
+	}
+	if d.o.Protocol == FreeSWITCH && want.episode.has(SlowResponse) { // a connection's events wait for its command
 		allowed += timedOut
 	}
 	allowed += want.refusalGrace

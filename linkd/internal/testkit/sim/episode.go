@@ -134,9 +134,10 @@ func (w *world) settle(want *expectation) {
 			continue
 		}
 		late := time.Since(whole) > standbyTime+repairLimit+w.lag
+		state := w.leader().running().Replica().View()
 		differs := w.clientDisagreement()
 		for _, d := range w.domains {
-			differs = cmp.Or(d.disagreement(), differs, d.identityDisagreement())
+			differs = cmp.Or(d.disagreement(), differs, d.identityDisagreement(), d.gapDisagreement(state))
 		}
 		if differs == "" {
 			differs = w.control.disagreement(want)
@@ -153,7 +154,9 @@ func (w *world) settle(want *expectation) {
 				d.judge.Begin(d.devices[:agents])
 				continue
 			}
-			v, earlier := d.judge.Check(d.promise(want)), verdicts[d]
+			promise := d.promise(want)
+			promise.Listed = d.listed(state, want)
+			v, earlier := d.judge.Check(promise), verdicts[d]
 			if problems = append(problems, v.Problems...); len(v.Problems) == 0 { // the judge has moved on
 				verdicts[d] = streams.Verdict{Compared: v.Compared + earlier.Compared, Lost: v.Lost || earlier.Lost, Notices: v.Notices + earlier.Notices}
 			}
@@ -175,7 +178,7 @@ func (w *world) settle(want *expectation) {
 			return
 		}
 		if late {
-			w.fail("%s", strings.Join(problems, "\n"))
+			w.fail("%s\n%s", strings.Join(problems, "\n"), w.describeGaps(state))
 		}
 	}
 	if !w.failed() {

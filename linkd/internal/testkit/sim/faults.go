@@ -127,6 +127,10 @@ var kinds = map[Kind]kind{
 	ProcessStall: {inject: stallProcess, gap: timedOut, apart: true},
 	PacketLoss:   {inject: losePackets, gap: detected, harmless: true, apart: true},
 
+	LinkStopsEvents: {inject: stopEvents, gap: detected, harmless: true, apart: true},
+	SlowResponse:    {inject: slowResponse, gap: planned, harmless: true, apart: true},
+	QuorumLoss:      {inject: loseQuorum, shared: true, apart: true},
+
 	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},
 	Comeback:  {inject: comeback, gap: detected + planned, apart: true},
 

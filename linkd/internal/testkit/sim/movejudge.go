@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -20,13 +21,14 @@ type moveJudge struct {
 	d *domain
 
 	mu              sync.Mutex
-	moves, received map[string][]string // by station, since the last check
+	moves, received map[string][]string    // by station, since the last check
+	times           map[string][]time.Time // of moves
 	sent, got       int
 	notices, known  int // messagesLost, and those at the last check
 }
 
 func newMoveJudge(d *domain) *moveJudge {
-	return &moveJudge{d: d, moves: map[string][]string{}, received: map[string][]string{}}
+	return &moveJudge{d: d, times: map[string][]time.Time{}, moves: map[string][]string{}, received: map[string][]string{}}
 }
 
 // moveSubjects has the element that names the subject of each compared event.
@@ -51,6 +53,7 @@ func (j moveListener) Hear(events []*model.Event) {
 	for _, e := range events {
 		if moveSubjects[string(e.Kind)] != "" && slices.Contains(j.d.devices[:agents], e.Device) {
 			j.moves[e.Device] = append(j.moves[e.Device], string(e.Kind))
+			j.times[e.Device] = append(j.times[e.Device], time.Now())
 			if !lost {
 				j.sent++
 			}
@@ -92,23 +95,37 @@ func (j *moveJudge) Check(p streams.Promise) streams.Verdict {
 		v.Problems = append(v.Problems, "needless messagesLost")
 	}
 	for _, device := range j.d.devices[:agents] {
-		moves, received := j.moves[device], j.received[device]
+		moves, unlisted, received := slices.Clone(j.moves[device]), j.unlisted(device, p), j.received[device]
 		if j.d.o.has(Servers) { // their events have no common order
 			slices.Sort(moves)
+			slices.Sort(unlisted)
 			slices.Sort(received)
 		}
 		if isSubsequence(moves, received) {
 			v.Compared += len(moves)
 		} else if v.Lost = true; p.NoLoss || v.Notices == 0 {
 			v.Problems = append(v.Problems, fmt.Sprintf("%s of %s: lost events, %d messagesLost\n  switch: %v\n  client: %v", device, j.d.name, v.Notices, moves, received))
+		} else if !isSubsequence(unlisted, received) {
+			v.Problems = append(v.Problems, fmt.Sprintf("%s of %s: events were lost outside the listed gaps\n  switch: %v\n  client: %v", device, j.d.name, unlisted, received))
 		}
 	}
 	if len(v.Problems) == 0 {
+		clear(j.times)
 		clear(j.moves)
 		clear(j.received)
 		j.known = j.notices
 	}
 	return v
+}
+
+// unlisted returns a station's moves outside the listed gaps.
+func (j *moveJudge) unlisted(device string, p streams.Promise) (moves []string) {
+	for i, at := range j.times[device] {
+		if p.Listed != nil && !p.Listed(at) {
+			moves = append(moves, j.moves[device][i])
+		}
+	}
+	return moves
 }
 
 func isSubsequence(part, whole []string) bool {

@@ -124,6 +124,7 @@ func (w *world) check(want *expectation, verdicts map[*domain]streams.Verdict) {
 	o.islands.Store(false)
 	for _, d := range w.domains {
 		d.check(want, verdicts[d])
+		d.checkGaps(leader.Replica().View(), verdicts[d])
 	}
 	if want != nil {
 		for _, m := range w.machines {

@@ -56,10 +56,10 @@ func (want *expectation) spares(ip string) bool {
 	if want.episode.stallsElections() {
 		return false
 	}
-	if want.episode.only(Transfer, LinkDrop, LinkMute, LinkRefuses, LinkReset, SwitchCut, Nothing) {
+	if want.episode.only(Transfer, LinkDrop, LinkMute, LinkRefuses, LinkStopsEvents, SlowResponse, LinkReset, SwitchCut, Nothing) {
 		return true
 	}
-	return !slices.Contains(want.targets, ip) && !want.episode.has(Reconnect, Partial, Cut, Firewall, Outage, SlowStorage, StalledStorage)
+	return !slices.Contains(want.targets, ip) && !want.episode.has(Reconnect, Partial, Cut, Firewall, Outage, QuorumLoss, SlowStorage, StalledStorage)
 }
 
 func (e Episode) has(kinds ...Kind) bool {
@@ -71,12 +71,12 @@ func (e Episode) only(kinds ...Kind) bool { return len(e) == 1 && e.has(kinds...
 
 // oneFailure reports whether at most one node, host, link or path fails, once.
 func (e Episode) oneFailure() bool {
-	return len(e) == 1 && !e.has(Outage, Firewall, SwitchRestart, ChannelFault) && (e[0].Kind != Cut || bits.OnesCount(uint(e[0].Variant)) <= 1)
+	return len(e) == 1 && !e.has(Outage, QuorumLoss, Firewall, SwitchRestart, ChannelFault) && (e[0].Kind != Cut || bits.OnesCount(uint(e[0].Variant)) <= 1)
 }
 
 // switchFails reports whether the switch restarts or loses events, or a link fails beside another fault.
 func (e Episode) switchFails() bool {
-	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && !e.impaired() && e.has(LinkDrop, LinkMute, LinkRefuses, SiteReset, SiteSilent)
+	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && !e.impaired() && e.has(LinkDrop, LinkMute, LinkRefuses, LinkStopsEvents, SiteReset, SiteSilent)
 }
 
 // stallsCommits reports whether a request may time out although there is a quorum: a leader whose disk
@@ -138,6 +138,8 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	switch {
 	case e.only(SlowStorage, StalledStorage): // the leader stays, and buffers the events
 		p.NoLoss, p.NoNotice = true, true
+	case e.only(QuorumLoss) && e[0].Node == 0 && e[0].Variant%2 == 0 && d.o.hot() && d.protocol.csta && d.lag == 0 && !island:
+		p.NoLoss = true // the deposed leader reads on
 	case !want.quorum, want.uncovered, island, e.switchFails(), len(want.lostServers) > 0:
 	case want.promised && !d.outlastsRedelivery(e):
 		p.NoLoss, p.NoNotice = true, true

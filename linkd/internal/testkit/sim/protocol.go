@@ -45,24 +45,26 @@ type protocol struct {
 	standbys func(*domain) []standby
 	// request returns a service and its parameters that put a number into the switch's request log.
 	request func(number string) (service, parameters string)
+	// requestService is the switch's name for that request.
+	requestService string
 	// restart has the switch lose calls, and be unavailable for a time.
 	restart func(d *domain, down time.Duration, variant int) error
 }
 
 var protocols = map[Protocol]*protocol{
-	XML: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, restart: restartCSTA},
-	BER: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, restart: restartCSTA},
+	XML: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, requestService: "SetForwarding", restart: restartCSTA},
+	BER: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, requestService: "SetForwarding", restart: restartCSTA},
 	Asterisk: {
 		channels: true, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
-		setUp: setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, restart: restartAsterisk,
+		setUp: setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, requestService: "Originate", restart: restartAsterisk,
 	},
 	BroadWorks: {
 		traits: []Trait{Cold, TwoLinks, Restarts, SlowHeartbeat},
-		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, restart: failApplicationServer,
+		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, requestService: "CallForwardingBusy", restart: failApplicationServer,
 	},
 	FreeSWITCH: {
 		channels: true, noRoutes: true, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
-		setUp: setUpFreeSWITCH, truth: freeSWITCHTruth, standbys: sessions, request: callTo, restart: restartFreeSWITCH,
+		setUp: setUpFreeSWITCH, truth: freeSWITCHTruth, standbys: sessions, request: callTo, requestService: "originate", restart: restartFreeSWITCH,
 	},
 }
 

@@ -57,6 +57,9 @@ func (e Episode) allowedGap() (gap time.Duration, worst Kind) {
 		if f.Kind == SlowDisk && e.stallsCommits() { // a reconnect takes several commits, and no transfer succeeds
 			gap += time.Duration(f.For) * time.Millisecond
 		}
+		if f.Kind == LinkStopsEvents {
+			gap += min(time.Duration(f.For)*time.Millisecond, stoppedEventsGap)
+		}
 		if worst == "" || kinds[f.Kind].gap > kinds[worst].gap {
 			worst = f.Kind
 		}
@@ -84,6 +87,9 @@ func Generate(seed uint64, nodes, episodes int, from []Kind) (all []Episode) {
 			f.For = 100 + rnd.IntN([]int{500, 2000, 5000, 5000, 15000}[rnd.IntN(5)])
 			if len(e) == 0 {
 				f.prolong(rnd)
+			}
+			if f.Kind == QuorumLoss {
+				f.For += int(longQuorumLoss.Milliseconds())
 			}
 			kind := kinds[f.Kind]
 			if kind.harmless {

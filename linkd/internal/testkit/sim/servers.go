@@ -83,7 +83,7 @@ func (w *world) lostServers(e Episode, target func(node int) *machine) (links []
 	}
 	for _, f := range e {
 		switch f.Kind {
-		case LinkDrop, LinkRefuses:
+		case LinkDrop, LinkRefuses, LinkStopsEvents:
 			links = append(links, w.linkName(f.Variant%2))
 		case LinkMute, SwitchRestart:
 			links = append(links, w.linkName(0))

@@ -153,6 +153,10 @@ func TestRandomFaults(t *testing.T) {
 		drawn := from
 		if drawn == nil {
 			drawn = append(Kinds(), o.switchKinds()...)
+			drawn = append(drawn, SlowResponse, QuorumLoss)
+			if o.links() > 1 {
+				drawn = append(drawn, LinkStopsEvents)
+			}
 			if o.Protocol != "" {
 				drawn = append(drawn, Bandwidth, Comeback, Comeback)
 			}
@@ -176,6 +180,7 @@ func TestRandomFaults(t *testing.T) {
 		total.Failovers, total.Events, total.Requests = total.Failovers+r.Failovers, total.Events+r.Events, total.Requests+r.Requests
 		total.Responses, total.Votes, total.Steps = total.Responses+r.Responses, total.Votes+r.Votes, total.Steps+r.Steps
 		total.Routed, total.CiscoEvents = total.Routed+r.Routed, total.CiscoEvents+r.CiscoEvents
+		total.Gaps += r.Gaps
 		total.Needless, total.Resynced = total.Needless+r.Needless, total.Resynced+r.Resynced
 		if len(r.Injected) == 0 {
 			faults++ // the start failed, which must not repeat for ever
@@ -187,7 +192,8 @@ func TestRandomFaults(t *testing.T) {
 	}
 	t.Logf("%d faults, %d new terms, %d events compared, %d requests; %d of %d episodes reported a loss, %d had messagesLost without a loss\n"+
 		"kind           injected during traffic  longest gap\n%s", faults, total.Failovers, total.Events, total.Requests, total.Resynced, episodes, total.Needless, &table)
-	t.Logf("checked: %d responses, %d votes, %d steps of consultations, %d routed callers, %d Cisco events", total.Responses, total.Votes, total.Steps, total.Routed, total.CiscoEvents)
+	t.Logf("checked: %d responses, %d votes, %d steps of consultations, %d routed callers, %d Cisco events, %d listed gaps",
+		total.Responses, total.Votes, total.Steps, total.Routed, total.CiscoEvents, total.Gaps)
 	if total.Events == 0 || total.Responses == 0 || total.Votes == 0 {
 		t.Error("nothing was compared")
 	}

@@ -47,7 +47,7 @@ func (w *world) losses(f Fault, m, leader *machine) []loss {
 	switch f.Kind {
 	case SiteReset, SiteSilent:
 		return []loss{{"site", m.site()}}
-	case LinkDrop, LinkRefuses:
+	case LinkDrop, LinkRefuses, LinkStopsEvents:
 		return []loss{{"link", w.linkName(f.Variant % 2)}}
 	case LinkMute:
 		return []loss{{"link", w.linkName(0)}}

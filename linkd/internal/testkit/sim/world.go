@@ -86,6 +86,7 @@ type Result struct {
 	Failovers    int                    // changes of term
 	Events       int                    // compared one by one with the switch's
 	Resynced     int                    // episodes with a loss and messagesLost
+	Gaps         int                    // that the cluster has listed
 	Needless     int                    // episodes with messagesLost although nothing was lost
 	ClientEvents int                    // of further clients, compared with the feed's
 	Responses    int                    // compared with the switch's request log

@@ -1,0 +1,3 @@
+// Package impair keeps the faults "lose" and "slow" for the faces without CSTA. It never sends or delays
+// anything itself.
+package impair
