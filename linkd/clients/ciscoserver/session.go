@@ -311,6 +311,9 @@ func (c *conn) confirm(r *ged188.OpenReq, monitor uint64, session uint16) {
 // Ping implements clients.Dialect: another client of this name and seat has come, and this one's
 // machine is to show that it is there.
 func (c *conn) Ping() {
+	if c.phase == opening { // no event may precede OPEN_CONF
+		return
+	}
 	c.tellSystem(c.WallMS(), ged188.TextFYI, 0, "another client is connecting with this client's ID")
 }
 
