@@ -312,3 +312,21 @@ func TestClientIDMayBeEmptyButNotMissing(t *testing.T) {
 		}
 	})
 }
+
+func TestRivalCausesNoEventBeforeOpenConf(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001")
+		n, m := follower(t, cl, clients.Options{}), follower(t, cl, clients.Options{})
+		cl.Lose()
+		time.Sleep(5 * time.Second)
+		first, rival := n.dial(24), m.dial(24)
+		for _, a := range []*application{first, rival} {
+			a.openReq(control|ged188.ServiceActiveStandby, nil, ged188.Text(ged188.TagAgentInstrument, "1001"))
+			time.Sleep(patience / 8)
+		}
+		got := first.next()
+		if _, ok := got.Fixed.(*ged188.OpenConf); !ok {
+			t.Errorf("the first message is %s, want OPEN_CONF", line(got))
+		}
+	})
+}
