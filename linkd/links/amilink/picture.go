@@ -117,7 +117,7 @@ func (p *picture) newChannel(m *ami.Message) {
 
 func (p *picture) newState(m *ami.Message) {
 	if c := p.seen(m, ""); c != nil {
-		p.EnterPhase(c, m.Get("Exten"), m.Get("ConnectedLineNum"), m.Get("Linkedid") == c.ID)
+		p.EnterPhaseWithPeer(c, m.Get("Exten"), m.Get("ConnectedLineNum"), m.Get("Linkedid") == c.ID)
 	}
 }
 

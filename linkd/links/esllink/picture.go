@@ -216,7 +216,7 @@ func (p *picture) setPhase(c *callgraph.Channel, phase string) {
 func (p *picture) ring(c *callgraph.Channel) {
 	if c.WasDialled() && c.Phase != callgraph.PhaseUp {
 		p.setPhase(c, callgraph.PhaseRinging)
-		p.EnterPhase(c, "", "", false)
+		p.EnterPhase(c, "", false)
 	}
 }
 
@@ -225,7 +225,7 @@ func (p *picture) ring(c *callgraph.Channel) {
 func (p *picture) answer(c *callgraph.Channel, e esl.Event) {
 	p.ring(c)
 	if p.setPhase(c, callgraph.PhaseUp); !c.WasDialled() {
-		p.EnterPhase(c, e[destination], "", true)
+		p.EnterPhase(c, e[destination], true)
 		return
 	}
 	from, confirms := c.Dialler, e[variable+"group_confirm_key"] != ""

@@ -34,9 +34,13 @@ func (g *Graph) Create(c *Channel, context, exten string, first bool) {
 	}
 }
 
-// EnterPhase takes the change to the phase with which a channel was just seen. peer is the number of its
-// connected line, if the PBX shows one. See Create for first.
-func (g *Graph) EnterPhase(c *Channel, exten, peer string, first bool) {
+// EnterPhase takes the change to the phase with which a channel was just seen. See Create for first.
+func (g *Graph) EnterPhase(c *Channel, exten string, first bool) {
+	g.EnterPhaseWithPeer(c, exten, "", first)
+}
+
+// EnterPhaseWithPeer is EnterPhase for a PBX that shows the number of the channel's connected line.
+func (g *Graph) EnterPhaseWithPeer(c *Channel, exten, peer string, first bool) {
 	if !c.InCall() {
 		return
 	}

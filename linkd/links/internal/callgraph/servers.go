@@ -9,6 +9,9 @@ import (
 	"github.com/holdline/holdline/linkd/links/internal/contract"
 )
 
+// Servers is the state of one of a switch's separate servers. The drivers export this name with TakeRecovered.
+type Servers interface{ contract.OtherServers }
+
 // IsRequestedPause reports whether a membership has a pause that a request can set, and not one of the PBX's own.
 func IsRequestedPause(m *fsmpb.Membership) bool {
 	return m.Paused && m.Reason != doNotDisturbReason && m.Reason != missedCallReason
@@ -22,7 +25,7 @@ func (g *Graph) Registered(device string) bool {
 
 // TakeRecovered precedes the first event of a channel that the PBX has recovered. If another server's
 // checkpoint has the channel, its calls move here, and their channels are dormant for wait.
-func (g *Graph) TakeRecovered(id string, from contract.OtherServers, wait time.Duration) {
+func (g *Graph) TakeRecovered(id string, from Servers, wait time.Duration) {
 	others := from.OtherServers()
 	for _, server := range slices.Sorted(maps.Keys(others)) {
 		if others[server].Note(channelKey+id) != "" {
