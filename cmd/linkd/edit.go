@@ -30,6 +30,7 @@ func editCommand() *cli.Command {
 			&cli.BoolFlag{Name: "yes", Usage: "skip the confirmation of --remove-switch, or of a password that the switch rejects", DisableDefaultText: true, Destination: &o.Yes},
 			textFlag(&o.RemoveSwitch, "remove-switch", "remove the listeners and webhooks of switch `NAME`, and its block if the cluster no longer has it"),
 			textFlag(&o.AddSwitch, "add-switch", "add switch `NAME` to this node, and to the cluster unless it has it; the Switch flags describe it"),
+			cli.HelpFlag, // grouped help omits it otherwise
 		}, switchFlags(&described)...),
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,

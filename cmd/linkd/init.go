@@ -39,7 +39,7 @@ func initCommand() *cli.Command {
 			textFlag(&o.From, "from", "add nodes to the cluster of the node that runs with this `FILE`"),
 			textFlag(&o.Replace, "replace", "with --from: write the files for the new host of a voter or an edge, given as `ID[=HOST]`"),
 			textFlag(&o.Switch, "switch", "with --from: `NAME` of the switch for --listeners, if there are several"),
-		), switchFlags(&o)),
+		), switchFlags(&o), []cli.Flag{cli.HelpFlag}), // grouped help omits it otherwise
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
