@@ -120,14 +120,16 @@ func TestPaceAndOutstanding(t *testing.T) {
 			c.Execute(uint64(i+1), answerOrder(fmt.Sprint(i)), func(error) {})
 		}
 		var ids []string
-		for range 6 + 1 { // one is the probe for their slow responses
+		var last time.Time
+		for range 6 + 1 { // one is the probe for their slow responses, which may wait for a place
 			if id, body := f.read(); strings.Contains(body, "AnswerCall") {
 				ids = append(ids, id)
+				last = time.Now()
 			} else {
 				f.say(id, normalNow)
 			}
 		}
-		if d := time.Since(began); d != time.Second {
+		if d := last.Sub(began); d != time.Second {
 			t.Errorf("6 requests at 2 a second, 4 of them at once, took %v, want 1s", d)
 		}
 		f.quiet(2 * time.Second) // 6 are outstanding
