@@ -17,6 +17,8 @@ const (
 	defaultUnnoticedMS = state.Minute
 	// faultUnnoticedMS is how long before its report a working link may have lost events: a keepalive and its timeout.
 	faultUnnoticedMS = 15 * state.Second
+	// monitorsLost is MonitorsLost of package linkd/links. Releases compare it, so it never changes.
+	monitorsLost = "a hot standby hears events that this link doesn't bring"
 )
 
 // workedUntilMS returns the wall time of a switch's last event before a failure. On an idle switch, the
@@ -31,7 +33,7 @@ func (t *Lists) workedUntilMS(sw string, noticedMS int64) int64 {
 	s := t.Switches.At(sw)
 	active := t.Links.At(s.Link)
 	lagMS := durationOf(s.Settings, "monitor_lag", 0)
-	isReported := active.GetUp() && active.Reason != ""
+	isReported := active.GetUp() && active.Reason == monitorsLost
 	if eventMS != 0 && (isReported || active.GetEventless() != nil) { // it responds, but lacks a standby's events
 		return eventMS - lagMS
 	}

@@ -1,0 +1,22 @@
+package gaps_test
+
+import (
+	"testing"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+func TestOnlyAStandbysReportDatesAGapAtAnOldEvent(t *testing.T) {
+	for reason, want := range map[string]string{
+		"handing over: read until another leader claims it":       "940..1001 failover 2 in 2-2",
+		"a hot standby hears events that this link doesn't bring": "0..1001 failover 2 in 2-2",
+	} {
+		r := newSite(t, fsm.MaxLevel)
+		r.Pass(1000_000)
+		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: r.Link, Epoch: r.Epoch, Up: true, Reason: reason}}})
+		r.stop(1000)
+		r.reconnect()
+		r.want(want)
+	}
+}
