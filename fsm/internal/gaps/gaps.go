@@ -83,27 +83,6 @@ func (t *Lists) Applied(c *fsmpb.Command) {
 	}
 }
 
-// adoptOutages continues the outages that last while the cluster reaches state.LevelGapList.
-func (t *Lists) adoptOutages() {
-	for s := range t.Switches.Values() {
-		if t.GapLists.At(s.Name) != nil {
-			continue
-		}
-		t.edit(s.Name, func(l list) {
-			switch {
-			case l.isOpen() && s.Epoch == 0:
-				l.last().Provisional = true
-			case l.isOpen():
-				l.last().SeenUntilMs = t.Journals.At(s.Name).SeenUntilMs
-				t.awaitResync(l)
-			case s.Epoch != 0 && !s.LinkUp:
-				l.open(&fsmpb.Outage{FromMs: t.WallMS(s.SinceMs), Cause: causeNoLink, Provisional: true}, t.nowMS())
-				t.awaitResync(l)
-			}
-		})
-	}
-}
-
 // dropStale deletes the lists of deleted switches.
 func (t *Lists) dropStale() {
 	for _, l := range slices.Collect(t.GapLists.Values()) {

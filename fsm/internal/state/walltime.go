@@ -64,6 +64,23 @@ func (s *Data) WallMS(logMS int64) int64 {
 // SteadyMS converts the present or a future log time to steady time, which goes on during an outage.
 func (s *Data) SteadyMS(logMS int64) int64 { return logMS + s.ClockOffset().GetPausedMs() }
 
+// BeforePauses converts a log time to steady time. It then goes back to the last entry before each pause of
+// log time that ended at most withinMS earlier, and reports whether there was one.
+func (s *Data) BeforePauses(logMS, withinMS int64) (steadyMS int64, paused bool) {
+	steadyMS = logMS + s.offsetAt(logMS).GetPausedMs()
+	for _, o := range slices.Backward(s.WallClock.GetOffsets()) {
+		earlierMS := s.offsetAt(o.FromMs - 1).GetPausedMs()
+		if o.FromMs > logMS || o.PausedMs <= earlierMS {
+			continue
+		}
+		if o.FromMs+o.PausedMs < steadyMS-withinMS {
+			break
+		}
+		steadyMS, paused = o.FromMs-1+earlierMS, true
+	}
+	return steadyMS, paused
+}
+
 // Now is the time of the present change: the receipt of the fact that is being applied, or else the
 // time of the entry.
 func (t *Txn) Now() Instant {
