@@ -11,13 +11,17 @@ import (
 // before it repairs some differences.
 const sameIncidentMS = 10 * state.Second
 
-// loss is a finding that events may be missing. An empty device stands for all.
-type loss struct{ sw, device string }
+// loss is a finding that events may be missing.
+type loss struct {
+	sw, device string // an empty device stands for all
+	// noted is the switch at that moment. The command may go on to remove the server concerned.
+	noted *fsmpb.Switch
+}
 
 // Lost notes a loss for ListLosses. It changes no table, because its caller may hold a copy of the device.
 func (t *Lists) Lost(sw, device string) {
 	if t.Level >= state.LevelGapList {
-		t.losses = append(t.losses, loss{sw, device})
+		t.losses = append(t.losses, loss{sw, device, t.Switches.At(sw)})
 	}
 }
 
@@ -26,13 +30,14 @@ func (t *Lists) Lost(sw, device string) {
 func (t *Lists) ListLosses(f *fsmpb.Fact) {
 	for len(t.losses) > 0 {
 		sw := t.losses[0].sw
+		fault := t.faultOf(t.losses[0], f)
 		var devices []string
 		for len(t.losses) > 0 && t.losses[0].sw == sw {
 			devices = append(devices, t.losses[0].device)
 			t.losses = t.losses[1:]
 		}
 		t.edit(sw, func(l list) {
-			t.openFor(l, t.faultOf(sw, f))
+			t.openFor(l, fault)
 			for _, id := range devices {
 				t.count(l, id)
 			}
@@ -42,13 +47,13 @@ func (t *Lists) ListLosses(f *fsmpb.Fact) {
 }
 
 // faultOf returns the gap that a fact, which may be nil, has revealed on a link that stays active.
-func (t *Lists) faultOf(sw string, f *fsmpb.Fact) *fsmpb.Outage {
-	now := t.Now()
+func (t *Lists) faultOf(first loss, f *fsmpb.Fact) *fsmpb.Outage {
+	sw, now := first.sw, t.Now()
 	g := &fsmpb.Outage{Detail: truncate(f.GetLost().GetReason()), SeenUntilMs: now.WallMS - now.SteppedMS}
 	switch {
 	case f.GetServerReport() != nil:
 		g.Cause, g.Detail = causeServer, truncate("server "+f.Server)
-		g.SeenUntilMs = cmp.Or(state.ServerNamed(t.Switches.At(sw), f.Server).GetLostMs(), g.SeenUntilMs)
+		g.SeenUntilMs = cmp.Or(state.ServerNamed(first.noted, f.Server).GetLostMs(), g.SeenUntilMs)
 		g.FromMs = max(t.Links.At(f.Server).GetLastEventMs(), g.SeenUntilMs+now.SteppedMS-t.unnoticedMS(sw))
 	case f.GetMonitor() != nil:
 		d, _ := t.Device(sw, f.GetMonitor().Device)

@@ -70,7 +70,7 @@ func (t *Links) ServerReport(src *callmodel.Source, r *fsmpb.ServerReport) {
 		t.setReachable(sw, link, false)
 		t.editServer(sw, link, func(s *fsmpb.Server) { s.SameAs = r.SameAs })
 	case fsmpb.ServerReport_REMOVED:
-		t.removeServer(sw, link)
+		t.removeServer(src)
 	}
 	t.devices.CombineAllViews(sw)
 	t.ServerLingerExpired(sw)
@@ -94,7 +94,8 @@ func (t *Links) joinServer(sw, link string, r *fsmpb.ServerReport) {
 	}
 }
 
-func (t *Links) removeServer(sw, link string) {
+func (t *Links) removeServer(src *callmodel.Source) {
+	sw, link := src.Switch, src.Server
 	for _, c := range t.calls.OfServer(sw, link) {
 		t.calls.EndWithServer(c)
 	}
@@ -104,10 +105,16 @@ func (t *Links) removeServer(sw, link string) {
 			t.noteTable.Delete(state.NoteKey(sw, n.Key))
 		}
 	}
+	if t.Level >= state.LevelGapList && isLost(state.ServerNamed(t.Switches.At(sw), link)) {
+		src.EmitGap("server "+link+" was lost and then removed", "")
+	}
 	t.switchTable.Edit(t.Switches.At(sw), func(s *fsmpb.Switch) {
 		s.Servers = slices.DeleteFunc(s.Servers, func(x *fsmpb.Server) bool { return x.Link == link })
 	})
 }
+
+// isLost reports whether a server, which may be nil, has been reachable, and no link reaches it now.
+func isLost(s *fsmpb.Server) bool { return s.GetLostMs() != 0 && !s.Reachable && s.SameAs == "" }
 
 // ServerCompared follows a device snapshot.
 func (t *Links) ServerCompared(src *callmodel.Source) {

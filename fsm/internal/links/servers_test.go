@@ -193,6 +193,33 @@ func TestRemovedServersCallsEndAtOnce(t *testing.T) {
 	}
 }
 
+func TestRemovalOfALostServerListsItsAbsence(t *testing.T) {
+	for name, c := range map[string]struct {
+		report *fsmpb.ServerReport
+		want   []string
+	}{
+		"lost":           {reportOf(fsmpb.ServerReport_LOST), []string{"-60..3600 server_lost"}},
+		"reachable":      {joined(false), nil},
+		"second address": {&fsmpb.ServerReport{Kind: fsmpb.ServerReport_DUPLICATE, SameAs: "one"}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := twoServers(t)
+			r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_SwitchReady{SwitchReady: &fsmpb.SwitchReady{Switch: "pbx", Epoch: r.Epoch}}})
+			start := r.Pass(state.Hour).Now
+			r.report("two", c.report)
+			r.Pass(state.Hour).Seen()
+			r.report("two", reportOf(fsmpb.ServerReport_REMOVED))
+			var got []string
+			for _, g := range r.M.View().Gaps("pbx")[1:] { // the first is that of the claim
+				got = append(got, fmt.Sprintf("%d..%d %s", (g.FromMs-start)/1000, (g.ToMs-start)/1000, g.Cause))
+			}
+			if n := r.gapReports(); !slices.Equal(got, c.want) || n != len(c.want) {
+				t.Errorf("gaps %q with %d messagesLost, want %q", got, n, c.want)
+			}
+		})
+	}
+}
+
 func TestSecondAddressOfAServerTakesOverItsCalls(t *testing.T) {
 	r := twoServers(t)
 	r.ring("one", "1")
