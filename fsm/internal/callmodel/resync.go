@@ -350,7 +350,10 @@ func (r *resync) conclude() {
 	}
 	r.report(d)
 	d.EventsLost = r.current().EventsLost
-	d.Tries, d.Audit = 0, false
+	d.Tries = 0
+	if len(r.doubts) == 0 || r.Level < state.LevelStuckCallGaps { // otherwise the recheck continues the audit
+		d.Audit = false
+	}
 	if r.Reported(d) {
 		d.VerifiedEpoch = r.Epoch
 		d.Compared = r.Level >= state.LevelFirstSnapshot

@@ -322,8 +322,7 @@ func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
 	if _, ok := t.Switches.Get(c.Switch); !ok {
 		return state.Refuse("operation", "objectNotKnown", "resync switch %.40q: there is no such switch", c.Switch)
 	}
-	// A client's node cannot know yet whether a claim has left a gap, so its request casts no doubt.
-	routine := t.Level >= state.LevelContinuity && state.SpeaksCSTA(t.Switches.At(c.Switch)) && c.ForClient
+	routine := t.isRoutine(c)
 	again := func(d *fsmpb.Device) {
 		switch {
 		case routine:
@@ -354,4 +353,13 @@ func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
 		t.Counters.Audits++
 	}
 	return state.Result{ID: d.Resync}
+}
+
+// isRoutine reports whether a request casts no doubt on a CSTA device's events. A quiet call proves no loss,
+// and a client's node cannot know yet whether a claim has left a gap.
+func (t *Links) isRoutine(c *fsmpb.RequestResync) bool {
+	if t.Level < state.LevelContinuity || !state.SpeaksCSTA(t.Switches.At(c.Switch)) {
+		return false
+	}
+	return c.ForClient || c.Audit && t.Level >= state.LevelStuckCallGaps
 }

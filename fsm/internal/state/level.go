@@ -372,6 +372,9 @@ const (
 
 	// LevelClientLosses: the alarm history records the losses of single clients.
 	LevelClientLosses = 16
+
+	// LevelStuckCallGaps: a difference that stuck-call detection finds on a CSTA switch must last, and is then a gap.
+	LevelStuckCallGaps = 16
 )
 
 const (

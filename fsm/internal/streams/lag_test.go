@@ -91,7 +91,7 @@ func TestLateTransferOfAnEndedCallDoesNotKeepItsID(t *testing.T) {
 func TestAuditThatOvertakesEventsRepeatsNone(t *testing.T) {
 	for name, c := range map[string]struct{ late, want string }{
 		"the end is on its way": {"100: ConnectionCleared x/100 local=null", "100: connectioncleared 1/100"},
-		"the call is stuck":     {"", "100: connectioncleared* 1/100"},
+		"the call is stuck":     {"", "100: connectioncleared* 1/100\n100: messagesLost"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newGapRig(t, "")
@@ -100,6 +100,7 @@ func TestAuditThatOvertakesEventsRepeatsNone(t *testing.T) {
 			r.Copies("100: Delivered x/100 calling=+1 called=100 local=alerting").Seen()
 			r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "100", Audit: true}}})
 			r.Snapshot("100", r.Ordinal).Copies(c.late).Pass(5*state.Second).Snapshot("100", r.Ordinal)
+			r.Snapshot("100", r.Ordinal)
 			r.want(c.want)
 		})
 	}
