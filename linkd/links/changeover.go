@@ -41,7 +41,7 @@ func (s *switchLeader) watchSpares(ctx context.Context, c *connection) error {
 		s.keepOpen(r.Open)
 		for _, name := range r.Try {
 			if spare := s.m.connection(name); spare != nil {
-				spare.health.Examiner.RequestTrial(status.Unmonitorable)
+				spare.health.Examiner.RequestExam(status.Unmonitorable)
 			}
 		}
 		switch {
@@ -98,14 +98,14 @@ func (s *switchLeader) describeSpares(inUse *link, a selection.Active, now time.
 		spare := selection.Spare{
 			Link:        l.describe(status),
 			Ready:       status.May(health.ChangeOver),
-			Proof:       status.Trial,
+			Proof:       status.Exam,
 			OtherServer: strings.HasPrefix(l.info().LastError, driver.DifferentServers),
 		}
 		if a.FailbackDue(spare, now) {
 			spare.NoFailback = l.status(health.WithBacklog).Obstacle(health.FailBack)
 		}
 		if a.LacksMonitors {
-			spare.Proof = status.TrialOfUnmonitorable
+			spare.Proof = status.ExamOfUnmonitorable
 		}
 		spares = append(spares, spare)
 	}

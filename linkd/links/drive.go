@@ -63,7 +63,7 @@ func (t *tenure) release() {
 	}
 	if refusesWork(t.err) {
 		fault = t.err
-		t.m.requireTrials(t.leader.sw, t.epoch)
+		t.m.requireExams(t.leader.sw, t.epoch)
 	}
 	t.leader.lastEnd = t.endEpoch(fault)
 }

@@ -89,20 +89,20 @@ func endedInRefusal(sw *fsm.Switch) bool {
 	return !sw.LinkUp && strings.HasPrefix(sw.DownReason, driver.ErrRefusesWork.Error())
 }
 
-// needsTrial reports whether a new connection must pass a trial before its use. A link without monitors
+// needsExam reports whether a new connection must pass an exam before its use. A link without monitors
 // needs one to replace the link in use by its priority alone.
-func (c *config) needsTrial() bool {
+func (c *config) needsExam() bool {
 	failsBack := slices.ContainsFunc(c.siblings, func(p *fsm.Link) bool { return p.Name == c.sw.Link && p.Priority < c.Priority })
 	return endedInRefusal(c.sw) || failsBack && c.settings.Standby != Hot
 }
 
-// requireTrials puts the open links of a switch on trial, once for an epoch that ended in a refusal.
+// requireExams puts the open links of a switch under exam, once for an epoch that ended in a refusal.
 // The fault may be the switch's own, and a claim of the next link would then only repeat it.
-func (m *Manager) requireTrials(sw string, epoch uint64) {
+func (m *Manager) requireExams(sw string, epoch uint64) {
 	for _, l := range m.linksTo(sw) {
 		last := l.refusedEpoch.Swap(epoch)
 		if c := l.current.Load(); c != nil && last != epoch {
-			c.health.Examiner.RequireTrial()
+			c.health.Examiner.RequireExam()
 		}
 	}
 }

@@ -58,8 +58,8 @@ func (l *link) connected(c *connection) {
 	l.current.Store(c)
 	l.dialler.connected()
 	retried := c.health.Status(health.Brief).RefusedWork
-	if retried || l.config.Load().needsTrial() {
-		c.health.Examiner.RequireTrial()
+	if retried || l.config.Load().needsExam() {
+		c.health.Examiner.RequireExam()
 	}
 	l.m.wg.Go(c.examine)
 	l.m.wake()
@@ -87,7 +87,7 @@ func (c *connection) wantsHotStandby() bool {
 	case c.link.m.current.Load() == nil: // it would compare old entries of the Raft log with present events
 		return false
 	}
-	// A trial needs a few requests, and a standby one for each device.
+	// An exam needs a few requests, and a standby one for each device.
 	return c.health.Examiner.Condition() != fitness.Presumed
 }
 

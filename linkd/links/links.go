@@ -167,7 +167,7 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 	}
 	for sw := range v.Switches() {
 		if endedInRefusal(sw) {
-			m.requireTrials(sw.Name, sw.Epoch)
+			m.requireExams(sw.Name, sw.Epoch)
 		}
 	}
 	for _, l := range m.all() {

@@ -84,9 +84,9 @@ func (l *link) info() LinkInfo {
 	duty, s := c.duty.Load(), c.health.Status(health.Brief)
 	n.State, n.Since, n.Epoch, n.Via = duty.state, duty.since, duty.epoch, c.via
 	switch {
-	case n.State == StandingBy && s.RefusedWork: // until it has passed its trial
+	case n.State == StandingBy && s.RefusedWork: // until it has passed its exam
 		n.State = Down
-	case n.State == StandingBy && s.Stage == health.OnTrial:
+	case n.State == StandingBy && s.Stage == health.UnderExam:
 		n.State, n.LastError = Connecting, ""
 	default:
 		n.Outdated = !s.Role.StandsBy() && !cfg.sameConnection(c.config)

@@ -29,7 +29,7 @@ func TestClassifySeparatesLimitsAndRightsFromFailures(t *testing.T) {
 	}
 }
 
-func TestTrialOutcome(t *testing.T) {
+func TestExamOutcome(t *testing.T) {
 	known := func(r Response) Device { return Device{Accepted: true, Response: r} }
 	fresh := func(r Response) Device { return Device{Response: r} }
 	for name, c := range map[string]struct {
@@ -52,8 +52,8 @@ func TestTrialOutcome(t *testing.T) {
 		"ignored":                   {devices: []Device{known(Ignored)}, expired: true, want: Unfit},
 		"not yet sent under a load": {devices: []Device{known(NoResponse)}, expired: true, want: Inconclusive},
 	} {
-		trial := Trial{Devices: c.devices, Presumed: c.presumed}
-		if got := trial.Outcome(c.expired); got != c.want {
+		exam := Exam{Devices: c.devices, Presumed: c.presumed}
+		if got := exam.Outcome(c.expired); got != c.want {
 			t.Errorf("%s: the outcome is %d, want %d", name, got, c.want)
 		}
 	}
@@ -102,13 +102,13 @@ func TestOnlyADeviceThatWasAcceptedCastsDoubt(t *testing.T) {
 	l.note("a", Refused, Doubted)
 	l.Conclude(Passed, l.now, l.now)
 	l.note("a", Refused, Idle)
-	l.now = l.now.Add(trialRespite)
+	l.now = l.now.Add(examRespite)
 	l.note("a", Ignored, Doubted)
 	l.note("b", Started, Working)
 	l.note("b", Stopped, Idle)
 }
 
-func TestPresumptionLastsUntilTheTrialIsConcluded(t *testing.T) {
+func TestPresumptionLastsUntilTheExamIsConcluded(t *testing.T) {
 	l := newTimeline(t)
 	l.Presume()
 	l.note("a", Started, Presumed)

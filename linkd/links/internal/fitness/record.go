@@ -10,7 +10,7 @@ type Condition int
 
 // The conditions.
 const (
-	// Idle means that no monitor runs, and that no trial is due.
+	// Idle means that no monitor runs, and that no exam is due.
 	Idle Condition = iota
 	// Working means that a monitor runs.
 	Working
@@ -24,8 +24,8 @@ const (
 	Failed
 )
 
-// NeedsTrial reports whether only a trial or a new monitor ends the condition.
-func (c Condition) NeedsTrial() bool { return c == Doubted || c == Lapsed || c == Presumed }
+// NeedsExam reports whether only an exam or a new monitor ends the condition.
+func (c Condition) NeedsExam() bool { return c == Doubted || c == Lapsed || c == Presumed }
 
 // Usable reports whether the connection may be selected, and may count as a standby.
 func (c Condition) Usable() bool { return c == Idle || c == Working || c == Doubted }
@@ -33,8 +33,8 @@ func (c Condition) Usable() bool { return c == Idle || c == Working || c == Doub
 const (
 	// Steady is how long monitors must last. A switch that ends them all again sooner is not doing its work.
 	Steady = 5 * time.Second
-	// trialRespite is how long after a trial a refusal causes no further one.
-	trialRespite = 10 * time.Second
+	// examRespite is how long after an exam a refusal causes no further one.
+	examRespite = 10 * time.Second
 	// A refused device counts as trouble from troubleDelay after its first refusal, by when another
 	// device would have been accepted, until troubleMemory after its last.
 	troubleDelay  = time.Second
@@ -45,7 +45,7 @@ const (
 // Record follows the monitors of one connection. The zero value is Idle.
 type Record struct {
 	running map[string]bool
-	// suspicion is the condition unless it is Idle. It is never Working, and only a trial or a monitor lowers it.
+	// suspicion is the condition unless it is Idle. It is never Working, and only an exam or a monitor lowers it.
 	suspicion Condition
 	// troubles has the first devices that were ended or refused since a monitor last ran.
 	troubles []trouble
@@ -99,7 +99,7 @@ func (r *Record) Note(d Device, now time.Time) {
 		r.noteTrouble(d, now)
 	case d.Response.Accuses():
 		r.noteTrouble(d, now)
-		if d.Accepted && now.Sub(r.triedAt) >= trialRespite {
+		if d.Accepted && now.Sub(r.triedAt) >= examRespite {
 			r.suspicion = max(r.suspicion, Doubted)
 		}
 	}
@@ -138,14 +138,14 @@ func (r *Record) noteTrouble(d Device, now time.Time) {
 // Restarted records that the switch has announced the end of all monitors, which is no fault of the link.
 func (r *Record) Restarted() { r.running = nil }
 
-// Presume requires a trial of a connection that has no monitor.
+// Presume requires an exam of a connection that has no monitor.
 func (r *Record) Presume() {
 	if !r.Runs() {
 		r.suspicion = max(r.suspicion, Presumed)
 	}
 }
 
-// Conclude records the outcome of a trial that began at some time.
+// Conclude records the outcome of an exam that began at some time.
 func (r *Record) Conclude(o Outcome, began, now time.Time) {
 	r.triedAt = now
 	switch {

@@ -78,9 +78,9 @@ func (e *Examiner) treatmentOf(f *fsmpb.Fact) treatment {
 }
 
 func (e *Examiner) treatmentOfMonitor(m *fsmpb.UpstreamMonitor) treatment {
-	response, inDoubt := e.classify(m), e.Condition().NeedsTrial()
+	response, inDoubt := e.classify(m), e.Condition().NeedsExam()
 	switch {
-	case response >= fitness.Ignored && e.isOnlyForTrial(m.Device):
+	case response >= fitness.Ignored && e.isOnlyForExam(m.Device):
 		return discard
 	case response == fitness.Ignored && inDoubt: // the verdict will take too long for the clients
 		return commitAfterDelayed
@@ -96,14 +96,14 @@ func (e *Examiner) treatmentOfMonitor(m *fsmpb.UpstreamMonitor) treatment {
 	return commitNow
 }
 
-// reviewDelayed releases the facts if the link has just passed a trial, or if they have waited long enough.
+// reviewDelayed releases the facts if the link has just passed an exam, or if they have waited long enough.
 // Otherwise it starts one ended monitor again, whose success releases them.
-func (e *Examiner) reviewDelayed(afterTrial bool) {
+func (e *Examiner) reviewDelayed(afterExam bool) {
 	switch {
-	case e.Condition().NeedsTrial():
-	case afterTrial || e.delayed.expired():
+	case e.Condition().NeedsExam():
+	case afterExam || e.delayed.expired():
 		e.o.Conn.InTurn(func() {
-			if c := e.Condition(); c.Usable() && !c.NeedsTrial() {
+			if c := e.Condition(); c.Usable() && !c.NeedsExam() {
 				e.delayed.release()
 			}
 		})

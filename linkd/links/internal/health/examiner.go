@@ -21,14 +21,14 @@ const (
 	examinePause = 100 * time.Millisecond
 	// coverWait bounds the wait for the followers' reports after the active link has lost its monitors.
 	coverWait = 3 * placement.SurveyEvery
-	// resultLife is how long the result of a spare's trial counts.
+	// resultLife is how long the result of a spare's exam counts.
 	resultLife = 15 * time.Second
 )
 
 var errMonitorsEnded = fmt.Errorf("%w: it has ended all monitors, and a standby still has them", driver.ErrRefusesWork)
 
 // Examiner finds out whether the switch does its work on a connection, in every role. It keeps a
-// fitness.Record, and runs the trials that the record asks for (trial.go).
+// fitness.Record, and runs the exams that the record asks for (exam.go).
 //
 // It examines only connections with monitors of their own. The other drivers end their connections with
 // driver.ErrRefusesWork themselves.
@@ -42,24 +42,24 @@ type Examiner struct {
 
 	// The goroutine of Run owns the next two fields.
 
-	// borrowed has the devices whose monitors a trial has requested, and may have to stop.
-	borrowed  map[string]bool
-	lastTrial time.Time
+	// borrowed has the devices whose monitors an exam has requested, and may have to stop.
+	borrowed map[string]bool
+	lastExam time.Time
 
 	mu        sync.Mutex
 	record    fitness.Record
 	occupancy occupancy
-	trial     *fitness.Trial // under way; nil: none
+	exam      *fitness.Exam // under way; nil: none
 	// refusal describes the switch's last negative response, and err is why the connection has failed.
 	refusal string
 	err     error
-	// requested is the trial that the leader wants of a spare, and result that of the last one.
-	requested *spareTrial
+	// requested is the exam that the leader wants of a spare, and result that of the last one.
+	requested *spareExam
 	result    spareResult
 }
 
-// spareTrial tests whether a spare would work. With devices, it must monitor one of those.
-type spareTrial struct{ devices []string }
+// spareExam tests whether a spare would work. With devices, it must monitor one of those.
+type spareExam struct{ devices []string }
 
 type spareResult struct {
 	proof     selection.Proof
@@ -74,7 +74,7 @@ func newExaminer(o Options, role func() Role) *Examiner {
 	}
 }
 
-// Observe takes each fact of the connection, in turn. A fact that it has taken is only for a trial.
+// Observe takes each fact of the connection, in turn. A fact that it has taken is only for an exam.
 func (e *Examiner) Observe(f *fsmpb.Fact) (taken bool) {
 	m, status := f.GetMonitor(), f.GetStatus().GetStatus()
 	switch {
@@ -97,10 +97,10 @@ func (e *Examiner) note(m *fsmpb.UpstreamMonitor) {
 	}
 	e.update(func() {
 		e.record.Note(d, time.Now())
-		if e.trial != nil {
-			e.trial.Note(d.ID, d.Response)
+		if e.exam != nil {
+			e.exam.Note(d.ID, d.Response)
 			if d.MaybeOccupied {
-				e.trial.NoteMaybeOccupied(d.ID)
+				e.exam.NoteMaybeOccupied(d.ID)
 			}
 		}
 		switch {
@@ -155,20 +155,20 @@ func (e *Examiner) RetriesOften(device string) bool {
 	return slices.ContainsFunc(e.record.Suspects(), func(d fitness.Device) bool { return d.ID == device && d.Response == fitness.Refused })
 }
 
-// RequireTrial puts the connection in the stage OnTrial, unless it has a monitor.
-func (e *Examiner) RequireTrial() {
+// RequireExam puts the connection in the stage UnderExam, unless it has a monitor.
+func (e *Examiner) RequireExam() {
 	if e.enabled {
 		e.update(e.record.Presume)
 	}
 }
 
-// RequestTrial has a spare decide Status.Trial. With the active link's Status.Unmonitorable, it decides
-// Status.TrialOfUnmonitorable instead.
-func (e *Examiner) RequestTrial(unmonitorable []string) {
+// RequestExam has a spare decide Status.Exam. With the active link's Status.Unmonitorable, it decides
+// Status.ExamOfUnmonitorable instead.
+func (e *Examiner) RequestExam(unmonitorable []string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.requested == nil {
-		e.requested = &spareTrial{unmonitorable}
+		e.requested = &spareExam{unmonitorable}
 		e.wake.Raise()
 	}
 }
@@ -179,7 +179,7 @@ func (e *Examiner) describe(s *Status, monitoring time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	s.Unmonitorable = e.record.Unmonitorable(now)
-	s.Trial, s.TrialOfUnmonitorable = e.proof(false), e.proof(true)
+	s.Exam, s.ExamOfUnmonitorable = e.proof(false), e.proof(true)
 	if !monitoring.IsZero() {
 		s.Path.Standby = e.record.Unbroken(monitoring, now)
 	}
@@ -187,7 +187,7 @@ func (e *Examiner) describe(s *Status, monitoring time.Time) {
 
 // proof returns what a spare has proved. The caller holds the lock.
 func (e *Examiner) proof(ofDevices bool) selection.Proof {
-	monitors := e.trial == nil && e.record.Condition() == fitness.Working
+	monitors := e.exam == nil && e.record.Condition() == fitness.Working
 	steady := !ofDevices || e.record.Unbroken(e.began, time.Now()) >= fitness.Steady
 	switch {
 	case !e.enabled, monitors && steady:
@@ -241,10 +241,10 @@ func (e *Examiner) step() (again bool) {
 	e.mu.Unlock()
 	switch {
 	case !e.o.Conn.Usable(): // the switch itself reports that it does no work
-		return condition.NeedsTrial()
+		return condition.NeedsExam()
 	case condition == fitness.Lapsed && e.standbyCovers():
 		e.fail(errMonitorsEnded)
-	case condition.NeedsTrial():
+	case condition.NeedsExam():
 		e.resolveSuspicion()
 	case requested != nil:
 		e.proveSpare(requested)
@@ -254,10 +254,10 @@ func (e *Examiner) step() (again bool) {
 	}
 	e.returnBorrowed()
 	if e.HasDelayedFacts() {
-		e.reviewDelayed(condition.NeedsTrial())
+		e.reviewDelayed(condition.NeedsExam())
 		return true
 	}
-	return e.Condition().NeedsTrial()
+	return e.Condition().NeedsExam()
 }
 
 func (e *Examiner) fail(err error) {

@@ -113,7 +113,7 @@ func (h *Health) stage() Stage {
 	case h.o.Conn.Err() != nil:
 		return Down
 	case !h.Examiner.Condition().Usable():
-		return OnTrial
+		return UnderExam
 	case !h.o.Conn.Usable():
 		return NotReady
 	}

@@ -10,7 +10,7 @@ type History struct {
 	distrusted atomic.Bool
 	// failedWith is the vague error with which the link last failed while it was active: see occupied.go.
 	failedWith atomic.Pointer[string]
-	// witness is the device that decided the last trial, with which the next one begins.
+	// witness is the device that decided the last exam, with which the next one begins.
 	witness atomic.Pointer[string]
 }
 

@@ -29,7 +29,7 @@ type occupancy struct {
 	confirmed string
 	// claimedAt is the start of the connection's epoch; zero: it has none.
 	claimedAt time.Time
-	// snapshotOf is the device whose snapshot a trial awaits, and snapshotWorked the result of the last one.
+	// snapshotOf is the device whose snapshot an exam awaits, and snapshotWorked the result of the last one.
 	snapshotOf     string
 	snapshotWorked bool
 }
@@ -65,8 +65,8 @@ func (e *Examiner) mayBeOccupied(m *fsmpb.UpstreamMonitor) bool {
 	return sw.GetLinkUp() && v.Reported(d)
 }
 
-// explain returns Contended for an Unfit trial that the active link's monitors explain.
-func (e *Examiner) explain(t *fitness.Trial, outcome fitness.Outcome) fitness.Outcome {
+// explain returns Contended for an Unfit exam that the active link's monitors explain.
+func (e *Examiner) explain(t *fitness.Exam, outcome fitness.Outcome) fitness.Outcome {
 	e.mu.Lock()
 	device, err := t.MaybeOccupied(), e.occupancy.last
 	e.mu.Unlock()
@@ -97,7 +97,7 @@ func (e *Examiner) snapshotWorks(device string) (worked bool) {
 	return e.occupancy.snapshotWorked
 }
 
-// takeSnapshot reports whether a snapshot is the one that a trial awaits.
+// takeSnapshot reports whether a snapshot is the one that an exam awaits.
 func (e *Examiner) takeSnapshot(s *fsmpb.DeviceSnapshot) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -29,15 +29,15 @@ func (s Status) Obstacle(use Use) string {
 		forbids Use
 		reason  string
 	}{
-		{s.Stage < OnTrial, StandBy | TakeOver | ChangeOver | FailBack, "it is not connected"},
-		{s.Stage == OnTrial, StandBy | TakeOver | ChangeOver | FailBack, "it must first pass a trial"},
+		{s.Stage < UnderExam, StandBy | TakeOver | ChangeOver | FailBack, "it is not connected"},
+		{s.Stage == UnderExam, StandBy | TakeOver | ChangeOver | FailBack, "it must first pass an exam"},
 		{s.Stage == NotReady, StandBy | TakeOver | ChangeOver | FailBack, "the switch does not report a normal status on it"},
 		{s.Probe == Overdue, StandBy | FailBack, "the response to a probe is overdue"},
 		{s.Role == Selected, TakeOver | ChangeOver | FailBack, "it is already selected"},
 		{s.Unwanted != nil, ChangeOver | FailBack, "its configuration has changed"},
 		{s.Eventless, FailBack, "it has sent no events while another link has"},
 		{s.lacksMonitors(), ChangeOver | FailBack, "its hot standby has not had its monitors for 5 s"},
-		{s.Trial != selection.Proved, FailBack, "the switch has not accepted a monitor on it"},
+		{s.Exam != selection.Proved, FailBack, "the switch has not accepted a monitor on it"},
 		{s.Path.AwaitsCover, FailBack, "its standby does not cover every device yet"},
 	} {
 		if rule.applies && rule.forbids&use != 0 {
@@ -61,7 +61,7 @@ func (s Status) Availability() selection.Availability {
 	switch {
 	case s.May(TakeOver):
 		return selection.Operational
-	case s.Stage == Connecting, s.Stage == NotReady, s.Stage == OnTrial && !s.RefusedWork:
+	case s.Stage == Connecting, s.Stage == NotReady, s.Stage == UnderExam && !s.RefusedWork:
 		return selection.Pending
 	}
 	return selection.Unavailable
@@ -73,7 +73,7 @@ func (s Status) Rank(inUse bool) int {
 	switch {
 	case s.Probe >= Late && s.Established && !s.Eventless: // this decides if the switch is slow on all links
 		return 1
-	case s.Probe >= Late, s.Stage < OnTrial, s.Stage == OnTrial && s.Role.StandsBy():
+	case s.Probe >= Late, s.Stage < UnderExam, s.Stage == UnderExam && s.Role.StandsBy():
 		return 0
 	case !s.Mature(), s.Eventless:
 		return 1

@@ -22,14 +22,14 @@ func TestDesignHasTheTableOfObstacles(t *testing.T) {
 	table := "|---|---|---|---|---|\n"
 	for _, flaw := range []func(*Status){
 		func(s *Status) { s.Stage = Connecting },
-		func(s *Status) { s.Stage = OnTrial },
+		func(s *Status) { s.Stage = UnderExam },
 		func(s *Status) { s.Stage = NotReady },
 		func(s *Status) { s.Probe = Overdue },
 		func(s *Status) { s.Role = Selected },
 		func(s *Status) { s.Unwanted = errors.New("moved") },
 		func(s *Status) { s.Eventless = true },
 		func(s *Status) { s.MonitorsAge = 5*time.Second - 1 },
-		func(s *Status) { s.Trial = selection.Inconclusive },
+		func(s *Status) { s.Exam = selection.Inconclusive },
 		func(s *Status) { s.Path.AwaitsCover = true },
 		func(*Status) {},
 	} {
@@ -56,16 +56,16 @@ func TestSelectionElectionAndFollowerReadOneStatus(t *testing.T) {
 		rank         int
 		outlook      Outlook
 	}{
-		"down":                 {Status{Stage: Down}, selection.Unavailable, 0, Unlikely},
-		"connecting":           {Status{Stage: Connecting}, selection.Pending, 0, Expected},
-		"on its first trial":   {Status{Stage: OnTrial}, selection.Pending, 0, Expected},
-		"on trial for refusal": {Status{Stage: OnTrial, RefusedWork: true}, selection.Unavailable, 0, Unlikely},
-		"never ready":          {Status{Stage: NotReady, Age: time.Minute}, selection.Pending, 1, Unlikely},
-		"starting monitors":    {flawless(func(s *Status) { s.Established, s.MonitorsAge = false, 0 }), selection.Operational, 1, Expected},
-		"never anchored":       {flawless(func(s *Status) { s.Established = false }), selection.Operational, 2, Unlikely},
-		"without events":       {flawless(func(s *Status) { s.Eventless = true }), selection.Operational, 1, Unlikely},
-		"slow":                 {flawless(func(s *Status) { s.Probe = Late }), selection.Operational, 1, Reliable},
-		"established":          {flawless(func(*Status) {}), selection.Operational, 3, Reliable},
+		"down":                   {Status{Stage: Down}, selection.Unavailable, 0, Unlikely},
+		"connecting":             {Status{Stage: Connecting}, selection.Pending, 0, Expected},
+		"on its first exam":      {Status{Stage: UnderExam}, selection.Pending, 0, Expected},
+		"under exam for refusal": {Status{Stage: UnderExam, RefusedWork: true}, selection.Unavailable, 0, Unlikely},
+		"never ready":            {Status{Stage: NotReady, Age: time.Minute}, selection.Pending, 1, Unlikely},
+		"starting monitors":      {flawless(func(s *Status) { s.Established, s.MonitorsAge = false, 0 }), selection.Operational, 1, Expected},
+		"never anchored":         {flawless(func(s *Status) { s.Established = false }), selection.Operational, 2, Unlikely},
+		"without events":         {flawless(func(s *Status) { s.Eventless = true }), selection.Operational, 1, Unlikely},
+		"slow":                   {flawless(func(s *Status) { s.Probe = Late }), selection.Operational, 1, Reliable},
+		"established":            {flawless(func(*Status) {}), selection.Operational, 3, Reliable},
 	} {
 		s := tc.status
 		if s.Availability() != tc.availability || s.Rank(false) != tc.rank || s.Outlook(false) != tc.outlook {

@@ -7,10 +7,10 @@ import (
 	"github.com/holdline/holdline/linkd/links/internal/fitness"
 )
 
-// trialDevices bounds a trial's devices of each kind: accepted, wanted, and any other.
-const trialDevices = 3
+// examDevices bounds an exam's devices of each kind: accepted, wanted, and any other.
+const examDevices = 3
 
-// sample returns the devices of a trial: first those that the switch has accepted before, then those that
+// sample returns the devices of an exam: first those that the switch has accepted before, then those that
 // are wanted. Others follow, so that a link is not blamed for the few phones that clients monitor.
 func (e *Examiner) sample() []fitness.Device {
 	v, sw := e.o.Owner.View(), e.o.Switch
@@ -67,14 +67,14 @@ func (s *deviceList) add(accepted bool, ids ...string) {
 	}
 }
 
-// pick returns up to trialDevices IDs, spread evenly from a random one. Neighbouring DNs often fail together.
+// pick returns up to examDevices IDs, spread evenly from a random one. Neighbouring DNs often fail together.
 func pick(ids []string) (picked []string) {
-	if len(ids) <= trialDevices {
+	if len(ids) <= examDevices {
 		return ids
 	}
 	first := rand.IntN(len(ids))
-	for i := range trialDevices {
-		picked = append(picked, ids[(first+i*len(ids)/trialDevices)%len(ids)])
+	for i := range examDevices {
+		picked = append(picked, ids[(first+i*len(ids)/examDevices)%len(ids)])
 	}
 	return picked
 }

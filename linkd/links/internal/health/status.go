@@ -11,7 +11,7 @@ import (
 // connection has only Stage, RefusedWork and Eventless.
 type Status struct {
 	Stage Stage
-	// RefusedWork is true from a refusal of work until one of the link's connections has passed a trial.
+	// RefusedWork is true from a refusal of work until one of the link's connections has passed an exam.
 	RefusedWork bool
 	// WorkingSince is the start of the stage Working.
 	WorkingSince time.Time
@@ -38,9 +38,9 @@ type Status struct {
 
 	// Unmonitorable has a few devices if no monitor lasts on this connection, although it has not failed.
 	Unmonitorable []string
-	// Trial says whether the switch accepts monitors on this connection. TrialOfUnmonitorable says so
+	// Exam says whether the switch accepts monitors on this connection. ExamOfUnmonitorable says so
 	// for the active link's Unmonitorable.
-	Trial, TrialOfUnmonitorable selection.Proof
+	Exam, ExamOfUnmonitorable selection.Proof
 
 	// Path is the connection's part of a survey. It is zero unless the stage is Working.
 	Path placement.Path
@@ -76,8 +76,8 @@ const (
 	Down
 	// Connecting means that there is no connection yet, and that nothing has failed.
 	Connecting
-	// OnTrial means that the switch must first accept a monitor on the connection.
-	OnTrial
+	// UnderExam means that the switch must first accept a monitor on the connection.
+	UnderExam
 	// NotReady means that the switch does not report a normal status on the connection.
 	NotReady
 	// Working means that it does, possibly under load.

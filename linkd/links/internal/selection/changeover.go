@@ -12,9 +12,9 @@ type Proof int
 const (
 	// Proved means that the switch has started a monitor on it, or that it needs none.
 	Proved Proof = iota
-	// Untried means that it has no monitor, and has had no recent trial.
+	// Untried means that it has no monitor, and has had no recent exam.
 	Untried
-	// Inconclusive means that its trial has started no monitor, although the link has not failed.
+	// Inconclusive means that its exam has started no monitor, although the link has not failed.
 	Inconclusive
 )
 
@@ -56,7 +56,7 @@ type Active struct {
 type Review struct {
 	// Open names the links to keep open, including the active one.
 	Open []string
-	// Try names the spares that would become active if a trial proved them.
+	// Try names the spares that would become active if an exam proved them.
 	Try []string
 	// To names the link that is to replace the active one; empty: it stays.
 	To, Reason string

@@ -29,7 +29,7 @@ func TestOptionalChangeNeedsProof(t *testing.T) {
 		spare := Spare{Link: Link{Name: "spare", Priority: 2, Availability: Operational, Since: now}, Ready: true, Proof: c.proof}
 		r := c.active.Review([]Spare{spare}, now)
 		if slices.Contains(r.Try, "spare") != c.tries || (r.To == "spare") != c.moves {
-			t.Errorf("%s: %+v, want a trial %t and a change %t", name, r, c.tries, c.moves)
+			t.Errorf("%s: %+v, want an exam %t and a change %t", name, r, c.tries, c.moves)
 		}
 	}
 }

@@ -2,7 +2,7 @@ package fitness
 
 import "slices"
 
-// Outcome is the verdict of a trial.
+// Outcome is the verdict of an exam.
 type Outcome int
 
 // The outcomes.
@@ -19,7 +19,7 @@ const (
 	Unfit
 )
 
-// Device is one device of a trial.
+// Device is one device of an exam.
 type Device struct {
 	ID string
 	// Accepted is true if the switch has accepted a monitor on it before, on any link.
@@ -29,8 +29,8 @@ type Device struct {
 	MaybeOccupied bool
 }
 
-// Trial is the attempt to start a monitor on any of a few devices.
-type Trial struct {
+// Exam is the attempt to start a monitor on any of a few devices.
+type Exam struct {
 	Devices []Device
 	// Presumed is true if the link is presumed to have failed. Any device can then confirm that.
 	Presumed bool
@@ -39,16 +39,16 @@ type Trial struct {
 // badDevices is how many errors that name their device it takes to blame the link. One phone can be unplugged.
 const badDevices = 2
 
-// Note records a response, if it is about a device of the trial.
-func (t *Trial) Note(device string, r Response) {
+// Note records a response, if it is about a device of the exam.
+func (t *Exam) Note(device string, r Response) {
 	i := slices.IndexFunc(t.Devices, func(d Device) bool { return d.ID == device })
 	if i >= 0 && r != Stopped {
 		t.Devices[i].Response = r
 	}
 }
 
-// Outcome judges the responses so far. Once the trial has expired, a missing response counts as a refusal.
-func (t *Trial) Outcome(expired bool) Outcome {
+// Outcome judges the responses so far. Once the exam has expired, a missing response counts as a refusal.
+func (t *Exam) Outcome(expired bool) Outcome {
 	has := func(r Response) bool {
 		return slices.ContainsFunc(t.Devices, func(d Device) bool { return d.Response == r })
 	}
@@ -70,15 +70,15 @@ func (t *Trial) Outcome(expired bool) Outcome {
 	return Inconclusive
 }
 
-// NoteMaybeOccupied sets Device.MaybeOccupied, if the device is part of the trial.
-func (t *Trial) NoteMaybeOccupied(device string) {
+// NoteMaybeOccupied sets Device.MaybeOccupied, if the device is part of the exam.
+func (t *Exam) NoteMaybeOccupied(device string) {
 	if i := slices.IndexFunc(t.Devices, func(d Device) bool { return d.ID == device }); i >= 0 {
 		t.Devices[i].MaybeOccupied = true
 	}
 }
 
 // MaybeOccupied returns such a device, or "" if there is none or the switch also refuses several others.
-func (t *Trial) MaybeOccupied() (device string) {
+func (t *Exam) MaybeOccupied() (device string) {
 	unexplained := 0
 	for _, d := range t.Devices {
 		switch {
@@ -95,7 +95,7 @@ func (t *Trial) MaybeOccupied() (device string) {
 }
 
 // blame is how much one device's response speaks against the link.
-func (t *Trial) blame(d Device) int {
+func (t *Exam) blame(d Device) int {
 	switch {
 	case d.Response == BadDevice && d.Accepted:
 		return 1

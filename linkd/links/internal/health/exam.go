@@ -12,25 +12,25 @@ import (
 	"github.com/holdline/holdline/linkd/links/internal/selection"
 )
 
-// A trial starts monitors on a few devices, one after the other, until the switch accepts one. On a link
+// An exam starts monitors on a few devices, one after the other, until the switch accepts one. On a link
 // that works it costs one MonitorStart and one MonitorStop.
 
 const (
-	// trialGap is the least time between two trials of a connection.
-	trialGap = time.Second
-	// trialStagger is how long a trial waits for a response before it adds the next device.
-	trialStagger = 500 * time.Millisecond
-	// trialTimeouts times request_timeout bounds a trial. A slow switch's late response still counts.
-	trialTimeouts = 2
+	// examGap is the least time between two exams of a connection.
+	examGap = time.Second
+	// examStagger is how long an exam waits for a response before it adds the next device.
+	examStagger = 500 * time.Millisecond
+	// examTimeouts times request_timeout bounds an exam. A slow switch's late response still counts.
+	examTimeouts = 2
 )
 
 // resolveSuspicion decides whether the connection has failed.
 func (e *Examiner) resolveSuspicion() {
-	if !e.pause(time.Until(e.lastTrial.Add(trialGap))) || !e.Condition().NeedsTrial() {
+	if !e.pause(time.Until(e.lastExam.Add(examGap))) || !e.Condition().NeedsExam() {
 		return
 	}
 	began := time.Now()
-	outcome := e.try(&fitness.Trial{Devices: e.sample(), Presumed: e.Condition() == fitness.Presumed}, 0)
+	outcome := e.try(&fitness.Exam{Devices: e.sample(), Presumed: e.Condition() == fitness.Presumed}, 0)
 	if outcome == fitness.Undecided || outcome == fitness.Unfit {
 		return
 	}
@@ -38,10 +38,10 @@ func (e *Examiner) resolveSuspicion() {
 	e.update(func() { e.record.Conclude(outcome, began, time.Now()) })
 }
 
-// proveSpare runs the trial that the leader has requested.
-func (e *Examiner) proveSpare(request *spareTrial) {
+// proveSpare runs the exam that the leader has requested.
+func (e *Examiner) proveSpare(request *spareExam) {
 	ofDevices := len(request.devices) > 0
-	t := &fitness.Trial{Devices: e.sample()}
+	t := &fitness.Exam{Devices: e.sample()}
 	if ofDevices {
 		t.Devices = e.refusedDevices(request.devices)
 	}
@@ -61,18 +61,18 @@ func (e *Examiner) proveSpare(request *spareTrial) {
 	e.o.Owner.Changed()
 }
 
-// try runs a trial, and fails the connection if that is the outcome. A monitor must last for dwell. The
+// try runs an exam, and fails the connection if that is the outcome. A monitor must last for dwell. The
 // outcome is Undecided if the connection ends.
-func (e *Examiner) try(t *fitness.Trial, dwell time.Duration) fitness.Outcome {
-	e.o.Owner.Listen(trialSink{e})
-	e.update(func() { e.trial = t })
-	defer e.update(func() { e.trial = nil })
+func (e *Examiner) try(t *fitness.Exam, dwell time.Duration) fitness.Outcome {
+	e.o.Owner.Listen(examSink{e})
+	e.update(func() { e.exam = t })
+	defer e.update(func() { e.exam = nil })
 	outcome := e.startMonitors(t)
 	outcome = e.explain(t, outcome)
 	if outcome == fitness.Passed && dwell > 0 && e.pause(dwell) {
 		outcome, _ = e.progress(t, true)
 	}
-	e.lastTrial = time.Now()
+	e.lastExam = time.Now()
 	e.keepWitness(t, outcome)
 	if outcome != fitness.Unfit {
 		e.returnBorrowed()
@@ -85,9 +85,9 @@ func (e *Examiner) try(t *fitness.Trial, dwell time.Duration) fitness.Outcome {
 	return outcome
 }
 
-// startMonitors returns once the trial is decided. It repeats a request that has timed out.
-func (e *Examiner) startMonitors(t *fitness.Trial) fitness.Outcome {
-	end := time.Now().Add(trialTimeouts * e.o.Owner.Settings().RequestTimeout)
+// startMonitors returns once the exam is decided. It repeats a request that has timed out.
+func (e *Examiner) startMonitors(t *fitness.Exam) fitness.Outcome {
+	end := time.Now().Add(examTimeouts * e.o.Owner.Settings().RequestTimeout)
 	var open sync.Map // has the devices whose requests are outstanding
 	var next time.Time
 	for added := 0; e.o.Conn.Usable(); {
@@ -98,7 +98,7 @@ func (e *Examiner) startMonitors(t *fitness.Trial) fitness.Outcome {
 		awaits := func(d fitness.Device) bool { return d.Response == fitness.NoResponse || d.Response == fitness.Ignored }
 		if added < len(devices) && (!time.Now().Before(next) || !slices.ContainsFunc(devices[:added], awaits)) {
 			added++
-			next = time.Now().Add(trialStagger)
+			next = time.Now().Add(examStagger)
 		}
 		for _, d := range devices[:added] {
 			if !awaits(d) {
@@ -118,8 +118,8 @@ func (e *Examiner) startMonitors(t *fitness.Trial) fitness.Outcome {
 	return fitness.Undecided
 }
 
-// progress returns a trial's outcome and responses so far. Any monitor of the connection passes it.
-func (e *Examiner) progress(t *fitness.Trial, expired bool) (fitness.Outcome, []fitness.Device) {
+// progress returns an exam's outcome and responses so far. Any monitor of the connection passes it.
+func (e *Examiner) progress(t *fitness.Exam, expired bool) (fitness.Outcome, []fitness.Device) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.record.Runs() {
@@ -128,19 +128,19 @@ func (e *Examiner) progress(t *fitness.Trial, expired bool) (fitness.Outcome, []
 	return t.Outcome(expired), slices.Clone(t.Devices)
 }
 
-// isOnlyForTrial reports whether a device is part of the trial that is under way, and no client wants its monitor.
-func (e *Examiner) isOnlyForTrial(device string) bool {
+// isOnlyForExam reports whether a device is part of the exam that is under way, and no client wants its monitor.
+func (e *Examiner) isOnlyForExam(device string) bool {
 	v := e.o.Owner.View()
 	if d, ok := v.Device(e.o.Switch, device); ok && v.Wanted(d) {
 		return false
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.trial != nil && slices.ContainsFunc(e.trial.Devices, func(d fitness.Device) bool { return d.ID == device })
+	return e.exam != nil && slices.ContainsFunc(e.exam.Devices, func(d fitness.Device) bool { return d.ID == device })
 }
 
-// keepWitness remembers a device that has decided a trial, so that the next one does not depend on chance.
-func (e *Examiner) keepWitness(t *fitness.Trial, outcome fitness.Outcome) {
+// keepWitness remembers a device that has decided an exam, so that the next one does not depend on chance.
+func (e *Examiner) keepWitness(t *fitness.Exam, outcome fitness.Outcome) {
 	e.mu.Lock()
 	i := slices.IndexFunc(t.Devices, func(d fitness.Device) bool {
 		return d.Response == fitness.Started || outcome == fitness.Unfit && d.Accepted
@@ -151,7 +151,7 @@ func (e *Examiner) keepWitness(t *fitness.Trial, outcome fitness.Outcome) {
 	}
 }
 
-// returnBorrowed stops the monitors of trials that the connection has no other use for.
+// returnBorrowed stops the monitors of exams that the connection has no other use for.
 func (e *Examiner) returnBorrowed() {
 	for device := range e.borrowed {
 		if !e.o.Conn.Watches(device) {
@@ -183,9 +183,9 @@ func (e *Examiner) keepsMonitor(device string) bool {
 	return true
 }
 
-// trialSink discards the facts of a connection that is neither active nor a hot standby.
-type trialSink struct{ *Examiner }
+// examSink discards the facts of a connection that is neither active nor a hot standby.
+type examSink struct{ *Examiner }
 
-func (s trialSink) Fact(f *fsmpb.Fact)         { s.Observe(f) }
-func (trialSink) Last() uint64                 { return 0 }
-func (trialSink) Settled(f func(applied bool)) { f(false) }
+func (s examSink) Fact(f *fsmpb.Fact)         { s.Observe(f) }
+func (examSink) Last() uint64                 { return 0 }
+func (examSink) Settled(f func(applied bool)) { f(false) }
