@@ -53,6 +53,7 @@ const (
 	LevelVisits            = state.LevelVisits            // call records list their visits to queues
 	LevelJournalAgents     = state.LevelJournalAgents     // applications' agents have queues and a time
 	LevelTrunkJoins        = state.LevelTrunkJoins        // the drivers of separate servers report the legs of external parties
+	LevelTrials            = state.LevelTrials            // a switch can be on trial
 	LevelRetention         = state.LevelRetention         // call records can be deleted by age, and erased
 	LevelReachableSignOns  = state.LevelReachableSignOns  // the leader reports the sites that have working links
 )
@@ -120,7 +121,12 @@ func Needs(c *fsmpb.Command) uint32 {
 		return state.LevelClock
 	case *fsmpb.Command_Bootstrap:
 		return max(k.Bootstrap.Level, state.BaseLevel)
+	case *fsmpb.Command_ChangeTrial:
+		return state.LevelTrials
 	case *fsmpb.Command_PutSwitch:
+		if state.ConfiguredTrial(k.PutSwitch.GetSwitch()) != nil {
+			return state.LevelTrials
+		}
 		if state.SeparateServers(k.PutSwitch.GetSwitch()) {
 			return state.LevelServers
 		}

@@ -154,6 +154,7 @@ type Command struct {
 	//	*Command_IntentResolved
 	//	*Command_IntentSent
 	//	*Command_RequestResync
+	//	*Command_ChangeTrial
 	//	*Command_OpenSession
 	//	*Command_AttachSession
 	//	*Command_DetachSession
@@ -307,6 +308,15 @@ func (x *Command) GetRequestResync() *RequestResync {
 	if x != nil {
 		if x, ok := x.Kind.(*Command_RequestResync); ok {
 			return x.RequestResync
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetChangeTrial() *ChangeTrial {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ChangeTrial); ok {
+			return x.ChangeTrial
 		}
 	}
 	return nil
@@ -746,6 +756,10 @@ type Command_RequestResync struct {
 	RequestResync *RequestResync `protobuf:"bytes,15,opt,name=request_resync,json=requestResync,proto3,oneof"`
 }
 
+type Command_ChangeTrial struct {
+	ChangeTrial *ChangeTrial `protobuf:"bytes,16,opt,name=change_trial,json=changeTrial,proto3,oneof"` // since feature level 16
+}
+
 type Command_OpenSession struct {
 	// Sessions.
 	OpenSession *OpenSession `protobuf:"bytes,20,opt,name=open_session,json=openSession,proto3,oneof"`
@@ -945,6 +959,8 @@ func (*Command_IntentResolved) isCommand_Kind() {}
 func (*Command_IntentSent) isCommand_Kind() {}
 
 func (*Command_RequestResync) isCommand_Kind() {}
+
+func (*Command_ChangeTrial) isCommand_Kind() {}
 
 func (*Command_OpenSession) isCommand_Kind() {}
 
@@ -4718,6 +4734,243 @@ func (x *DeviceSetup) GetDisplayName() string {
 	return ""
 }
 
+// ChangeTrial changes Switch.trial.
+type ChangeTrial struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Switch string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	// Types that are valid to be assigned to Step:
+	//
+	//	*ChangeTrial_Plan
+	//	*ChangeTrial_Use
+	//	*ChangeTrial_Retry
+	Step          isChangeTrial_Step `protobuf_oneof:"step"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeTrial) Reset() {
+	*x = ChangeTrial{}
+	mi := &file_command_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeTrial) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeTrial) ProtoMessage() {}
+
+func (x *ChangeTrial) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeTrial.ProtoReflect.Descriptor instead.
+func (*ChangeTrial) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *ChangeTrial) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *ChangeTrial) GetStep() isChangeTrial_Step {
+	if x != nil {
+		return x.Step
+	}
+	return nil
+}
+
+func (x *ChangeTrial) GetPlan() *TrialPlan {
+	if x != nil {
+		if x, ok := x.Step.(*ChangeTrial_Plan); ok {
+			return x.Plan
+		}
+	}
+	return nil
+}
+
+func (x *ChangeTrial) GetUse() *TrialUse {
+	if x != nil {
+		if x, ok := x.Step.(*ChangeTrial_Use); ok {
+			return x.Use
+		}
+	}
+	return nil
+}
+
+func (x *ChangeTrial) GetRetry() bool {
+	if x != nil {
+		if x, ok := x.Step.(*ChangeTrial_Retry); ok {
+			return x.Retry
+		}
+	}
+	return false
+}
+
+type isChangeTrial_Step interface {
+	isChangeTrial_Step()
+}
+
+type ChangeTrial_Plan struct {
+	Plan *TrialPlan `protobuf:"bytes,2,opt,name=plan,proto3,oneof"`
+}
+
+type ChangeTrial_Use struct {
+	Use *TrialUse `protobuf:"bytes,3,opt,name=use,proto3,oneof"`
+}
+
+type ChangeTrial_Retry struct {
+	Retry bool `protobuf:"varint,4,opt,name=retry,proto3,oneof"` // an operator discards the refusals
+}
+
+func (*ChangeTrial_Plan) isChangeTrial_Step() {}
+
+func (*ChangeTrial_Use) isChangeTrial_Step() {}
+
+func (*ChangeTrial_Retry) isChangeTrial_Step() {}
+
+// TrialPlan is the leader's division of the budget.
+type TrialPlan struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Term          uint64                 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
+	Allowed       []string               `protobuf:"bytes,2,rep,name=allowed,proto3" json:"allowed,omitempty"` // a node's ID for each association that it may hold
+	Lost          []string               `protobuf:"bytes,3,rep,name=lost,proto3" json:"lost,omitempty"`       // nodes whose associations no longer count
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrialPlan) Reset() {
+	*x = TrialPlan{}
+	mi := &file_command_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrialPlan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrialPlan) ProtoMessage() {}
+
+func (x *TrialPlan) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrialPlan.ProtoReflect.Descriptor instead.
+func (*TrialPlan) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *TrialPlan) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *TrialPlan) GetAllowed() []string {
+	if x != nil {
+		return x.Allowed
+	}
+	return nil
+}
+
+func (x *TrialPlan) GetLost() []string {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
+// TrialUse is a node's report, before it opens an association and after it has closed one.
+type TrialUse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Held          uint32                 `protobuf:"varint,2,opt,name=held,proto3" json:"held,omitempty"`
+	Refusal       string                 `protobuf:"bytes,3,opt,name=refusal,proto3" json:"refusal,omitempty"` // if set, the switch has no room beyond the associations that are still held
+	Barred        []string               `protobuf:"bytes,4,rep,name=barred,proto3" json:"barred,omitempty"`   // additions to Trial.barred
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrialUse) Reset() {
+	*x = TrialUse{}
+	mi := &file_command_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrialUse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrialUse) ProtoMessage() {}
+
+func (x *TrialUse) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrialUse.ProtoReflect.Descriptor instead.
+func (*TrialUse) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *TrialUse) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *TrialUse) GetHeld() uint32 {
+	if x != nil {
+		return x.Held
+	}
+	return 0
+}
+
+func (x *TrialUse) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
+func (x *TrialUse) GetBarred() []string {
+	if x != nil {
+		return x.Barred
+	}
+	return nil
+}
+
 type SessionProgress_Item struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Session           uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -4734,7 +4987,7 @@ type SessionProgress_Item struct {
 
 func (x *SessionProgress_Item) Reset() {
 	*x = SessionProgress_Item{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4746,7 +4999,7 @@ func (x *SessionProgress_Item) String() string {
 func (*SessionProgress_Item) ProtoMessage() {}
 
 func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4834,7 +5087,7 @@ type SignOns_Item struct {
 
 func (x *SignOns_Item) Reset() {
 	*x = SignOns_Item{}
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4846,7 +5099,7 @@ func (x *SignOns_Item) String() string {
 func (*SignOns_Item) ProtoMessage() {}
 
 func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4928,7 +5181,7 @@ const file_command_proto_rawDesc = "" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x124\n" +
 	"\bcommands\x18\x03 \x03(\v2\x18.holdline.fsm.v1.CommandR\bcommands\x12\x17\n" +
-	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\x95\x1a\n" +
+	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\xd8\x1a\n" +
 	"\aCommand\x12+\n" +
 	"\x04fact\x18\x01 \x01(\v2\x15.holdline.fsm.v1.FactH\x00R\x04fact\x128\n" +
 	"\x06client\x18\x02 \x01(\v2\x1e.holdline.fsm.v1.ClientCommandH\x00R\x06client\x12;\n" +
@@ -4942,6 +5195,7 @@ const file_command_proto_rawDesc = "" +
 	"\vintent_sent\x18\x0e \x01(\v2\x1b.holdline.fsm.v1.IntentSentH\x00R\n" +
 	"intentSent\x12G\n" +
 	"\x0erequest_resync\x18\x0f \x01(\v2\x1e.holdline.fsm.v1.RequestResyncH\x00R\rrequestResync\x12A\n" +
+	"\fchange_trial\x18\x10 \x01(\v2\x1c.holdline.fsm.v1.ChangeTrialH\x00R\vchangeTrial\x12A\n" +
 	"\fopen_session\x18\x14 \x01(\v2\x1c.holdline.fsm.v1.OpenSessionH\x00R\vopenSession\x12G\n" +
 	"\x0eattach_session\x18\x15 \x01(\v2\x1e.holdline.fsm.v1.AttachSessionH\x00R\rattachSession\x12G\n" +
 	"\x0edetach_session\x18\x16 \x01(\v2\x1e.holdline.fsm.v1.DetachSessionH\x00R\rdetachSession\x12M\n" +
@@ -5303,7 +5557,22 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"dialled_as\x18\t \x03(\tR\tdialledAs\x12!\n" +
 	"\fdisplay_name\x18\n" +
-	" \x01(\tR\vdisplayNameB(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
+	" \x01(\tR\vdisplayName\"\xa6\x01\n" +
+	"\vChangeTrial\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x120\n" +
+	"\x04plan\x18\x02 \x01(\v2\x1a.holdline.fsm.v1.TrialPlanH\x00R\x04plan\x12-\n" +
+	"\x03use\x18\x03 \x01(\v2\x19.holdline.fsm.v1.TrialUseH\x00R\x03use\x12\x16\n" +
+	"\x05retry\x18\x04 \x01(\bH\x00R\x05retryB\x06\n" +
+	"\x04step\"M\n" +
+	"\tTrialPlan\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x18\n" +
+	"\aallowed\x18\x02 \x03(\tR\aallowed\x12\x12\n" +
+	"\x04lost\x18\x03 \x03(\tR\x04lost\"d\n" +
+	"\bTrialUse\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
+	"\x04held\x18\x02 \x01(\rR\x04held\x12\x18\n" +
+	"\arefusal\x18\x03 \x01(\tR\arefusal\x12\x16\n" +
+	"\x06barred\x18\x04 \x03(\tR\x06barredB(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
 
 var (
 	file_command_proto_rawDescOnce sync.Once
@@ -5318,7 +5587,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_command_proto_goTypes = []any{
 	(RouteAnswer_Kind)(0),        // 0: holdline.fsm.v1.RouteAnswer.Kind
 	(*Entry)(nil),                // 1: holdline.fsm.v1.Entry
@@ -5379,43 +5648,46 @@ var file_command_proto_goTypes = []any{
 	(*BeginIsland)(nil),          // 56: holdline.fsm.v1.BeginIsland
 	(*EndIsland)(nil),            // 57: holdline.fsm.v1.EndIsland
 	(*DeviceSetup)(nil),          // 58: holdline.fsm.v1.DeviceSetup
-	(*SessionProgress_Item)(nil), // 59: holdline.fsm.v1.SessionProgress.Item
-	(*SignOns_Item)(nil),         // 60: holdline.fsm.v1.SignOns.Item
-	(*Fact)(nil),                 // 61: holdline.fsm.v1.Fact
-	(*IslandPart)(nil),           // 62: holdline.fsm.v1.IslandPart
-	(*Subscriptions)(nil),        // 63: holdline.fsm.v1.Subscriptions
-	(*Webhook)(nil),              // 64: holdline.fsm.v1.Webhook
-	(*ArchiveProgress)(nil),      // 65: holdline.fsm.v1.ArchiveProgress
-	(*Token)(nil),                // 66: holdline.fsm.v1.Token
-	(*CallRecord)(nil),           // 67: holdline.fsm.v1.CallRecord
-	(*Outage)(nil),               // 68: holdline.fsm.v1.Outage
-	(*Record)(nil),               // 69: holdline.fsm.v1.Record
-	(*Request)(nil),              // 70: holdline.fsm.v1.Request
-	(MonitorType)(0),             // 71: holdline.fsm.v1.MonitorType
-	(*Conn)(nil),                 // 72: holdline.fsm.v1.Conn
-	(*CallData)(nil),             // 73: holdline.fsm.v1.CallData
-	(*Relay)(nil),                // 74: holdline.fsm.v1.Relay
-	(*VariableSet)(nil),          // 75: holdline.fsm.v1.VariableSet
-	(*FactPosition)(nil),         // 76: holdline.fsm.v1.FactPosition
-	(OutcomeResult)(0),           // 77: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 78: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 79: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 80: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 81: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 82: holdline.fsm.v1.Node
-	(*Client)(nil),               // 83: holdline.fsm.v1.Client
-	(*Step)(nil),                 // 84: holdline.fsm.v1.Step
-	(*Action)(nil),               // 85: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 86: holdline.fsm.v1.Alarm
-	(*Failover)(nil),             // 87: holdline.fsm.v1.Failover
-	(AgentState)(0),              // 88: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 89: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 90: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 91: holdline.fsm.v1.Position
+	(*ChangeTrial)(nil),          // 59: holdline.fsm.v1.ChangeTrial
+	(*TrialPlan)(nil),            // 60: holdline.fsm.v1.TrialPlan
+	(*TrialUse)(nil),             // 61: holdline.fsm.v1.TrialUse
+	(*SessionProgress_Item)(nil), // 62: holdline.fsm.v1.SessionProgress.Item
+	(*SignOns_Item)(nil),         // 63: holdline.fsm.v1.SignOns.Item
+	(*Fact)(nil),                 // 64: holdline.fsm.v1.Fact
+	(*IslandPart)(nil),           // 65: holdline.fsm.v1.IslandPart
+	(*Subscriptions)(nil),        // 66: holdline.fsm.v1.Subscriptions
+	(*Webhook)(nil),              // 67: holdline.fsm.v1.Webhook
+	(*ArchiveProgress)(nil),      // 68: holdline.fsm.v1.ArchiveProgress
+	(*Token)(nil),                // 69: holdline.fsm.v1.Token
+	(*CallRecord)(nil),           // 70: holdline.fsm.v1.CallRecord
+	(*Outage)(nil),               // 71: holdline.fsm.v1.Outage
+	(*Record)(nil),               // 72: holdline.fsm.v1.Record
+	(*Request)(nil),              // 73: holdline.fsm.v1.Request
+	(MonitorType)(0),             // 74: holdline.fsm.v1.MonitorType
+	(*Conn)(nil),                 // 75: holdline.fsm.v1.Conn
+	(*CallData)(nil),             // 76: holdline.fsm.v1.CallData
+	(*Relay)(nil),                // 77: holdline.fsm.v1.Relay
+	(*VariableSet)(nil),          // 78: holdline.fsm.v1.VariableSet
+	(*FactPosition)(nil),         // 79: holdline.fsm.v1.FactPosition
+	(OutcomeResult)(0),           // 80: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 81: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 82: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 83: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 84: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 85: holdline.fsm.v1.Node
+	(*Client)(nil),               // 86: holdline.fsm.v1.Client
+	(*Step)(nil),                 // 87: holdline.fsm.v1.Step
+	(*Action)(nil),               // 88: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 89: holdline.fsm.v1.Alarm
+	(*Failover)(nil),             // 90: holdline.fsm.v1.Failover
+	(AgentState)(0),              // 91: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 92: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 93: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 94: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,   // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
-	61,  // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
+	64,  // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
 	7,   // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
 	15,  // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
 	16,  // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
@@ -5423,102 +5695,105 @@ var file_command_proto_depIdxs = []int32{
 	19,  // 6: holdline.fsm.v1.Command.intent_resolved:type_name -> holdline.fsm.v1.IntentResolved
 	18,  // 7: holdline.fsm.v1.Command.intent_sent:type_name -> holdline.fsm.v1.IntentSent
 	20,  // 8: holdline.fsm.v1.Command.request_resync:type_name -> holdline.fsm.v1.RequestResync
-	21,  // 9: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
-	22,  // 10: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
-	23,  // 11: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
-	25,  // 12: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
-	24,  // 13: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
-	26,  // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
-	27,  // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
-	28,  // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
-	29,  // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
-	30,  // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
-	31,  // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
-	32,  // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
-	33,  // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
-	34,  // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
-	35,  // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
-	36,  // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
-	37,  // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
-	38,  // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
-	39,  // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
-	40,  // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
-	43,  // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
-	41,  // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
-	42,  // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
-	44,  // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
-	45,  // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
-	50,  // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
-	47,  // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
-	48,  // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
-	49,  // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
-	46,  // 38: holdline.fsm.v1.Command.renew_token:type_name -> holdline.fsm.v1.RenewToken
-	52,  // 39: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
-	54,  // 40: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
-	55,  // 41: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
-	53,  // 42: holdline.fsm.v1.Command.linked_sites:type_name -> holdline.fsm.v1.LinkedSites
-	56,  // 43: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
-	62,  // 44: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
-	57,  // 45: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
-	51,  // 46: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
-	63,  // 47: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
-	64,  // 48: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
-	6,   // 49: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
-	5,   // 50: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
-	3,   // 51: holdline.fsm.v1.Command.restore:type_name -> holdline.fsm.v1.Restore
-	65,  // 52: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
-	66,  // 53: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
-	65,  // 54: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
-	67,  // 55: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
-	4,   // 56: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
-	68,  // 57: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
-	69,  // 58: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
-	70,  // 59: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
-	11,  // 60: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	8,   // 61: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
-	9,   // 62: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
-	10,  // 63: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
-	70,  // 64: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
-	12,  // 65: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
-	13,  // 66: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
-	14,  // 67: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
-	11,  // 68: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	71,  // 69: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
-	72,  // 70: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
-	73,  // 71: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
-	0,   // 72: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	74,  // 73: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
-	75,  // 74: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
-	76,  // 75: holdline.fsm.v1.LinkReport.eventless:type_name -> holdline.fsm.v1.FactPosition
-	77,  // 76: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	22,  // 77: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	59,  // 78: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	78,  // 79: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	79,  // 80: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	80,  // 81: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	81,  // 82: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	58,  // 83: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	82,  // 84: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	79,  // 85: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	83,  // 86: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	66,  // 87: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	84,  // 88: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	85,  // 89: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	86,  // 90: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	86,  // 91: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	87,  // 92: holdline.fsm.v1.ChangeAlarms.failovers:type_name -> holdline.fsm.v1.Failover
-	60,  // 93: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	88,  // 94: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	89,  // 95: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	90,  // 96: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	91,  // 97: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	91,  // 98: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
-	90,  // 99: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	100, // [100:100] is the sub-list for method output_type
-	100, // [100:100] is the sub-list for method input_type
-	100, // [100:100] is the sub-list for extension type_name
-	100, // [100:100] is the sub-list for extension extendee
-	0,   // [0:100] is the sub-list for field type_name
+	59,  // 9: holdline.fsm.v1.Command.change_trial:type_name -> holdline.fsm.v1.ChangeTrial
+	21,  // 10: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
+	22,  // 11: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
+	23,  // 12: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
+	25,  // 13: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
+	24,  // 14: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
+	26,  // 15: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
+	27,  // 16: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
+	28,  // 17: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
+	29,  // 18: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
+	30,  // 19: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
+	31,  // 20: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
+	32,  // 21: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
+	33,  // 22: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
+	34,  // 23: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
+	35,  // 24: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
+	36,  // 25: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
+	37,  // 26: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
+	38,  // 27: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
+	39,  // 28: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
+	40,  // 29: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
+	43,  // 30: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
+	41,  // 31: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
+	42,  // 32: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
+	44,  // 33: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
+	45,  // 34: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
+	50,  // 35: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
+	47,  // 36: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
+	48,  // 37: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
+	49,  // 38: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
+	46,  // 39: holdline.fsm.v1.Command.renew_token:type_name -> holdline.fsm.v1.RenewToken
+	52,  // 40: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
+	54,  // 41: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
+	55,  // 42: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
+	53,  // 43: holdline.fsm.v1.Command.linked_sites:type_name -> holdline.fsm.v1.LinkedSites
+	56,  // 44: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
+	65,  // 45: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
+	57,  // 46: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
+	51,  // 47: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
+	66,  // 48: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
+	67,  // 49: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
+	6,   // 50: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
+	5,   // 51: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
+	3,   // 52: holdline.fsm.v1.Command.restore:type_name -> holdline.fsm.v1.Restore
+	68,  // 53: holdline.fsm.v1.Command.archive_progress:type_name -> holdline.fsm.v1.ArchiveProgress
+	69,  // 54: holdline.fsm.v1.Restore.tokens:type_name -> holdline.fsm.v1.Token
+	68,  // 55: holdline.fsm.v1.Restore.archives:type_name -> holdline.fsm.v1.ArchiveProgress
+	70,  // 56: holdline.fsm.v1.Restore.calls:type_name -> holdline.fsm.v1.CallRecord
+	4,   // 57: holdline.fsm.v1.Restore.coverage:type_name -> holdline.fsm.v1.RestoredCoverage
+	71,  // 58: holdline.fsm.v1.RestoredCoverage.outages:type_name -> holdline.fsm.v1.Outage
+	72,  // 59: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
+	73,  // 60: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
+	11,  // 61: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	8,   // 62: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
+	9,   // 63: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
+	10,  // 64: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
+	73,  // 65: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
+	12,  // 66: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
+	13,  // 67: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
+	14,  // 68: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
+	11,  // 69: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	74,  // 70: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
+	75,  // 71: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
+	76,  // 72: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
+	0,   // 73: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
+	77,  // 74: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
+	78,  // 75: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
+	79,  // 76: holdline.fsm.v1.LinkReport.eventless:type_name -> holdline.fsm.v1.FactPosition
+	80,  // 77: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	22,  // 78: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	62,  // 79: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	81,  // 80: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	82,  // 81: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	83,  // 82: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	84,  // 83: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	58,  // 84: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	85,  // 85: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	82,  // 86: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	86,  // 87: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	69,  // 88: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	87,  // 89: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	88,  // 90: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	89,  // 91: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	89,  // 92: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	90,  // 93: holdline.fsm.v1.ChangeAlarms.failovers:type_name -> holdline.fsm.v1.Failover
+	63,  // 94: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	91,  // 95: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	92,  // 96: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	93,  // 97: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	60,  // 98: holdline.fsm.v1.ChangeTrial.plan:type_name -> holdline.fsm.v1.TrialPlan
+	61,  // 99: holdline.fsm.v1.ChangeTrial.use:type_name -> holdline.fsm.v1.TrialUse
+	94,  // 100: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	94,  // 101: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	93,  // 102: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	103, // [103:103] is the sub-list for method output_type
+	103, // [103:103] is the sub-list for method input_type
+	103, // [103:103] is the sub-list for extension type_name
+	103, // [103:103] is the sub-list for extension extendee
+	0,   // [0:103] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -5538,6 +5813,7 @@ func file_command_proto_init() {
 		(*Command_IntentResolved)(nil),
 		(*Command_IntentSent)(nil),
 		(*Command_RequestResync)(nil),
+		(*Command_ChangeTrial)(nil),
 		(*Command_OpenSession)(nil),
 		(*Command_AttachSession)(nil),
 		(*Command_DetachSession)(nil),
@@ -5597,13 +5873,18 @@ func file_command_proto_init() {
 		(*ClientCommand_RouteAnswer)(nil),
 		(*ClientCommand_SetCallData)(nil),
 	}
+	file_command_proto_msgTypes[58].OneofWrappers = []any{
+		(*ChangeTrial_Plan)(nil),
+		(*ChangeTrial_Use)(nil),
+		(*ChangeTrial_Retry)(nil),
+	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   60,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1252,6 +1252,7 @@ type Switch struct {
 	RanksCalls       bool      `protobuf:"varint,26,opt,name=ranks_calls,json=ranksCalls,proto3" json:"ranks_calls,omitempty"`                  // level 13: package identity decides its calls, because the earlier rules hold no more events
 	IslandNumber     uint64    `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"`            // level 7: tells the IDs of its islands from those of others
 	LinkedSites      []string  `protobuf:"bytes,31,rep,name=linked_sites,json=linkedSites,proto3" json:"linked_sites,omitempty"`                // level 15: the sites of its working links, sorted; "" stands for a link without a site
+	Trial            *Trial    `protobuf:"bytes,32,opt,name=trial,proto3" json:"trial,omitempty"`                                               // level 16: set while the switch is on trial
 	HasServers       bool      `protobuf:"varint,60,opt,name=has_servers,json=hasServers,proto3" json:"has_servers,omitempty"`                  // level 14: the last claim was for separate servers
 	Servers          []*Server `protobuf:"bytes,61,rep,name=servers,proto3" json:"servers,omitempty"`                                           // level 14: sorted by link
 	ForgottenClients []byte    `protobuf:"bytes,45,opt,name=forgotten_clients,json=forgottenClients,proto3" json:"forgotten_clients,omitempty"` // level 12: a bit for each hash of an identity whose ExpiredMonitor was evicted
@@ -1453,6 +1454,13 @@ func (x *Switch) GetIslandNumber() uint64 {
 func (x *Switch) GetLinkedSites() []string {
 	if x != nil {
 		return x.LinkedSites
+	}
+	return nil
+}
+
+func (x *Switch) GetTrial() *Trial {
+	if x != nil {
+		return x.Trial
 	}
 	return nil
 }
@@ -10322,6 +10330,99 @@ func (x *ServerView) GetMembers() []*QueueMember {
 	return nil
 }
 
+// Trial limits what the cluster takes of a switch that another system controls. It is empty except on CSTA.
+type Trial struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stated        uint32                 `protobuf:"varint,1,opt,name=stated,proto3" json:"stated,omitempty"`                        // associations, each with one monitor per DN, by the settings
+	Budget        uint32                 `protobuf:"varint,2,opt,name=budget,proto3" json:"budget,omitempty"`                        // stated, or less after a refusal
+	Refusal       string                 `protobuf:"bytes,3,opt,name=refusal,proto3" json:"refusal,omitempty"`                       // the last one that lowered budget
+	Allowed       []string               `protobuf:"bytes,4,rep,name=allowed,proto3" json:"allowed,omitempty"`                       // TrialPlan.allowed, sorted
+	Held          []string               `protobuf:"bytes,5,rep,name=held,proto3" json:"held,omitempty"`                             // a node's ID for each association that it may have open, sorted
+	Barred        []string               `protobuf:"bytes,6,rep,name=barred,proto3" json:"barred,omitempty"`                         // devices that get no new monitor, because the switch has ended or refused one; sorted
+	AllBarred     bool                   `protobuf:"varint,7,opt,name=all_barred,json=allBarred,proto3" json:"all_barred,omitempty"` // they were too many to list, so no device gets one
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Trial) Reset() {
+	*x = Trial{}
+	mi := &file_state_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Trial) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Trial) ProtoMessage() {}
+
+func (x *Trial) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Trial.ProtoReflect.Descriptor instead.
+func (*Trial) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{76}
+}
+
+func (x *Trial) GetStated() uint32 {
+	if x != nil {
+		return x.Stated
+	}
+	return 0
+}
+
+func (x *Trial) GetBudget() uint32 {
+	if x != nil {
+		return x.Budget
+	}
+	return 0
+}
+
+func (x *Trial) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
+func (x *Trial) GetAllowed() []string {
+	if x != nil {
+		return x.Allowed
+	}
+	return nil
+}
+
+func (x *Trial) GetHeld() []string {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+func (x *Trial) GetBarred() []string {
+	if x != nil {
+		return x.Barred
+	}
+	return nil
+}
+
+func (x *Trial) GetAllBarred() bool {
+	if x != nil {
+		return x.AllBarred
+	}
+	return false
+}
+
 type Failover_Gap struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
@@ -10332,7 +10433,7 @@ type Failover_Gap struct {
 
 func (x *Failover_Gap) Reset() {
 	*x = Failover_Gap{}
-	mi := &file_state_proto_msgTypes[76]
+	mi := &file_state_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10344,7 +10445,7 @@ func (x *Failover_Gap) String() string {
 func (*Failover_Gap) ProtoMessage() {}
 
 func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[76]
+	mi := &file_state_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10441,7 +10542,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06action\x18\x04 \x01(\x04R\x06action\"0\n" +
 	"\x04Step\x12\f\n" +
 	"\x01n\x18\x01 \x01(\rR\x01n\x12\x1a\n" +
-	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xc7\x06\n" +
+	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xf5\x06\n" +
 	"\x06Switch\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x123\n" +
@@ -10471,7 +10572,8 @@ const file_state_proto_rawDesc = "" +
 	"\vranks_calls\x18\x1a \x01(\bR\n" +
 	"ranksCalls\x12#\n" +
 	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\x12!\n" +
-	"\flinked_sites\x18\x1f \x03(\tR\vlinkedSites\x12\x1f\n" +
+	"\flinked_sites\x18\x1f \x03(\tR\vlinkedSites\x12,\n" +
+	"\x05trial\x18  \x01(\v2\x16.holdline.fsm.v1.TrialR\x05trial\x12\x1f\n" +
 	"\vhas_servers\x18< \x01(\bR\n" +
 	"hasServers\x121\n" +
 	"\aservers\x18= \x03(\v2\x17.holdline.fsm.v1.ServerR\aservers\x12+\n" +
@@ -11386,7 +11488,16 @@ const file_state_proto_rawDesc = "" +
 	"\aservice\x18\x02 \x01(\x0e2\x1d.holdline.fsm.v1.ServiceStateR\aservice\x12,\n" +
 	"\x05agent\x18\x03 \x01(\v2\x16.holdline.fsm.v1.AgentR\x05agent\x123\n" +
 	"\x06queues\x18\x04 \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues\x126\n" +
-	"\amembers\x18\x05 \x03(\v2\x1c.holdline.fsm.v1.QueueMemberR\amembers*I\n" +
+	"\amembers\x18\x05 \x03(\v2\x1c.holdline.fsm.v1.QueueMemberR\amembers\"\xb6\x01\n" +
+	"\x05Trial\x12\x16\n" +
+	"\x06stated\x18\x01 \x01(\rR\x06stated\x12\x16\n" +
+	"\x06budget\x18\x02 \x01(\rR\x06budget\x12\x18\n" +
+	"\arefusal\x18\x03 \x01(\tR\arefusal\x12\x18\n" +
+	"\aallowed\x18\x04 \x03(\tR\aallowed\x12\x12\n" +
+	"\x04held\x18\x05 \x03(\tR\x04held\x12\x16\n" +
+	"\x06barred\x18\x06 \x03(\tR\x06barred\x12\x1d\n" +
+	"\n" +
+	"all_barred\x18\a \x01(\bR\tallBarred*I\n" +
 	"\n" +
 	"DeviceKind\x12\v\n" +
 	"\aSTATION\x10\x00\x12\a\n" +
@@ -11500,7 +11611,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -11586,247 +11697,249 @@ var file_state_proto_goTypes = []any{
 	(*CallsRenamed)(nil),      // 81: holdline.fsm.v1.CallsRenamed
 	(*Server)(nil),            // 82: holdline.fsm.v1.Server
 	(*ServerView)(nil),        // 83: holdline.fsm.v1.ServerView
-	(*Failover_Gap)(nil),      // 84: holdline.fsm.v1.Failover.Gap
-	(*KeyedOutcome)(nil),      // 85: holdline.fsm.v1.KeyedOutcome
-	(*Note)(nil),              // 86: holdline.fsm.v1.Note
-	(*CallRecord)(nil),        // 87: holdline.fsm.v1.CallRecord
-	(*Agent)(nil),             // 88: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 89: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 90: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 91: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),       // 92: holdline.fsm.v1.QueueMember
-	(*Party)(nil),             // 93: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 94: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 95: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 96: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 97: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 98: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 99: holdline.fsm.v1.Verbatim
-	(*JoinedCall)(nil),        // 100: holdline.fsm.v1.JoinedCall
-	(*GapList)(nil),           // 101: holdline.fsm.v1.GapList
-	(*Subscriptions)(nil),     // 102: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 103: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 104: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 105: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 106: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 107: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 108: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 109: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 110: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 111: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 112: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 113: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 114: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 115: holdline.fsm.v1.OutcomeResult
+	(*Trial)(nil),             // 84: holdline.fsm.v1.Trial
+	(*Failover_Gap)(nil),      // 85: holdline.fsm.v1.Failover.Gap
+	(*KeyedOutcome)(nil),      // 86: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 87: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 88: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 89: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 90: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 91: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 92: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),       // 93: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 94: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 95: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 96: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 97: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 98: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 99: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 100: holdline.fsm.v1.Verbatim
+	(*JoinedCall)(nil),        // 101: holdline.fsm.v1.JoinedCall
+	(*GapList)(nil),           // 102: holdline.fsm.v1.GapList
+	(*Subscriptions)(nil),     // 103: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 104: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 105: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 106: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 107: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 108: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 109: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 110: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 111: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 112: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 113: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 114: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 115: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 116: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
 	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	82,  // 3: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
-	16,  // 4: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
-	18,  // 5: holdline.fsm.v1.Link.eventless:type_name -> holdline.fsm.v1.FactPosition
-	29,  // 6: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
-	27,  // 7: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
-	27,  // 8: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	42,  // 9: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
-	24,  // 10: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	85,  // 11: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	34,  // 12: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	86,  // 13: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
-	22,  // 14: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
-	87,  // 15: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
-	0,   // 16: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
-	1,   // 17: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	2,   // 18: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	88,  // 19: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	89,  // 20: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	28,  // 21: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	28,  // 22: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	28,  // 23: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	28,  // 24: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	90,  // 25: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	66,  // 26: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	25,  // 27: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	26,  // 28: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
-	91,  // 29: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	92,  // 30: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
-	83,  // 31: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
-	44,  // 32: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
-	88,  // 33: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
-	35,  // 34: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	36,  // 35: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	93,  // 36: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	93,  // 37: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	93,  // 38: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	94,  // 39: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	37,  // 40: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	36,  // 41: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	63,  // 42: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	95,  // 43: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	30,  // 44: holdline.fsm.v1.Call.origin:type_name -> holdline.fsm.v1.CallOrigin
-	93,  // 45: holdline.fsm.v1.CallOrigin.calling:type_name -> holdline.fsm.v1.Party
-	93,  // 46: holdline.fsm.v1.CallOrigin.called:type_name -> holdline.fsm.v1.Party
-	35,  // 47: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	32,  // 48: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	63,  // 49: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	96,  // 50: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	97,  // 51: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	96,  // 52: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	98,  // 53: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	90,  // 54: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	97,  // 55: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	98,  // 56: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	35,  // 57: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	36,  // 58: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	94,  // 59: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	39,  // 60: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
-	35,  // 61: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
-	94,  // 62: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
-	8,   // 63: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 64: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 65: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 66: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 67: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 68: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 69: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 70: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	43,  // 71: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	43,  // 72: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	94,  // 73: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	45,  // 74: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	44,  // 75: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	93,  // 76: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	93,  // 77: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	94,  // 78: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	99,  // 79: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	44,  // 80: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 81: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	52,  // 82: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
-	84,  // 83: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
-	9,   // 84: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	53,  // 85: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 86: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	55,  // 87: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	20,  // 88: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	57,  // 89: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	56,  // 90: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 91: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 92: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	19,  // 93: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	24,  // 94: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	29,  // 95: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	38,  // 96: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	40,  // 97: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	41,  // 98: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	46,  // 99: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	47,  // 100: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	48,  // 101: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	50,  // 102: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	60,  // 103: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	59,  // 104: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	49,  // 105: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 106: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 107: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 108: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 109: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	23,  // 110: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	51,  // 111: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	27,  // 112: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	21,  // 113: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	31,  // 114: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	42,  // 115: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	86,  // 116: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	34,  // 117: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	33,  // 118: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	100, // 119: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
-	101, // 120: holdline.fsm.v1.Item.gap_list:type_name -> holdline.fsm.v1.GapList
-	102, // 121: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	103, // 122: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	104, // 123: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	87,  // 124: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	105, // 125: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	106, // 126: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	85,  // 127: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 128: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	63,  // 129: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	66,  // 130: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	67,  // 131: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	107, // 132: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	68,  // 133: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	70,  // 134: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	75,  // 135: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	76,  // 136: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	77,  // 137: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	78,  // 138: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	79,  // 139: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	81,  // 140: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	69,  // 141: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	61,  // 142: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	62,  // 143: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	108, // 144: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	63,  // 145: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	80,  // 146: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	98,  // 147: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	99,  // 148: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	63,  // 149: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	66,  // 150: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	109, // 151: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	99,  // 152: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	98,  // 153: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	97,  // 154: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	96,  // 155: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	93,  // 156: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	93,  // 157: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	93,  // 158: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	93,  // 159: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	93,  // 160: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	93,  // 161: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	65,  // 162: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	94,  // 163: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	93,  // 164: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	93,  // 165: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	93,  // 166: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	110, // 167: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	35,  // 168: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	111, // 169: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	112, // 170: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	64,  // 171: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	113, // 172: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	93,  // 173: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	93,  // 174: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	93,  // 175: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	97,  // 176: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	98,  // 177: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	114, // 178: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	98,  // 179: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	89,  // 180: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	71,  // 181: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	73,  // 182: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	74,  // 183: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	72,  // 184: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 185: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	41,  // 186: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	44,  // 187: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	115, // 188: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	43,  // 189: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	65,  // 190: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	99,  // 191: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 192: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	48,  // 193: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	93,  // 194: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	99,  // 195: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	97,  // 196: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	97,  // 197: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	2,   // 198: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
-	88,  // 199: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
-	91,  // 200: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
-	92,  // 201: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
-	202, // [202:202] is the sub-list for method output_type
-	202, // [202:202] is the sub-list for method input_type
-	202, // [202:202] is the sub-list for extension type_name
-	202, // [202:202] is the sub-list for extension extendee
-	0,   // [0:202] is the sub-list for field type_name
+	84,  // 3: holdline.fsm.v1.Switch.trial:type_name -> holdline.fsm.v1.Trial
+	82,  // 4: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
+	16,  // 5: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
+	18,  // 6: holdline.fsm.v1.Link.eventless:type_name -> holdline.fsm.v1.FactPosition
+	29,  // 7: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
+	27,  // 8: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
+	27,  // 9: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
+	42,  // 10: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	24,  // 11: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
+	86,  // 12: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	34,  // 13: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	87,  // 14: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	22,  // 15: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
+	88,  // 16: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	0,   // 17: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
+	1,   // 18: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	2,   // 19: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
+	89,  // 20: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	90,  // 21: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	28,  // 22: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	28,  // 23: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	28,  // 24: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	28,  // 25: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	91,  // 26: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	66,  // 27: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	25,  // 28: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	26,  // 29: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
+	92,  // 30: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	93,  // 31: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	83,  // 32: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
+	44,  // 33: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
+	89,  // 34: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	35,  // 35: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	36,  // 36: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	94,  // 37: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	94,  // 38: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	94,  // 39: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	95,  // 40: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	37,  // 41: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	36,  // 42: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	63,  // 43: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	96,  // 44: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	30,  // 45: holdline.fsm.v1.Call.origin:type_name -> holdline.fsm.v1.CallOrigin
+	94,  // 46: holdline.fsm.v1.CallOrigin.calling:type_name -> holdline.fsm.v1.Party
+	94,  // 47: holdline.fsm.v1.CallOrigin.called:type_name -> holdline.fsm.v1.Party
+	35,  // 48: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	32,  // 49: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	63,  // 50: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	97,  // 51: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	98,  // 52: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	97,  // 53: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	99,  // 54: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	91,  // 55: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	98,  // 56: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	99,  // 57: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	35,  // 58: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	36,  // 59: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	95,  // 60: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	39,  // 61: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
+	35,  // 62: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
+	95,  // 63: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
+	8,   // 64: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 65: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 66: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 67: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 68: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 69: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 70: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 71: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	43,  // 72: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	43,  // 73: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	95,  // 74: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	45,  // 75: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	44,  // 76: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	94,  // 77: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	94,  // 78: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	95,  // 79: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	100, // 80: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	44,  // 81: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 82: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	52,  // 83: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
+	85,  // 84: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
+	9,   // 85: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	53,  // 86: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 87: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	55,  // 88: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	20,  // 89: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	57,  // 90: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	56,  // 91: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 92: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 93: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	19,  // 94: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	24,  // 95: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	29,  // 96: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	38,  // 97: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	40,  // 98: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	41,  // 99: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	46,  // 100: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	47,  // 101: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	48,  // 102: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	50,  // 103: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	60,  // 104: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	59,  // 105: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	49,  // 106: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 107: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 108: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 109: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 110: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	23,  // 111: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	51,  // 112: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	27,  // 113: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	21,  // 114: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	31,  // 115: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	42,  // 116: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	87,  // 117: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	34,  // 118: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	33,  // 119: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	101, // 120: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
+	102, // 121: holdline.fsm.v1.Item.gap_list:type_name -> holdline.fsm.v1.GapList
+	103, // 122: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	104, // 123: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	105, // 124: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	88,  // 125: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	106, // 126: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	107, // 127: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	86,  // 128: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 129: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	63,  // 130: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	66,  // 131: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	67,  // 132: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	108, // 133: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	68,  // 134: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	70,  // 135: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	75,  // 136: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	76,  // 137: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	77,  // 138: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	78,  // 139: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	79,  // 140: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	81,  // 141: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	69,  // 142: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	61,  // 143: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	62,  // 144: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	109, // 145: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	63,  // 146: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	80,  // 147: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	99,  // 148: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	100, // 149: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	63,  // 150: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	66,  // 151: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	110, // 152: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	100, // 153: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	99,  // 154: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	98,  // 155: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	97,  // 156: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	94,  // 157: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	94,  // 158: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	94,  // 159: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	94,  // 160: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	94,  // 161: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	94,  // 162: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	65,  // 163: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	95,  // 164: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	94,  // 165: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	94,  // 166: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	94,  // 167: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	111, // 168: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	35,  // 169: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	112, // 170: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	113, // 171: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	64,  // 172: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	114, // 173: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	94,  // 174: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	94,  // 175: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	94,  // 176: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	98,  // 177: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	99,  // 178: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	115, // 179: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	99,  // 180: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	90,  // 181: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	71,  // 182: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	73,  // 183: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	74,  // 184: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	72,  // 185: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 186: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	41,  // 187: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	44,  // 188: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	116, // 189: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	43,  // 190: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	65,  // 191: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	100, // 192: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 193: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	48,  // 194: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	94,  // 195: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	100, // 196: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	98,  // 197: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	98,  // 198: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 199: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	89,  // 200: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	92,  // 201: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	93,  // 202: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	203, // [203:203] is the sub-list for method output_type
+	203, // [203:203] is the sub-list for method input_type
+	203, // [203:203] is the sub-list for extension type_name
+	203, // [203:203] is the sub-list for extension extendee
+	0,   // [0:203] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -11908,7 +12021,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   77,
+			NumMessages:   78,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

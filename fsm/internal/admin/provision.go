@@ -84,6 +84,9 @@ func (t *Provisioning) putSwitch(c *fsmpb.PutSwitch) state.Result {
 	if t.Level >= state.LevelCisco {
 		s.PeripheralId = in.PeripheralId
 	}
+	if t.Level >= state.LevelTrials {
+		s.Trial = state.ConfiguredTrial(s)
+	}
 	t.tables.Switches.Put(s)
 	t.devices.ApplyMonitorAll(was, s)
 	t.relay.Configure(t.Switches.At(s.Name))

@@ -90,6 +90,8 @@ func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 		return t.Links.Claim(k.ClaimLink), nil
 	case *fsmpb.Command_LinkReport:
 		return t.Links.Report(k.LinkReport), nil
+	case *fsmpb.Command_ChangeTrial:
+		return t.Links.ChangeTrial(k.ChangeTrial), nil
 	case *fsmpb.Command_SwitchReady:
 		return t.Links.Ready(k.SwitchReady), nil
 	case *fsmpb.Command_RequestResync:

@@ -14,6 +14,8 @@ func (t *Intents) SetCallData(a state.Requester, q *fsmpb.SetCallData) state.Res
 	device := t.DeviceID(sw, x.GetDevice())
 	want, good := callmodel.SettableData(q.GetData())
 	switch {
+	case t.OnTrial(sw):
+		return t.reject(a, nil, "operation", state.RefusedOnTrial)
 	case !ok || c.Switch != sw:
 		return t.reject(a, nil, "operation", "invalidCallID")
 	case device != "" && state.ConnOf(c, device) == nil:

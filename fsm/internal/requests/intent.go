@@ -52,6 +52,8 @@ func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 		check = t.relay.CheckRequest
 	}
 	switch wrong := check(sw, r); {
+	case t.OnTrial(sw) && !isHarmless(r):
+		return refuse("operation", state.RefusedOnTrial)
 	case wrong != "":
 		return refuse("operation", wrong)
 	case t.Level >= state.LevelRequestAge && a.SentMS != 0 && a.SentMS+t.Settings.IntentMs <= t.TimeMS:
@@ -376,3 +378,9 @@ func (t *Intents) resolveExternalParty(x *fsmpb.Conn) {
 
 // isResponse reports whether a client's message responds to a request of the switch.
 func isResponse(r *fsmpb.Request) bool { return r.GetRelay().GetEpoch() != 0 }
+
+// isHarmless reports whether a request changes nothing outside the link's own association. Some switches
+// accept a monitor only on an ID from GetDeviceId.
+func isHarmless(r *fsmpb.Request) bool {
+	return r.GetRelay().GetQuery() || r.GetRelay().GetName() == "GetDeviceId" || isResponse(r)
+}

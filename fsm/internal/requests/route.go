@@ -34,6 +34,9 @@ type Routes struct {
 
 // Requested opens a dialogue.
 func (t *Routes) Requested(l *fsmpb.Link, q *fsmpb.RouteRequested) {
+	if t.OnTrial(l.Switch) { // a softswitch reports its callers without a registration
+		return
+	}
 	if t.Level >= state.LevelControl && q.Durable {
 		t.openDurable(l, q)
 		return

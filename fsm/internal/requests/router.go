@@ -26,6 +26,9 @@ type Routers struct {
 // and reuses a registration of the session's earlier attachment.
 func (t *Routers) Register(a state.Requester, device string) state.Result {
 	sw := a.Session.Switch
+	if t.OnTrial(sw) {
+		return t.Fail(a, "operation", state.RefusedOnTrial)
+	}
 	if device != "" {
 		if device = t.DeviceID(sw, device); !state.ValidName(device) {
 			return t.Fail(a, "operation", "invalidDeviceID")

@@ -383,6 +383,9 @@ const (
 
 	// LevelOverdueRoutes: no router receives a route request that is committed after its reply time.
 	LevelOverdueRoutes = 16
+
+	// LevelTrials: a switch can be on trial.
+	LevelTrials = 16
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
