@@ -221,6 +221,7 @@ func (d *decoder) checkSwitch(s *Switch, switches map[string]bool) {
 	d.checkCSTA(s, (*cstalink.Settings).Check)
 	d.checkIsland(s)
 	d.checkServers(s)
+	d.checkTrial(s)
 	d.checkIgnored(s)
 	if len(s.Links) == 0 {
 		d.errorf(d.at[s], "switch %q has no link: add link \"a\" { address = \"host:port\" }", s.Name)

@@ -99,6 +99,8 @@ func (s *Switch) unmetInSwitch(name string) *unmet {
 		return nil
 	case slices.Contains([]string{"tls", "tls_server_name", "tls_ca", "tls_cert", "tls_key"}, name):
 		return s.unmetForTLS(name)
+	case name == "trial_associations", name == "trial_monitors":
+		return s.otherProtocol()
 	case name == "protocol_version" && s.Protocol == "broadworks":
 		return &unmet{"outside the broadworks block", "move it there"}
 	case name == "application" && softswitch, name == "monitor_lag", named(setting.Fields(reflect.ValueOf(own).Elem()), name).Name != "":

@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/x509"
 	"time"
+
+	"github.com/holdline/holdline/linkd/links/internal/budget"
 )
 
 const (
@@ -24,13 +26,13 @@ func (m *Manager) Certificate(name string) (*x509.Certificate, error) {
 }
 
 // recheckCertificate makes a handshake beside the link's connection, if a certificate is being reported. A
-// switch with cold standby may not tolerate that.
+// switch with cold standby or on trial may not tolerate that.
 func (l *link) recheckCertificate(ctx context.Context) {
 	first, err := l.m.Certificate(l.name)
 	isReported := err != nil || first != nil && time.Until(first.NotAfter) < CertificateWarning
 	shown := l.shown()
 	c := shown.config.Load()
-	if !isReported || c.settings.Standby == Cold {
+	if !isReported || c.settings.Standby == Cold || budget.Applies(c.sw) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)

@@ -131,6 +131,8 @@ func (m *Manager) Switch(name string) error {
 		return fmt.Errorf("link %s is disabled: enable it first", name)
 	case l.cold():
 		return fmt.Errorf("switch %s permits only one association: disable the active link instead", s.sw)
+	case m.share(c.sw) < 2 && c.sw.Link != name:
+		return fmt.Errorf("the trial of switch %s leaves the leader only one association: disable the active link instead", s.sw)
 	}
 	s.requested.Store(l)
 	l.hurry(soon)

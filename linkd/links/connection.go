@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
@@ -24,6 +25,8 @@ type connection struct {
 	conn   contract.Conn
 	proof  standbyproof.Continuity
 	health *health.Health
+	// byID is used only on a softswitch: see comparisons.go.
+	byID evidence.ByID
 	// config is the configuration with which it was opened.
 	config *config
 	// via is the node that tunnels it; empty: none does.
@@ -34,6 +37,8 @@ type connection struct {
 	duty atomic.Pointer[duty]
 	// fault is why this node has closed it, if that counts as a failure of the link.
 	fault atomic.Pointer[error]
+	// surrendered closes it for a trial's budget.
+	surrendered sync.Once
 
 	// mu makes each change of the connection's user atomic. Only this file takes it.
 	mu sync.Mutex
@@ -52,10 +57,11 @@ type duty struct {
 
 func newConnection(l *link, opened driver.Conn, cfg *config, via string, source *trace.Source) *connection {
 	c := &connection{link: l, conn: contract.ConnOf(opened), config: cfg, via: via, trace: source, phase: phase.Standby}
+	c.byID.Record = &l.evidence
 	c.duty.Store(&duty{state: StandingBy, since: time.Now()})
 	c.proof = standbyproof.New(standbyproof.Link{
 		Name: l.name, Switch: cfg.Switch, Conn: c.conn, Limit: cfg.settings.HandoverEvents, MonitorLag: cfg.settings.MonitorLag,
-		Surveys: l.m.o.Survey != nil, Node: proofNode{l, c},
+		Surveys: l.m.o.Survey != nil, Record: &l.evidence, Node: proofNode{l, c},
 	})
 	c.health = health.New(health.Options{Switch: cfg.Switch, Conn: c.conn, Proof: c.proof, History: &l.history, Owner: healthOwner{c}})
 	return c

@@ -18,6 +18,9 @@ const deniedWait = 4 * time.Minute
 // refusalPause is the pause between two attempts on a link that refuses work, while the switch has no other.
 const refusalPause = 2 * time.Second
 
+// budgetPoll is how often a link asks for one of a trial's associations.
+const budgetPoll = 50 * time.Millisecond
+
 var errAborted = errors.New("the connection attempt was cancelled by a link restart")
 
 // run opens one connection after the other, until the link is removed or ctx ends.
@@ -30,6 +33,7 @@ func (l *link) run(ctx context.Context) {
 				due = earliest
 			}
 		}
+		account := l.m.budgets.Of(c.Switch)
 		var timer <-chan time.Time
 		switch {
 		case wanted == removed:
@@ -40,9 +44,13 @@ func (l *link) run(ctx context.Context) {
 			l.show(Idle)
 		case time.Now().Before(due):
 			timer = time.After(time.Until(due))
-		default:
+		case account.Open():
 			l.connect(ctx, c)
+			account.Close()
+			l.m.rationed.Raise()
 			continue
+		default:
+			timer = time.After(budgetPoll)
 		}
 		select {
 		case <-timer:
@@ -54,10 +62,12 @@ func (l *link) run(ctx context.Context) {
 
 // connect makes one attempt, and holds its connection to the end.
 func (l *link) connect(ctx context.Context, c *config) {
+	began := time.Now()
 	conn, err := l.attempt(ctx, c)
 	if err == nil {
 		err = l.hold(ctx, conn)
 	}
+	l.noteAttempt(err, time.Since(began))
 	if err != nil && !errors.Is(err, errAborted) && ctx.Err() == nil {
 		l.failed(ctx, err, c.settings)
 	}
@@ -89,7 +99,7 @@ func (l *link) failed(ctx context.Context, err error, s Settings) {
 		pause = deniedWait + rand.N(deniedWait/4)
 	case refusesWork(err) && !l.config.Load().sw.LinkUp:
 		pause = min(pause, refusalPause)
-	case errors.Is(err, errYielded):
+	case errors.Is(err, errYielded), errors.Is(err, errNotReadyOnTrial):
 		pause = s.ReconnectMax
 	case l.isServer && (errors.Is(err, errNotReached) || f.Lasted < serverRetry): // a proxy accepts, and closes at once
 		pause = min(pause, serverRetry)

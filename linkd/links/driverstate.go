@@ -43,6 +43,12 @@ func (s driverState) Routes() bool { return s.view().Emulates(s.sw) }
 // Level implements contract.State.
 func (s driverState) Level() uint32 { return s.view().Level() }
 
+// OnTrial implements contract.Trial.
+func (s driverState) OnTrial() bool { return s.view().OnTrial(s.sw) }
+
+// Barred implements contract.Trial.
+func (s driverState) Barred(device string) bool { return s.m.budgets.Of(s.sw).Barred(device) }
+
 // HasJournal implements driver.Scope.
 func (s driverState) HasJournal() bool {
 	_, ok := s.view().Journal(s.sw)

@@ -15,6 +15,8 @@ import (
 func (l *link) hold(ctx context.Context, c *connection) error {
 	l.connected(c)
 	defer l.disconnect(c)
+	stopComparing := c.compareByID()
+	defer stopComparing()
 	var reopen <-chan time.Time // runs while the connection is outdated
 	for {
 		statusChanged := c.conn.StatusChanged()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/internal/active"
+	"github.com/holdline/holdline/linkd/links/internal/budget"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
 	"github.com/holdline/holdline/linkd/links/internal/selection"
 )
@@ -83,6 +84,9 @@ type switchLeader struct {
 	last *link
 	// lastEnd is phase.Complete from the complete release of an active link until the next claim.
 	lastEnd phase.Handover
+
+	// paths belongs to the goroutine of keepBudgets.
+	paths budget.Paths
 
 	// target is the link to which a changeover is under way. It is not reopened meanwhile.
 	target atomic.Pointer[link]

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/evidence"
+	"github.com/holdline/holdline/linkd/links/internal/budget"
 	"github.com/holdline/holdline/linkd/links/internal/certwatch"
 	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/linkd/links/internal/work"
@@ -59,10 +61,13 @@ type link struct {
 	refusedEpoch atomic.Uint64
 	// mismatches is LinkInfo.Mismatches.
 	mismatches atomic.Uint64
+	// evidence is LinkInfo's comparison with the active link.
+	evidence evidence.Record
 	// memory is the driver's.
 	memory sync.Map
-	// rejection belongs to the goroutine.
-	rejection rejection
+	// rejection is about logins, and rejections about a trial's associations. Both belong to the goroutine.
+	rejection  rejection
+	rejections rejections
 	// rejectedLogin is nil unless the switch has rejected this node's password: see credentials.go.
 	rejectedLogin atomic.Pointer[rejectedLogin]
 	// testedPassword is the hash of the password that the link has last presented, or nil.
@@ -105,7 +110,7 @@ func (l *link) status(detail health.Detail) health.Status {
 	switch {
 	case l.dialler.isFailing():
 		s.Stage = health.Down
-	case l.cold() && l.dialler.wanted() == keepClosed:
+	case (l.cold() || budget.Applies(l.config.Load().sw)) && l.dialler.wanted() == keepClosed:
 		s.Stage = health.Unused
 	}
 	return s

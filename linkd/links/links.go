@@ -14,21 +14,24 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/internal/active"
+	"github.com/holdline/holdline/linkd/links/internal/budget"
 	"github.com/holdline/holdline/linkd/links/internal/placer"
 	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
 // Manager keeps this node's links.
 type Manager struct {
-	o          Options
-	log        hclog.Logger
-	metrics    *metrics
-	tunnelEnds tunnelEnds
-	released   released
-	placer     *placer.Placer
-	active     *active.Node
-	draining   atomic.Int32 // connections that are read on after leadership was lost
-	shared     sync.Map     // driver.Link.Shared
+	o           Options
+	log         hclog.Logger
+	metrics     *metrics
+	tunnelEnds  tunnelEnds
+	released    released
+	budgets     budget.Accounts
+	comparisons comparisons
+	placer      *placer.Placer
+	active      *active.Node
+	draining    atomic.Int32 // connections that are read on after leadership was lost
+	shared      sync.Map     // driver.Link.Shared
 
 	// current is when the state first became up to date; nil: it is still being read from the Raft log.
 	current atomic.Pointer[time.Time]
@@ -40,9 +43,9 @@ type Manager struct {
 	changed chan struct{}                // closed when a link or the leadership changes
 	run     context.Context
 	looked  chan struct{} // closed once the state's links are there
-	// reloaded wakes checkCredentials.
-	reloaded work.Signal
-	wg       work.Tasks
+	// reloaded wakes checkCredentials, and rationed keepBudgets.
+	reloaded, rationed work.Signal
+	wg                 work.Tasks
 }
 
 // New makes a Manager; it does nothing until Run.
@@ -51,10 +54,11 @@ func New(o Options) *Manager {
 	cancel() // a leader may come and go before Run
 	o = o.withDefaults()
 	m := &Manager{
-		run: none, reloaded: work.NewSignal(), looked: make(chan struct{}),
+		run: none, reloaded: work.NewSignal(), rationed: work.NewSignal(), looked: make(chan struct{}),
 		o: o, log: o.Logger, metrics: newMetrics(o.Metrics, o.Logger),
 		links: make(map[string]*link), plans: make(map[string]placement.Standby), changed: make(chan struct{}),
 	}
+	m.budgets.Node, m.budgets.View = o.NodeID, localLinks{m}.View
 	m.placer = placer.New(placer.Options{
 		NodeID: o.NodeID, Local: localLinks{m}, Tunnels: o.Relay != nil, Tasks: &m.wg, Logger: m.log,
 		Policy: placement.Policy{Nearest: o.Nearest, Site: o.PreferredSite},
@@ -88,6 +92,7 @@ func (m *Manager) Run(ctx context.Context) error {
 	m.run = ctx
 	m.mu.Unlock()
 	m.wg.Go(func() { m.checkCredentials(ctx) })
+	m.wg.Go(func() { m.keepBudgets(ctx) })
 	check := time.NewTicker(followCheck)
 	defer check.Stop()
 	for first := true; ; first = false {
@@ -176,11 +181,27 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 			delete(m.links, l.name)
 			m.mu.Unlock()
 			l.want(removed)
-		} else {
-			l.want(l.wantedUse())
+			l.provisionServers(ctx)
 		}
+	}
+	for l, wanted := range m.wantedUses(v) {
+		l.want(wanted)
 		l.provisionServers(ctx)
 	}
+}
+
+// wantedUses returns what this node wants of each configured link, within the budgets of trials.
+func (m *Manager) wantedUses(v *fsm.State) map[*link]use {
+	uses := make(map[*link]use)
+	for _, l := range m.all() {
+		uses[l] = l.wantedUse()
+	}
+	for sw := range v.Switches() {
+		if budget.Applies(sw) {
+			m.ration(sw, uses)
+		}
+	}
+	return uses
 }
 
 // wantedUse returns what this node wants of a configured link.

@@ -72,6 +72,12 @@ type Settings struct {
 	// stored only when set.
 	PublicNumbers setting.List `hcl:"public_numbers" form:"numbers"`
 
+	// Trial keeps the cluster from changing anything at the switch. On CSTA, the whole cluster then takes at
+	// most TrialAssociations, and TrialMonitors per DN. The state machine reads all three.
+	Trial             bool `hcl:"trial"`
+	TrialAssociations int  `hcl:"trial_associations" range:"1..100"`
+	TrialMonitors     int  `hcl:"trial_monitors" range:"1..100"`
+
 	// SeparateServers makes each link of a softswitch a server with calls of its own. It is stored only when set.
 	SeparateServers bool `hcl:"separate_servers"`
 	// Site is the setting of the link block; empty: unknown.
@@ -115,7 +121,8 @@ func settingsOf(drivers driver.Protocols, sw *fsm.Switch, l *fsm.Link) (Settings
 
 // leadersOptions are those that only a switch's leader goes by: no connection is opened anew
 // for them.
-var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all", "relay", "public_numbers", "site"}
+var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all", "relay", "public_numbers", "site",
+	"trial", "trial_associations", "trial_monitors"}
 
 // tlsOptions are those that an active link does not keep when they change.
 var tlsOptions = []string{"csta_tls", "ami_tls", "ami_ca_file", "tls", "tls_server_name", driver.TLSApplied}

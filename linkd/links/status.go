@@ -36,6 +36,11 @@ type LinkInfo struct {
 	// CoversAll is true if those include every device that a client monitors.
 	CoversAll bool
 	Site      string // empty: unknown
+	// Matched, Differed and Missing classify the active link's events by their copies on this link's
+	// standbys, since the node's start. Difference describes the last that did not match.
+	Matched, Differed, Missing uint64
+	Difference                 string
+	DifferenceAt               time.Time
 }
 
 // Status tells of every link on this node, by switch, priority and name.
@@ -44,6 +49,7 @@ func (m *Manager) Status() (all []LinkInfo) {
 	for _, l := range m.all() {
 		l = l.shown()
 		n := l.info()
+		l.describeEvidence(&n)
 		if n.State == StandingBy {
 			l.describeCover(&n)
 		}
@@ -56,6 +62,15 @@ func (m *Manager) Status() (all []LinkInfo) {
 		return cmp.Or(cmp.Compare(a.Switch, b.Switch), cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.Name, b.Name))
 	})
 	return all
+}
+
+func (l *link) describeEvidence(n *LinkInfo) {
+	if c := l.current.Load(); c != nil {
+		c.byID.Expire()
+	}
+	t := l.evidence.Tally()
+	n.Matched, n.Differed, n.Missing = t.Matched, t.Differed, t.Missing
+	n.Difference, n.DifferenceAt = t.Example, t.ExampleAt
 }
 
 // describeCover adds what a standby covers.

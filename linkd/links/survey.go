@@ -65,7 +65,7 @@ func (m localLinks) Links(needed []string) placer.Links {
 		}
 		shown := placer.Link{
 			Switch: cfg.Switch, Status: l.status(detail), Dialling: l.dialler.summary(),
-			Site: cfg.settings.Site, Spares: cfg.settings.Spares,
+			Site: cfg.settings.Site, Spares: min(cfg.settings.Spares, m.share(cfg.sw)-1),
 		}
 		if c := l.current.Load(); c != nil {
 			shown.Epoch = c.duty.Load().epoch

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
@@ -21,7 +22,7 @@ import (
 func countInitiated(n *linktest.Node, device string) *atomic.Int32 {
 	count := new(atomic.Int32)
 	n.WatchFacts(func(f *fsmpb.Fact) {
-		if f.GetCall().GetType() == fsmpb.EventType_SERVICE_INITIATED && anchor.Device(f) == device {
+		if f.GetCall().GetType() == fsmpb.EventType_SERVICE_INITIATED && evidence.Device(f) == device {
 			count.Add(1)
 		}
 	})

@@ -60,6 +60,8 @@ func TestEverySettingIsObeyedOrNamed(t *testing.T) {
 		"profile": {`"eltex-ecss"`, "csta"}, "call_ids": {`"decimal"`, "csta"}, "client_responses": {`"optional"`, "csta"},
 		"session_device_ids": {"true", "csta"}, "shared_device_ids": {"true", "csta"}, "session_escapes": {"true", "csta"},
 		"public_numbers": {`["555"]`, "asterisk freeswitch"}, "separate_servers": {"true", "asterisk freeswitch"}, "max_outstanding": {"1", all},
+		"trial":              {"true\ntrial_associations = 2\ntrial_monitors = 2", all},
+		"trial_associations": {"2\ntrial = true\ntrial_monitors = 2", "csta"}, "trial_monitors": {"2\ntrial = true\ntrial_associations = 2", "csta"},
 		"status_interval": {`"2m"`, "csta"}, "cross_references": {`"two_bytes"` + ber, "csta"}, "escape_replies": {`"asker"` + ber, "csta"},
 	}
 	sw := config.NewSwitch()

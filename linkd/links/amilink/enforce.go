@@ -3,13 +3,17 @@ package amilink
 import (
 	"errors"
 
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/transport/ami"
 )
 
 // enforce writes actions that no client requested, after those of earlier calls and ahead of the
 // request queue. It must be called in turn. failed runs in turn for each action that Asterisk
-// refuses, unless its channel has hung up.
+// refuses, unless its channel has hung up. A trial writes none, because the channels are another system's.
 func (c *Conn) enforce(failed func(error), actions ...ami.Action) {
+	if contract.StateOf(c.o.State).OnTrial() {
+		return
+	}
 	earlier, written := c.enforced, make(chan struct{})
 	c.enforced = written
 	c.Go(func() {

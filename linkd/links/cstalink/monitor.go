@@ -7,9 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/cstamap"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/transport/csta"
 )
 
@@ -92,6 +94,9 @@ func (m *monitors) Watch(device string, done func(answered bool)) {
 			if m.watched(device) {
 				return nil, errAlready
 			}
+			if contract.StateOf(m.o.State).Barred(device) {
+				return nil, errBarred
+			}
 			m.InTurn(func() {
 				m.starting++
 				m.awaitAnswer(device)
@@ -115,6 +120,9 @@ func (m *monitors) Watch(device string, done func(answered bool)) {
 			written := err == nil || errors.Is(err, driver.ErrTimeout)
 			if written {
 				m.starting--
+			}
+			if errors.Is(err, errBarred) {
+				a, err = csta.NewError(csta.ErrorOperation, fsm.RefusedOnTrial), nil
 			}
 			m.stopAwaiting(device)
 			m.Answered(device, errors.Is(err, errAlready) || err == nil && m.answer(device, data, a))
@@ -154,7 +162,10 @@ func (m *monitors) watched(device string) (is bool) {
 	return is
 }
 
-var errAlready = errors.New("already in the requested state")
+var (
+	errAlready = errors.New("already in the requested state")
+	errBarred  = errors.New("the trial permits no new monitor on the device")
+)
 
 // answer takes the answer to MonitorStart, and then the events that were faster than it.
 func (m *monitors) answer(device string, data []byte, a csta.Message) bool {

@@ -112,6 +112,13 @@ func (w *window) slowDown(r *request) (pause time.Duration) {
 	return pause
 }
 
+// RequestLimit is max_outstanding, or the lower limit that the switch has shown.
+func (c *Conn) RequestLimit() int {
+	c.window.mu.Lock()
+	defer c.window.mu.Unlock()
+	return c.window.size
+}
+
 // Advice implements driver.Adviser.
 func (w *window) Advice() []driver.Advice {
 	w.mu.Lock()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"google.golang.org/protobuf/proto"
 )
@@ -230,7 +231,7 @@ func (m *Mirror) disagree(via, own string) {
 // same reports whether two events are copies of one. Without the relay, private data counts too.
 func same(old, new *fsmpb.Fact) bool {
 	relayed := old.Verbatim != nil && new.Verbatim != nil
-	return anchor.Same(old, new) && (relayed || proto.Equal(old.GetAgent(), new.GetAgent()) && proto.Equal(old.GetPrivate(), new.GetPrivate()))
+	return evidence.Same(old, new) && (relayed || proto.Equal(old.GetAgent(), new.GetAgent()) && proto.Equal(old.GetPrivate(), new.GetPrivate()))
 }
 
 // learn pairs the other calls that two copies of one event name: a transfer may

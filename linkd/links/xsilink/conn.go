@@ -139,7 +139,7 @@ func (c *Conn) makeGood(why error) {
 		c.InTurn(func() { c.Tell(driver.LostFact("", "the event channel was reopened: "+why.Error())) })
 	}
 	c.subs.auditNow()
-	if c.readied.Load() {
+	if c.readied.Load() && !c.o.state().OnTrial() {
 		c.Ready(func(err error) {
 			if err != nil {
 				c.log.Warn("the application controller could not be set to ready again", "error", err)

@@ -85,6 +85,8 @@ type Switch struct {
 	Active Connection
 	// Standbys are the other working connections, including the leader's spares.
 	Standbys []Connection
+	// Unfunded has the followers that a trial's budget leaves without a standby. Only Spread reads it.
+	Unfunded []string
 	// SeparateServers means that each link is a server with events of its own. Servers then has the active
 	// connection of each, and Active is one of those.
 	SeparateServers bool

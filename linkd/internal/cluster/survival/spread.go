@@ -82,7 +82,7 @@ func (l *Layout) Spread(present Plan, failing []Connection) Plan {
 // comes last, because it wins an election between equals.
 func (l *Layout) slots(sw Switch) (slots []Slot) {
 	for _, n := range slices.Backward(l.Nodes) {
-		if n.ID != l.Leader {
+		if n.ID != l.Leader && !slices.Contains(sw.Unfunded, n.ID) {
 			slots = append(slots, Slot{sw.Name, n.ID})
 		}
 	}

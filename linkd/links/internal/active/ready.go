@@ -33,6 +33,7 @@ type readiness struct {
 	link       *Link
 	progress   progress
 	monitorsUp time.Time // zero: some have always been missing
+	onTrial    bool      // at the last step
 }
 
 func (r *readiness) isReady() bool { return r.progress >= resyncing }
@@ -43,6 +44,7 @@ func (r *readiness) step(ctx context.Context, v *fsm.State) {
 	if !r.isReady() && (!l.fenced || !l.hasApplied(v, 0) || l.monitors.coming(v)) {
 		return
 	}
+	r.followTrial(v)
 	if r.progress == starting {
 		r.announce(v)
 	}
@@ -59,8 +61,7 @@ func (r *readiness) step(ctx context.Context, v *fsm.State) {
 // announce reports readiness to a switch that wants it, once the devices with calls are resynced.
 func (r *readiness) announce(v *fsm.State) {
 	l := r.link
-	readier := l.c.Conn.Abilities().Readier
-	if readier == nil {
+	if l.c.Conn.Abilities().Readier == nil || r.onTrial {
 		r.progress = announced
 		return
 	}
@@ -75,11 +76,25 @@ func (r *readiness) announce(v *fsm.State) {
 		}
 	}
 	r.progress = announcing
-	readier.Ready(func(err error) {
+	r.sendAnnouncement(func() { r.progress = announced })
+}
+
+// followTrial makes up for the announcements that a trial has suppressed, once it ends.
+func (r *readiness) followTrial(v *fsm.State) {
+	was := r.onTrial
+	r.onTrial = v.OnTrial(r.link.sw)
+	if was && !r.onTrial && r.link.c.Conn.Abilities().Readier != nil {
+		r.sendAnnouncement(func() {})
+	}
+}
+
+func (r *readiness) sendAnnouncement(done func()) {
+	l := r.link
+	l.c.Conn.Abilities().Readier.Ready(func(err error) {
 		if err != nil {
 			l.log.Warn("cannot report readiness to the switch", "error", err)
 		}
-		l.c.Mailbox.Post(func() { r.progress = announced })
+		l.c.Mailbox.Post(done)
 	})
 }
 

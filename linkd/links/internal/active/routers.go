@@ -30,6 +30,9 @@ func (r *routers) step(v *fsm.State) {
 			wanted[point.Id] = true
 		}
 	}
+	if v.OnTrial(r.link.sw) { // the clients' registrations take effect again after it
+		clear(wanted)
+	}
 	stored, _ := v.Link(r.link.c.Name)
 	for device := range wanted {
 		_, routed := pending[device]

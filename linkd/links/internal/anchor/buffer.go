@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
 
@@ -17,6 +18,9 @@ const maxSpareTexts = 1024
 // Buffer holds the facts of a connection that is not active, and pairs its events with those in
 // the Raft log. It is not safe for concurrent use.
 type Buffer struct {
+	// Record counts the committed events by their copies. It may be nil.
+	Record *evidence.Record
+
 	sw, link string
 	limit    int           // of size
 	lag      time.Duration // the agreement that covers a device
@@ -70,7 +74,7 @@ func (b *Buffer) follow(sw *fsm.Switch) {
 // Add takes the next fact of the standby's connection.
 func (b *Buffer) Add(f *fsmpb.Fact) {
 	b.seq++
-	e := event{Unread: driver.Unread{At: time.Now(), Device: Device(f)}, fact: f, seq: b.seq}
+	e := event{Unread: driver.Unread{At: time.Now(), Device: evidence.Device(f)}, fact: f, seq: b.seq}
 	switch status := f.GetStatus().GetStatus(); {
 	case e.Device != "":
 		b.addEvent(e)
@@ -172,7 +176,7 @@ func (b *Buffer) Commit(f *fsmpb.Fact) {
 }
 
 func (b *Buffer) commitEvent(f *fsmpb.Fact) {
-	device := Device(f)
+	device := evidence.Device(f)
 	if device != "" {
 		b.lastLogged = time.Now()
 	}
@@ -185,6 +189,7 @@ func (b *Buffer) commitEvent(f *fsmpb.Fact) {
 	}
 	b.expectCopy(s, f)
 	if s.overdue {
+		b.Record.Mismatch(f, nil)
 		return
 	}
 	s.logged = append(s.logged, f)
@@ -216,10 +221,11 @@ func (b *Buffer) settle(device string, s *stream, offset int) {
 	b.noteWrongOffset(device, s.search.agreedBeside(offset))
 	from, to := s.overlap(offset)
 	for i := from; i < to; i++ {
-		if !Same(s.logged[i+offset], s.own[i].fact) {
+		if !evidence.Same(s.logged[i+offset], s.own[i].fact) {
 			from = i + 1
 		}
 	}
+	b.recordUnpaired(s.own[:from], s.logged[:from+offset])
 	b.discard(s, from, from+offset)
 	s.search = nil
 	delete(b.searching, device)
@@ -238,6 +244,7 @@ func (b *Buffer) pair(device string, s *stream) {
 			}
 			if !ids.copies(logged, own) {
 				b.mismatches++
+				b.Record.Mismatch(logged, own)
 				b.noteReordered(device)
 				ids.forget(logged.GetCall().GetSubject().GetCall())
 				b.discard(s, 1, 1)
@@ -245,6 +252,7 @@ func (b *Buffer) pair(device string, s *stream) {
 				return
 			}
 		}
+		b.Record.Match()
 		ids.learn(logged, own)
 		b.delivery.matched = position{logged.Epoch, logged.Ordinal}
 		b.discard(s, 1, 1)

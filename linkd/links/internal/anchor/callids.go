@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 )
 
 // callIDs maps the active link's call IDs to the standby's.
@@ -40,7 +41,7 @@ func (c *callIDs) expected(logged *fsmpb.Fact) string {
 // because switches reuse them.
 func (c *callIDs) copies(logged, own *fsmpb.Fact) bool {
 	id := c.expected(logged)
-	return Same(logged, own) && (id == "" || id == own.GetCall().GetSubject().GetCall() || beginsConnection(own.GetCall()))
+	return evidence.Same(logged, own) && (id == "" || id == own.GetCall().GetSubject().GetCall() || beginsConnection(own.GetCall()))
 }
 
 // sameCall reports whether two equal events are known to be about one call.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 )
 
 // MaxExcept bounds the devices that an inheritance leaves out, so that it fits into a log entry.
@@ -179,7 +180,7 @@ func (b *Buffer) Judge(f *fsmpb.Fact) Verdict {
 	case lost != nil && !lost.Unrepaired:
 		b.restart(lost.Device)
 	}
-	s := b.streams[cmp.Or(Device(f), f.GetMonitor().GetDevice())]
+	s := b.streams[cmp.Or(evidence.Device(f), f.GetMonitor().GetDevice())]
 	if s == nil || len(s.logged) == 0 {
 		return Commit
 	}

@@ -154,6 +154,7 @@ func (b *Buffer) DropOverdue(sent time.Time) {
 }
 
 func (b *Buffer) markOverdue(s *stream) {
+	b.recordOverdue(s)
 	b.restart(s.monitor.GetMonitor().Device)
 	s.overdue, s.missedAt = true, time.Now()
 }

@@ -106,6 +106,7 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 			b.settle(device, s, q.bounds.offset)
 		default: // the sequences differ somewhere, which refutes every offset
 			b.noteReordered(device)
+			b.recordUnpaired(s.own, s.logged)
 			b.restart(device)
 		}
 	}

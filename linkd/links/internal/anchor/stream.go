@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
 
@@ -160,8 +161,8 @@ func (s *stream) uniquePair(f *fsmpb.Fact, ids *callIDs) (own, logged int, ok bo
 	if first == nil || !beginsConnection(f.GetCall()) {
 		return 0, 0, false
 	}
-	own = onlyIndex(s.own, func(e event) bool { return Same(f, e.fact) })
-	logged = onlyIndex(s.logged, func(l *fsmpb.Fact) bool { return Same(f, l) })
+	own = onlyIndex(s.own, func(e event) bool { return evidence.Same(f, e.fact) })
+	logged = onlyIndex(s.logged, func(l *fsmpb.Fact) bool { return evidence.Same(f, l) })
 	return own, logged, own >= first.own && logged >= first.logged && ids.sameCall(s.logged[logged], s.own[own].fact)
 }
 

@@ -88,6 +88,7 @@ func StateOf(s driver.State) State {
 		Notebook:  partOf[driver.Notebook](s, none),
 		Scope:     partOf[driver.Scope](s, none),
 		Sessions:  partOf[driver.Sessions](s, none),
+		Trial:     partOf[Trial](s, none),
 		Tenant:    partOf[Tenant](s, none),
 		Calls:     partOf[Calls](s, none),
 	}
@@ -118,6 +119,7 @@ type adaptedState struct {
 	driver.Scope
 	driver.Sessions
 	Tenant
+	Trial
 	Calls
 }
 
@@ -148,6 +150,8 @@ func (a absent) DN(name string) string {
 	return ""
 }
 
+func (absent) OnTrial() bool                            { return false }
+func (absent) Barred(string) bool                       { return false }
 func (absent) KeepsNotes() bool                         { return false }
 func (absent) Note(string) string                       { return "" }
 func (absent) Notes() map[string]string                 { return map[string]string{} }

@@ -3,6 +3,7 @@ package contract
 import (
 	"time"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
 
@@ -53,6 +54,8 @@ type Server interface {
 type Arrivals interface {
 	// Last returns when it last received one. It never waits.
 	Last() time.Time
+	// Watch calls f with each fact that it keeps from now on. f must not wait.
+	Watch(f func(*fsmpb.Fact))
 }
 
 // TickReader is a connection that can save CPU time by reading at intervals.

@@ -13,6 +13,7 @@ type State interface {
 	driver.Scope
 	driver.Sessions
 	Tenant
+	Trial
 	Calls
 	OtherServers
 	ReachableServers
@@ -27,6 +28,14 @@ type State interface {
 type Tenant interface {
 	// Cluster returns the whole state, and the name of the driver's switch. The state is nil if it is unknown.
 	Cluster() (v *fsm.State, sw string)
+}
+
+// Trial restricts a driver's own initiative. The state machine rejects the clients' requests.
+type Trial interface {
+	// OnTrial reports whether the driver must change nothing at the switch.
+	OnTrial() bool
+	// Barred reports whether it must request no new monitor on a device.
+	Barred(device string) bool
 }
 
 // Calls has what BroadWorks' snapshots do not show. xsilink.Replicated documents it.

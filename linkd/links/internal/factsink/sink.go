@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 	"github.com/holdline/holdline/linkd/links/internal/work"
@@ -138,7 +138,7 @@ func (s *Sink) FactUnread(u driver.Unread) bool {
 func (s *Sink) buffer(f *fsmpb.Fact) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if anchor.Device(f) != "" {
+	if evidence.Device(f) != "" {
 		s.noteEvent(time.Now())
 	}
 	if s.stream != nil {

@@ -30,8 +30,9 @@ type kept struct {
 	claims [2]uint64 // the last two of the switch that were seen
 	shed   bool      // the last fact that was dropped for its age or for room was not known to be committed
 
-	last       time.Time // when the last event arrived
-	overlapped bool      // the state is known to have had one of this connection's events
+	watcher    func(*fsmpb.Fact) // may be nil
+	last       time.Time         // when the last event arrived
+	overlapped bool              // the state is known to have had one of this connection's events
 }
 
 type keptFact struct {
@@ -68,6 +69,9 @@ func (k *kept) keep(facts []*fsmpb.Fact, now time.Time, state driver.State) {
 	driver.Received(time.Now(), facts...)
 	for _, f := range facts {
 		k.facts = append(k.facts, keptFact{fact: f, at: now, claim: claim, came: time.Now()})
+		if k.watcher != nil {
+			k.watcher(f)
+		}
 	}
 	old := max(0, len(k.facts)-keepMost)
 	for now.Sub(k.facts[old].at) > keepFor {
@@ -88,6 +92,13 @@ func (k *kept) Last() time.Time {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.last
+}
+
+// Watch implements contract.Arrivals.
+func (k *kept) Watch(f func(*fsmpb.Fact)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.watcher = f
 }
 
 // restart forgets the facts, before the events since the checkpoint are replayed. exact says that the

@@ -80,6 +80,9 @@ func (e *Examiner) Observe(f *fsmpb.Fact) (taken bool) {
 	switch {
 	case !e.enabled:
 	case m != nil:
+		if m.Ended || e.mayBeLimit(m) {
+			e.o.Owner.MonitorDenied(m)
+		}
 		e.note(m)
 	case status == fsm.StatusEnabled || status == fsm.StatusDisabled:
 		e.update(e.record.Restarted)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
@@ -39,6 +40,8 @@ func (o fakeOwner) View() *fsm.State { return o.state }
 func (fakeOwner) Settings() Settings { return Settings{Hot: true, RequestTimeout: 5 * time.Second} }
 func (fakeOwner) Unwanted() error    { return nil }
 func (fakeOwner) Changed()           {}
+
+func (fakeOwner) MonitorDenied(*fsmpb.UpstreamMonitor) {}
 
 type fakeEvents struct {
 	last       time.Time

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
@@ -32,6 +33,8 @@ type Owner interface {
 	// OtherCovers reports whether a hot standby, on any node, is known to have kept its monitors since
 	// some time. awaited is true if such a report may still come.
 	OtherCovers(since time.Time) (covers, awaited bool)
+	// MonitorDenied takes each monitor that the switch ends, or refuses for what may be a limit. It must not wait.
+	MonitorDenied(*fsmpb.UpstreamMonitor)
 	// Listen has the connection deliver its facts to a sink, if its role is Standby.
 	Listen(driver.Sink)
 	// Changed announces a new verdict about the connection's work. It must not wait.

@@ -65,6 +65,22 @@ func (e *Examiner) mayBeOccupied(m *fsmpb.UpstreamMonitor) bool {
 	return sw.GetLinkUp() && v.Reported(d)
 }
 
+// mayBeLimit reports whether a limit on monitors could explain a refusal. A vague error for a device that has
+// had a monitor counts only if the server does other work.
+func (e *Examiner) mayBeLimit(m *fsmpb.UpstreamMonitor) bool {
+	switch response := fitness.Classify(m); {
+	case response == fitness.Occupied, response == fitness.Limited:
+		return true
+	case vagueError(m) == "":
+		return false
+	case !e.wasAccepted(m.Device):
+		return true
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.record.Runs() || vagueError(m) == e.occupancy.confirmed
+}
+
 // explain returns Contended for an Unfit exam that the active link's monitors explain.
 func (e *Examiner) explain(t *fitness.Exam, outcome fitness.Outcome) fitness.Outcome {
 	e.mu.Lock()

@@ -70,7 +70,7 @@ const (
 type Stage int
 
 const (
-	// Unused means that the link must stay closed, because the switch allows only one association.
+	// Unused means that the link must stay closed, because the switch or its trial allows no further association.
 	Unused Stage = iota
 	// Down means that the last attempt or connection has failed.
 	Down

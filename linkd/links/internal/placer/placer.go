@@ -168,6 +168,13 @@ func (p *Placer) TunnelNodes(sw string) []string {
 	return slices.Concat(linked, responding, silent)
 }
 
+// HasLink reports whether a member has just reported a working link to a switch.
+func (p *Placer) HasLink(node, sw string) bool {
+	report, _ := p.lastReport(node)
+	_, has := report[sw]
+	return has
+}
+
 // FollowerCovers reports whether a possible leader has reported, since some time, a hot standby whose monitors
 // are older than that. awaited is true if such a report may still come.
 func (p *Placer) FollowerCovers(sw string, since time.Time) (covers, awaited bool) {

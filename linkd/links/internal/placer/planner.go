@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/linkd/links/internal/budget"
 	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
@@ -60,7 +61,7 @@ func (p *planner) standbys(layout *survival.Layout, c *placement.Cluster) map[st
 			p.excuse(sw)
 		}
 		for _, follower := range c.Others {
-			if follower.Report != nil {
+			if follower.Report != nil && !slices.Contains(sw.Unfunded, follower.ID) {
 				p.observe(&in, sw, follower)
 			}
 		}
@@ -124,6 +125,11 @@ func (t *term) layoutToPlan(c *placement.Cluster, links Links) *survival.Layout 
 		}
 		sw.Active = survival.Connection{Node: layout.Leader, Link: stored.Link}
 		sw.Standbys = plannedSpares(sw, inUse.Spares)
+		for _, n := range c.Others {
+			if budget.Applies(stored) && !slices.Contains(stored.Trial.Allowed, n.ID) {
+				sw.Unfunded = append(sw.Unfunded, n.ID)
+			}
+		}
 		layout.Switches = append(layout.Switches, sw)
 	}
 	return layout

@@ -133,7 +133,7 @@ func (c *Conn) repeatAgentRequests(m *member) bool {
 	for d := range c.o.View().Devices(c.o.Switch) {
 		for _, r := range c.awaitRepetitions(m, d.Id) {
 			a := newAttempt(m, 0, func() (*driver.Order, error) { return &driver.Order{Request: r}, nil })
-			if !c.isInForce(r) {
+			if !c.isInForce(r) || c.o.View().OnTrial(c.o.Switch) {
 				continue
 			}
 			a.start()

@@ -31,8 +31,8 @@ func (p Prefix) Cut(qualified string) (string, bool) { return strings.CutPrefix(
 // end returns the first text that sorts behind all of the server's IDs.
 func (p Prefix) end() string { return string(p[:len(p)-1]) + string(rune(p[len(p)-1]+1)) }
 
-// qualify returns a copy of a server's fact with the switch's IDs. Drivers share messages among facts.
-func qualify(link string, f *fsmpb.Fact) *fsmpb.Fact {
+// Qualify returns a copy of a server's fact with the switch's IDs. Drivers share messages among facts.
+func Qualify(link string, f *fsmpb.Fact) *fsmpb.Fact {
 	f = proto.CloneOf(f)
 	f.Server = link
 	p := PrefixOf(link)
@@ -126,7 +126,7 @@ func (s memberSink) Fact(f *fsmpb.Fact) {
 	if f.GetMonitor() != nil || s.c.withholds(s.m, f.GetOutcome()) {
 		return
 	}
-	f = qualify(s.m.link, f)
+	f = Qualify(s.m.link, f)
 	driver.Received(time.Now(), f)
 	s.c.InTurn(func() {
 		if snapshot := f.GetDeviceSnapshot(); snapshot != nil {

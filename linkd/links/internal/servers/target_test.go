@@ -44,7 +44,7 @@ func (p pair) report(link string, kind fsmpb.ServerReport_Kind) {
 // ring lets a new call of a server ring at the phone, and returns its connection.
 func (p pair) ring(link, id string) *fsmpb.Conn {
 	e := &fsmpb.CallEvent{Type: fsmpb.EventType_DELIVERED, Via: "100", Subject: &fsmpb.SwitchConn{Call: id, Device: "100"}}
-	p.Fact(qualify(link, &fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}}))
+	p.Fact(Qualify(link, &fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}}))
 	d, _ := p.View().Device(instant.Switch, "100")
 	return &fsmpb.Conn{Call: slices.Max(d.Calls), Device: "100"}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 )
@@ -122,6 +123,7 @@ func (a *anchors) start(ctx context.Context, hot bool, begin func(*fsm.State)) {
 func (a *anchors) startAnchoring(v *fsm.State) {
 	sw, _ := v.Switch(a.link.Switch)
 	a.anchored = anchor.New(sw, a.link.Name, a.link.Limit, a.link.MonitorLag)
+	a.anchored.Record = a.link.Record
 	a.buffer, a.mismatches = a.anchored, 0
 	a.link.Go(func() { a.runRounds(a.standing) })
 }
@@ -213,7 +215,7 @@ func (a *anchors) Judge(f *fsmpb.Fact) (before, fact *fsmpb.Fact) {
 	if a.buffer == nil {
 		return nil, f
 	}
-	device, call := anchor.Device(f), f.GetCall().GetSubject().GetCall()
+	device, call := evidence.Device(f), f.GetCall().GetSubject().GetCall()
 	_, paired := a.buffer.Theirs(call)
 	switch a.buffer.Judge(f) {
 	case anchor.Skip:

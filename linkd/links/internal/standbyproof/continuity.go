@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
@@ -122,9 +123,10 @@ type Opening struct {
 type Link struct {
 	Name, Switch string
 	Conn         contract.Conn
-	Limit        int           // of kept events
-	MonitorLag   time.Duration // the setting monitor_lag
-	Surveys      bool          // nodes exchange surveys, which also carry requests for probes
+	Limit        int              // of kept events
+	MonitorLag   time.Duration    // the setting monitor_lag
+	Surveys      bool             // nodes exchange surveys, which also carry requests for probes
+	Record       *evidence.Record // counts the events that anchors compare; may be nil
 	Node
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
@@ -155,7 +156,7 @@ func (b *mirrorBuffer) followMonitors() {
 }
 
 func (b *mirrorBuffer) Add(f *fsmpb.Fact) {
-	if anchor.Device(f) != "" {
+	if evidence.Device(f) != "" {
 		b.Arrive(f, true)
 	} else {
 		b.Keep(f)
@@ -203,7 +204,7 @@ func (b *mirrorBuffer) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritan
 
 func (b *mirrorBuffer) Judge(f *fsmpb.Fact) anchor.Verdict {
 	// An overdue device's event may be a late copy, and the resync covers it.
-	if b.Arrive(f, false) || b.reported && b.Overdue(anchor.Device(f)) {
+	if b.Arrive(f, false) || b.reported && b.Overdue(evidence.Device(f)) {
 		return anchor.Skip
 	}
 	return anchor.Commit

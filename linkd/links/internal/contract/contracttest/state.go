@@ -36,6 +36,8 @@ func (State) Note(string) string              { return "" }
 func (State) Notes() map[string]string        { return map[string]string{} }
 func (State) Attachment(uint64) uint64        { return 0 }
 
+func (State) OnTrial() bool                            { return false }
+func (State) Barred(string) bool                       { return false }
 func (State) HasJournal() bool                         { return false }
 func (State) PublicNumbers() []string                  { return nil }
 func (State) ServerSharedWith() string                 { return "" }
