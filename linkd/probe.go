@@ -14,6 +14,7 @@ type ProbeOptions struct {
 	Switch string        // empty: every CSTA switch, Asterisk and FreeSWITCH of the file
 	Listen time.Duration // how long events are collected
 	DNs    int           // monitors per association at most; 0: every configured DN
+	TestDN string        // shows whether a new monitor ends an older one; empty: the first DN does
 }
 
 // Probe connects to a file's CSTA switches and softswitches without a cluster, and writes a report on each.

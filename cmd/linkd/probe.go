@@ -9,21 +9,25 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
+const testDNUsage = "`DN` on which the probe tests whether a new monitor ends an older one (default: the first)"
+
 func probeCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "probe",
 		Usage:     "test a CSTA switch, an Asterisk or a FreeSWITCH, and recommend settings",
 		ArgsUsage: "[SWITCH]",
 		Description: "Needs no cluster and controls no calls. Opens one association per node on the best link and one on\n" +
-			"each other link, monitors the configured DNs on all of them, and takes snapshots. That uses the\n" +
-			"switch's licences: do not probe a switch that a cluster is using. On Asterisk and FreeSWITCH it\n" +
-			"only logs in and reads lists, which is safe at any time, and detects FreePBX and FusionPBX.\n" +
-			"Exits with 1 if no link works.\n\n" +
+			"each other link, monitors the configured DNs on all of them, and compares their events: make a call\n" +
+			"while it listens. That uses the switch's licences, within the budget of a trial: do not probe a\n" +
+			"switch that a cluster is using.\n\nOn Asterisk and FreeSWITCH it " +
+			"only logs in and reads lists, which is safe at any time, and detects\n" +
+			"FreePBX and FusionPBX. Exits with 1 if no link works.\n\n" +
 			"Example:\n  linkd probe --config /etc/holdline/linkd.hcl pbx1",
 		Flags: []cli.Flag{
 			configFlag(),
 			&cli.DurationFlag{Name: "listen", Value: 5 * time.Second, Usage: "how long to collect events"},
 			&cli.IntFlag{Name: "dns", Usage: "monitor only the first `N` DNs; 0 = all"},
+			&cli.StringFlag{Name: "test-dn", Usage: testDNUsage},
 		},
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
@@ -37,7 +41,7 @@ func probeCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return linkd.Probe(c.Context, file, linkd.ProbeOptions{Switch: c.Args().First(), Listen: c.Duration("listen"), DNs: c.Int("dns")}, c.App.Writer)
+			return linkd.Probe(c.Context, file, linkd.ProbeOptions{Switch: c.Args().First(), Listen: c.Duration("listen"), DNs: c.Int("dns"), TestDN: c.String("test-dn")}, c.App.Writer)
 		},
 	}
 }

@@ -71,7 +71,10 @@ func (d *draft) runProbe(ctx context.Context, listen time.Duration) (*probe.Repo
 	if err != nil {
 		return nil, err
 	}
-	report := probe.Run(ctx, probe.Options{Switch: &c.Switches[0], Nodes: len(d.layout.voters()), Listen: listen, Dial: d.sys.dial})
+	if d.TestDN != "" && !probe.CanMonitor(&c.Switches[0], d.TestDN) {
+		return nil, invalid("--test-dn is %q: name one of the DNs of --dns", d.TestDN)
+	}
+	report := probe.Run(ctx, probe.Options{Switch: &c.Switches[0], Nodes: len(d.layout.voters()), Listen: listen, TestDN: d.TestDN, Dial: d.sys.dial})
 	if ctx.Err() != nil {
 		return nil, errCancelled
 	}

@@ -132,6 +132,9 @@ func (d *draft) checkFlagsApply() error {
 			return invalid("--%s applies only with --%s", f.name, strings.Join(f.protocols, " or --"))
 		}
 	}
+	if err := d.checkTrialFlags(); err != nil {
+		return err
+	}
 	if d.SameServer && !d.listsDNs() {
 		return invalid("--same-server applies only with --asterisk or --freeswitch")
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/template"
 
@@ -23,6 +24,7 @@ var settingComments = map[string]string{
 	"profile":          "defaults for this product (docs/guides/switch-login.md)",
 	"relay":            "CSTA clients receive the switch's own messages",
 	"separate_servers": "each link is a server with its own calls (docs/guides/redundant-pbx.md)",
+	"trial":            "changes nothing at the switch until linkctl trial end (docs/guides/trial.md)",
 	"standby":          "only hot standby fails over without a gap (docs/reference/links.md)",
 }
 
@@ -79,7 +81,7 @@ func (d *draft) switchValues() (map[string]any, error) {
 		domain = cmp.Or(domain, undecidedDomain)
 	}
 	return map[string]any{
-		"Name": d.name, "Protocol": d.protocol, "Settings": d.switchSettings(), "TLS": d.TLS, "CAFile": d.CAFile,
+		"Name": d.name, "Protocol": d.protocol, "Settings": slices.Concat(d.switchSettings(), d.trialSettings()), "TLS": d.TLS, "CAFile": d.CAFile,
 		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": domain,
 		"Links": links, "Ranges": d.ranges, "DNs": d.dns, "Dialplan": d.dialplan,
 		"SeparateServers": d.hasSeparateServers(), "Site": d.site, "Island": d.island,

@@ -46,6 +46,11 @@ type Seed struct {
 	SameServer bool
 	// Island requests one switch for each site, which that site's node keeps serving in a partition.
 	Island bool
+	// Trial, TrialAssociations and TrialMonitors are the switch's settings of those names.
+	Trial                            bool
+	TrialAssociations, TrialMonitors int
+	// TestDN is the DN that a CSTA probe monitors first; empty: the first one.
+	TestDN string
 	// Probe grants or denies permission to connect to the switch; nil: ask at a terminal.
 	Probe *bool
 }
@@ -129,6 +134,7 @@ func (r *run) create(ctx context.Context) error {
 	if err := r.write(ctx, d.layout, base, extra); err != nil {
 		return err
 	}
+	d.printUse(c)
 	d.printUnknownLinkSites()
 	d.printNext(ctx)
 	return nil

@@ -1,11 +1,13 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/linkd/config"
@@ -16,10 +18,15 @@ type FileOptions struct {
 	Switch string        // empty: every CSTA switch, Asterisk and FreeSWITCH of the file
 	Listen time.Duration // how long events are collected
 	DNs    int           // monitors per association at most; 0: every configured DN
+	TestDN string        // shows whether a new monitor ends an older one; empty: the first DN does
 }
 
 // File connects to a file's CSTA switches and softswitches without a cluster, and writes a report on each.
 func File(ctx context.Context, c *config.Config, o FileOptions, out io.Writer) error {
+	hasTestDN := func(sw config.Switch) bool { return cmp.Or(o.Switch, sw.Name) == sw.Name && CanMonitor(&sw, o.TestDN) }
+	if o.TestDN != "" && !slices.ContainsFunc(c.Switches, hasTestDN) {
+		return fmt.Errorf("--test-dn is %q: name a phone or queue of the CSTA switch in the file", o.TestDN)
+	}
 	var failed []error
 	found := false
 	for i := range c.Switches {
@@ -55,7 +62,7 @@ func canProbe(sw *config.Switch) bool {
 
 func probeSwitch(ctx context.Context, c *config.Config, sw *config.Switch, o FileOptions) (report string, usable bool) {
 	options := Options{
-		Switch: sw, Nodes: max(len(c.Cluster.Peers), 1), Listen: o.Listen, DNs: o.DNs,
+		Switch: sw, Nodes: max(len(c.Cluster.Peers), 1), Listen: o.Listen, DNs: o.DNs, TestDN: o.TestDN,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		},

@@ -7,12 +7,9 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/cstalink"
@@ -29,6 +26,7 @@ type Options struct {
 	Nodes  int           // of the cluster
 	Listen time.Duration // how long events are collected
 	DNs    int           // monitors per association at most; 0: every configured DN
+	TestDN string        // shows whether a new monitor ends an older one; empty: the first DN does
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
 }
 
@@ -40,80 +38,18 @@ type Report struct {
 	attempts []*association // the first is on the best link that works, if any does
 	standbys int            // attempts after the first that stand for followers
 	spares   int            // attempts after those that stand for spares
-}
-
-// association is one attempt to use a link. It is the sink of its connection.
-type association struct {
-	link config.Link
-	conn *cstalink.Conn // nil: see err
-	err  error
-	info driver.Info
-	// wanted is the number of monitors that it tried to start.
-	wanted int
-
-	mu              sync.Mutex
-	facts           uint64
-	monitored       []string
-	refusal         string // of the first monitor that failed
-	events          int
-	calls, linked   int // call events and snapshot calls; those with a linkage ID
-	snapshots       int
-	snapshotRefusal string
-	details         int // calls that SnapshotCall described
-	listed          int // calls that SnapshotDevice listed
-	agents          bool
-	callID          string // of any call
-}
-
-func (a *association) Last() uint64 {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.facts
-}
-
-func (a *association) Settled(f func(bool)) { f(true) }
-
-func (a *association) Fact(f *fsmpb.Fact) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.facts++
-	call := func(id, linkage string) {
-		a.callID = cmp.Or(a.callID, id)
-		if a.calls++; linkage != "" {
-			a.linked++
-		}
-	}
-	switch b := f.Body.(type) {
-	case *fsmpb.Fact_Monitor:
-		if m := b.Monitor; m.Up {
-			a.monitored = append(a.monitored, m.Device)
-		} else if m.Value != "" {
-			a.refusal = cmp.Or(a.refusal, m.Device+": "+m.Category+"/"+m.Value)
-		}
-	case *fsmpb.Fact_DeviceSnapshot:
-		s := b.DeviceSnapshot
-		if s.CallsKnown {
-			a.snapshots++
-		}
-		a.snapshotRefusal, a.agents, a.listed = cmp.Or(a.snapshotRefusal, s.Error), a.agents || s.AgentsKnown, a.listed+len(s.Calls)
-		for _, c := range s.Calls {
-			if call(c.Call, c.Linkage); c.Detailed {
-				a.details++
-			}
-		}
-	case *fsmpb.Fact_Call:
-		a.events++
-		call(b.Call.GetSubject().GetCall(), b.Call.Linkage)
-	case *fsmpb.Fact_Agent, *fsmpb.Fact_Feature, *fsmpb.Fact_Private:
-		a.events++
-	}
+	older    olderMonitor
+	listened time.Duration // in all
 }
 
 // Run probes a switch. All monitors and associations are released when it returns.
 func Run(ctx context.Context, o Options) *Report {
 	r := &Report{o: o, settings: *o.Switch.CSTA()}
+	if CanMonitor(o.Switch, o.TestDN) {
+		r.devices = append(r.devices, o.TestDN)
+	}
 	for _, dn := range o.Switch.InOrder() {
-		if dn.Kind != "route_point" && (o.DNs == 0 || len(r.devices) < o.DNs) {
+		if dn.Kind != "route_point" && dn.Number != o.TestDN && (o.DNs == 0 || len(r.devices) < o.DNs) {
 			r.devices = append(r.devices, dn.Number)
 		}
 	}
@@ -133,6 +69,16 @@ func Run(ctx context.Context, o Options) *Report {
 	}
 	r.attempts = append(r.attempts, failed...)
 	return r
+}
+
+// CanMonitor reports whether a probe monitors a DN of a switch.
+func CanMonitor(sw *config.Switch, number string) bool {
+	for _, dn := range sw.InOrder() {
+		if dn.Number == number {
+			return sw.CSTA() != nil && dn.Kind != "route_point"
+		}
+	}
+	return false
 }
 
 // first opens the first association. Without a login or protocol version it lets the switch choose
@@ -186,7 +132,7 @@ func alternatives(configured cstalink.Settings) (all []cstalink.Settings) {
 }
 
 func (r *Report) open(ctx context.Context, link config.Link) *association {
-	a, sw := &association{link: link}, r.o.Switch
+	a, sw := &association{link: link, streams: make(map[string]*stream)}, r.o.Switch
 	limit, cancel := context.WithTimeout(ctx, 2*sw.ConnectTimeout)
 	defer cancel()
 	nc, err := r.o.Dial(limit, link.Address)
@@ -204,99 +150,6 @@ func (r *Report) open(ctx context.Context, link config.Link) *association {
 		a.conn.Lead(a)
 	}
 	return a
-}
-
-// use holds what a cluster with this configuration would, exercises it and releases it. Then it tries
-// the remaining links one at a time.
-func (r *Report) use(ctx context.Context, others []config.Link) {
-	active, sw := r.attempts[0], r.o.Switch
-	r.monitor(ctx, active)
-	var held []config.Link
-	if sw.Standby != "cold" {
-		spares := min(sw.Spares, len(others))
-		held, others = append(slices.Repeat([]config.Link{active.link}, max(r.o.Nodes-1, 0)), others[:spares]...), others[spares:]
-	}
-	for i, link := range held {
-		a := r.open(ctx, link)
-		if r.attempts = append(r.attempts, a); i < r.o.Nodes-1 {
-			r.standbys++
-		} else {
-			r.spares++
-		}
-		if errors.Is(a.err, driver.ErrDenied) {
-			others = nil
-			break
-		}
-		if sw.Standby == "hot" {
-			r.monitor(ctx, a)
-		}
-	}
-	some := active.watched()
-	active.each(ctx, some[:min(len(some), maxSnapshots)], func(device string, done func(bool)) {
-		active.conn.Snapshot(device, driver.Ask{Agents: true}, done)
-	})
-	clock.Sleep(ctx, r.o.Listen)
-	release(ctx, r.attempts...)
-	for _, link := range others {
-		a := r.open(ctx, link)
-		r.attempts = append(r.attempts, a)
-		if release(ctx, a); errors.Is(a.err, driver.ErrDenied) {
-			break
-		}
-	}
-}
-
-// releaseTime bounds the wait for the responses to MonitorStop.
-const releaseTime = 30 * time.Second
-
-// release records how associations have fared, stops their monitors and closes them, also after an interrupt.
-func release(ctx context.Context, all ...*association) {
-	all = slices.DeleteFunc(slices.Clone(all), func(a *association) bool { return a.conn == nil })
-	for _, a := range all {
-		a.info, a.err = a.conn.Info(), a.conn.Err() // some switches end the older association instead of refusing a new one
-	}
-	limit, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTime)
-	defer cancel()
-	for _, a := range all {
-		a.each(limit, a.watched(), func(device string, done func(bool)) { a.conn.Unwatch(device, func() { done(true) }) })
-		a.conn.Close()
-	}
-}
-
-func (a *association) watched() []string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return slices.Clone(a.monitored)
-}
-
-func (r *Report) monitor(ctx context.Context, a *association) {
-	if a.conn != nil && a.conn.Usable() {
-		a.wanted = len(r.devices)
-		a.each(ctx, r.devices, a.conn.Watch)
-	}
-}
-
-// each makes a request for each device, in batches. It gives up after a batch without any success.
-func (a *association) each(ctx context.Context, devices []string, request func(device string, done func(bool))) {
-	for batch := range slices.Chunk(devices, maxSnapshots) {
-		done, any := make(chan bool, len(batch)), false
-		for _, device := range batch {
-			request(device, func(ok bool) { done <- ok })
-		}
-		for range batch {
-			select {
-			case ok := <-done:
-				any = any || ok
-			case <-a.conn.Done():
-				return
-			case <-ctx.Done():
-				return
-			}
-		}
-		if !any {
-			return
-		}
-	}
 }
 
 // edition is the number of the edition that the active association speaks.

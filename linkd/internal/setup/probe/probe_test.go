@@ -41,7 +41,7 @@ func TestReport(t *testing.T) {
 		"wrong profile":   {pbx: berSwitch("hipath", false, ""), more: `profile = "panasonic-kx"`, want: []string{`profile = "hipath-3000"`}},
 		"cold standby":    {more: "standby = \"cold\"\nlink \"b\" { address = \"192.0.2.2:1040\" }", held: [2]int{1, 10}, want: []string{"link b 192.0.2.2:1040: status normal", `standby = "cold"`}},
 		"one node":        {nodes: 1, want: []string{"hot standby not tried, because a single node", `standby = "hot"`}},
-		"warm standby":    {more: `standby = "warm"`, held: [2]int{3, 10}, want: []string{"hot standby not tried", `standby = "warm"`}},
+		"warm standby":    {more: `standby = "warm"`, held: [2]int{3, 11}, want: []string{"hot standby not tried", `standby = "warm"`}},
 		"spare":           {more: `link "b" { address = "192.0.2.2:1040" }`, held: [2]int{4, 40}, want: []string{"spares = 1"}},
 		"no framing":      {pbx: berSwitch("none", true, ""), want: []string{"10 of 10 monitors", `framing = "none"`}},
 		"BER with login":  {pbx: berSwitch("", false, "cti"), want: []string{"No link can be used", `set encoding = "ber"`}},

@@ -3,16 +3,14 @@ package probe
 import (
 	"cmp"
 	"fmt"
-	"net"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
+	"time"
 	"unicode"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/profile"
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 )
@@ -48,9 +46,12 @@ func (r *Report) String() string {
 		case a.wanted == 0:
 			row(name, "%s: status %s", a.link.Address, a.info.Status)
 		case a.refusal != "":
-			row(name, "%s: status %s, %d of %d monitors; first refusal: %s", a.link.Address, a.info.Status, len(a.monitored), len(r.devices), a.refusal)
+			row(name, "%s: status %s, %d of %d monitors; first refusal: %s", a.link.Address, a.info.Status, len(a.monitored), a.wanted, a.refusal)
 		default:
-			row(name, "%s: status %s, %d of %d monitors", a.link.Address, a.info.Status, len(a.monitored), len(r.devices))
+			row(name, "%s: status %s, %d of %d monitors", a.link.Address, a.info.Status, len(a.monitored), a.wanted)
+		}
+		if a.comparison != nil {
+			row("", "%s", a.comparison)
 		}
 	}
 	kind, reason := r.profile()
@@ -60,6 +61,9 @@ func (r *Report) String() string {
 		row("profile", "%s does not fit this switch: remove it", configured)
 	}
 	if !r.Usable() {
+		if slices.Contains(r.devices, r.o.TestDN) && slices.ContainsFunc(r.attempts, (*association).works) {
+			row("test DN", "the switch does not monitor %s, and no other DN was tried: name another with --test-dn", r.o.TestDN)
+		}
 		_ = table.Flush() // a strings.Builder does not fail
 		return out.String() + "\nNo link can be used. Check the addresses, the DNs and the login settings (docs/guides/switch-login.md).\n"
 	}
@@ -70,7 +74,11 @@ func (r *Report) String() string {
 	} else {
 		row("edition", "ECMA-323 edition %s", r.edition())
 	}
-	row("events", "%d in %s", a.events, r.o.Listen)
+	row("events", "%d in %s", a.events, r.listened)
+	if r.older.device != "" {
+		row("older monitor", "%s", r.older)
+	}
+	row("monitor lag", "%s", r.describeLag())
 	row("SnapshotDevice", "%s", either(a.snapshots > 0, "yes", "no ("+cmp.Or(a.snapshotRefusal, "no response")+"): calls cannot be resynchronised after a gap"))
 	row("SnapshotCall", "%s", ifSeen(a.listed, a.details, "no: a resync finds only the monitored parties"))
 	row("GetAgentState", "%s", either(a.agents, "yes", "no, or none of the tested DNs has an agent"))
@@ -86,46 +94,11 @@ func (r *Report) String() string {
 	return out.String()
 }
 
-// Setting is a line of a switch block. Its value is in HCL.
-type Setting struct{ Name, Value string }
-
-// Settings are the recommended settings of a usable switch, its profile first.
-func (r *Report) Settings() (all []Setting) {
-	set := func(name, value string) { all = append(all, Setting{name, value}) }
-	if kind, _ := r.profile(); kind != "" {
-		set("profile", strconv.Quote(string(kind)))
+func (r *Report) describeLag() string {
+	if r.lag() <= tolerableLag && len(r.attempts[0].monitorDelays()) < 2 {
+		return "unknown: probe again while one monitored DN calls another"
 	}
-	set("relay", "true")
-	if r.settings.Encoding != "" {
-		set("encoding", strconv.Quote(r.settings.Encoding))
-	}
-	set("association", strconv.Quote(r.settings.Association))
-	if r.settings.Encoding == relay.BER {
-		set("framing", strconv.Quote(string(cmp.Or(r.settings.Framing, cstaber.FramingLength))))
-	} else {
-		set("edition", r.edition())
-	}
-	standby, _ := r.standby()
-	set("standby", strconv.Quote(standby))
-	if spares := r.attempts[1+r.standbys:][:r.spares]; len(spares) > 0 && standby != "cold" {
-		set("spares", either(slices.ContainsFunc(spares, r.complete), strconv.Itoa(r.o.Switch.Spares), "0"))
-	}
-	return all
-}
-
-// profile is the profile that fits the switch, and the reason; no name if none does.
-func (r *Report) profile() (profile.Name, string) {
-	if len(r.attempts) == 0 {
-		return "", ""
-	}
-	a, s := r.attempts[0], &r.settings
-	login, _ := os.ReadFile(s.LoginFile) // the attempt has reported an unreadable file
-	o := profile.Observed{Configured: s.Profile, Texts: append([]string{string(login), s.ProtocolVersion, s.MonitorPrivate, a.callID}, r.devices...)}
-	_, o.Port, _ = net.SplitHostPort(a.link.Address) // no port, no sign
-	if a.conn != nil {
-		o.Encoding, o.Framing = cmp.Or(s.Encoding, relay.XML), string(cmp.Or(s.Framing, cstaber.FramingLength))
-	}
-	return profile.Recognise(o)
+	return r.lag().Round(time.Millisecond).String()
 }
 
 func (r *Report) login() string {
@@ -137,29 +110,6 @@ func (r *Report) login() string {
 		text += " with login_file, accepted"
 	}
 	return text + either(r.settings.TLS, ", over TLS", "")
-}
-
-// complete reports whether an association got all monitors that the first one did, if it needs any.
-func (r *Report) complete(a *association) bool {
-	return a.works() && (r.o.Switch.Standby != "hot" || len(a.monitored) >= len(r.attempts[0].monitored))
-}
-
-// standby is the configured value of the setting, or the best lower one that the switch permits, and the reason.
-func (r *Report) standby() (value, why string) {
-	all := r.attempts[:1+r.standbys]
-	switch {
-	case slices.ContainsFunc(all, func(a *association) bool { return !a.works() }):
-		return "cold", fmt.Sprintf("no: the switch does not accept %d associations on one link", r.o.Nodes)
-	case r.o.Switch.Standby != "hot":
-		return string(r.o.Switch.Standby), fmt.Sprintf("not tried, because standby is %q", r.o.Switch.Standby)
-	case slices.ContainsFunc(all, func(a *association) bool { return !r.complete(a) }):
-		return "warm", fmt.Sprintf("no: the switch does not permit %d monitors per DN", r.o.Nodes)
-	case r.o.Nodes < 2:
-		return "hot", "not tried, because a single node has no standby"
-	case len(r.devices) == 0:
-		return "hot", fmt.Sprintf("%d associations at once; monitors not tested, because the file has no DNs", len(all))
-	}
-	return "hot", fmt.Sprintf("yes: %d associations at once, with %d monitors each", len(all), len(all[0].monitored))
 }
 
 func either(yes bool, a, b string) string {
