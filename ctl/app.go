@@ -48,7 +48,7 @@ func newApp(std Std) *cli.App {
 		Flags:                 globalFlags(true),
 		Commands: slices.Concat(
 			group("Cluster", noun(membersCommand()), resyncCommand(), statusCommand(), noun(alarmsCommand()), leaderCommand(), failoverCommand(),
-				noun(gapsCommand()), noun(linksCommand()), noun(sitesCommand())),
+				noun(gapsCommand()), noun(linksCommand()), noun(sitesCommand()), noun(trialCommand())),
 			group("Configuration", noun(switchCommand()), noun(dnCommand()), applyCommand(), exportCommand(), noun(clientCommand()), noun(tokenCommand()), secretCommand()),
 			group("This program", loginCommand(), logoutCommand(), completionCommand(), versionCommand()),
 			group("Records", backupCommand(), restoreCommand(), archiveCommand()),

@@ -413,7 +413,8 @@ func newFake() *fake {
 	f.links = &apipb.LinksResponse{Applied: f.status.Applied, Links: []*apipb.LinkInfo{
 		{Name: "pbx1-a", Switch: "pbx1", Node: "n1", Address: "10.1.0.1:5000", Priority: 1, State: "active", Epoch: 12, SinceMs: now - 3*3600_000, SystemStatus: "normal", InFlight: 1, Facts: 90210, Requests: 4100, RoundTripUs: 1830, Monitors: 200, Losses: 2, FailedMs: now - 4*3600_000, Via: "n3"},
 		{Name: "pbx1-a", Switch: "pbx1", Node: "n2", Address: "10.1.0.1:5000", Priority: 1, State: "standby", SinceMs: now - 2*86400_000, SystemStatus: "normal", RoundTripUs: 1900},
-		{Name: "pbx1-b", Switch: "pbx1", Node: "n3", Address: "10.1.0.2:5000", Priority: 2, State: "standby", SinceMs: now - 95_000, SystemStatus: "normal", RoundTripUs: 7420},
+		{Name: "pbx1-b", Switch: "pbx1", Node: "n3", Address: "10.1.0.2:5000", Priority: 2, State: "standby", SinceMs: now - 95_000, SystemStatus: "normal", RoundTripUs: 7420,
+			Matched: 90208, Missing: 2, Difference: "DELIVERED at DN 1042 never came", DifferenceAtMs: now - 60_000},
 	}}
 	f.status.Health, f.status.Links = "ok", f.links.Links
 	f.alarms = []*apipb.AlarmInfo{

@@ -24,6 +24,7 @@ func TestGolden(t *testing.T) {
 		{"members-remove-already", "members remove n9"},
 		{"failover-show", "failover show"},
 		{"gaps", "gaps"},
+		{"trial", "trial"},
 		{"failover-list", "failover list"},
 		{"links", "links"},
 		{"links-enable", "links enable pbx1-b"},

@@ -20,10 +20,10 @@ var jsonKeys = map[protoreflect.Name]string{
 	"Unreached":    "id address error",
 	"Finding":      "name object health node text todo edge client lost_site",
 	"AlarmInfo":    "id name object health text todo raised cleared",
-	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id standby covered servers",
+	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id standby covered servers trial",
 	"ServerStatus": "link address priority state since calls same_as",
 	"LinkInfo": "name switch node address priority state system_status since epoch last_error monitors in_flight facts " +
-		"requests round_trip_us mismatches losses failed via silent_ms standby covered site login_error",
+		"requests round_trip_us mismatches losses failed via silent_ms standby covered site login_error matched differed missing difference difference_at",
 	"Survival":     "survives text losses",
 	"Loss":         "kind name survived quorum switches devices remedy clients without_login edges",
 	"FailoverInfo": "node term kind began steps gaps",

@@ -51,7 +51,7 @@ var nameSources = map[string]func(context.Context, *cmd) ([]string, error){
 // nameUses are the flags and the command paths that take a name of each kind.
 var nameUses = map[string][]string{
 	"node":   {"--node", "--to", " leader transfer", " members drain", " members undrain", " members remove"},
-	"switch": {"--switch", "--switches", " switch remove"},
+	"switch": {"--switch", "--switches", " switch remove", " trial start", " trial end", " trial retry"},
 	"link":   {" links enable", " links disable", " links switch", " links restart", " links move", " links remove", " trace link"},
 	"site":   {"--site"},
 	"client": {" client set", " client remove", " trace client"},

@@ -83,7 +83,8 @@ func runCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "run",
 		Usage: "run a node until SIGTERM or SIGINT",
-		Description: "A leader transfers leadership before it exits. SIGHUP reloads the file, as linkd reload does.\n\n" +
+		Description: "A leader transfers leadership before it exits. SIGHUP reloads the file, as linkd reload does.\n" +
+			"The environment variable HOLDLINE_HOLD_LEVEL keeps an upgrade reversible (docs/guides/upgrade.md).\n\n" +
 			"Example:\n  linkd run --config /etc/holdline/linkd.hcl",
 		Flags: []cli.Flag{
 			configFlag(),

@@ -65,6 +65,7 @@ var rights = map[string]right{
 	"RemoveMember": {admin, true},
 	"Backup":       {admin, true},
 	"Restore":      {admin, true},
+	"RetryTrial":   {admin, true},
 	"EraseCalls":   {admin, true},
 }
 

@@ -32,7 +32,8 @@ func (g *Group) found(ctx context.Context) error {
 	}
 	for _, c := range g.o.Seed {
 		if fsm.Needs(c) > g.replica.View().Level() {
-			continue // an older release formed the cluster, and some members may still be of it
+			g.log.Error("part of the initial configuration needs a higher feature level: finish the upgrade, then run linkctl apply", "level", fsm.Needs(c))
+			continue
 		}
 		_, err := g.proposer.Propose(ctx, c)
 		if ctx.Err() != nil {

@@ -82,6 +82,10 @@ const (
 	switchPending
 	clientsUnserved
 	EdgeInMemory
+	switchOnTrial
+	trialLimited
+	upgradeHeld
+	holdMissing
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -148,6 +152,10 @@ var kinds = [...]struct{ name, cause string }{
 	AliasMissing:         {driver.AliasMissing, "configurationOrCustomizationError"},
 	PublicNumbersMissing: {driver.PublicNumbersMissing, "configurationOrCustomizationError"},
 	ModuleMissing:        {driver.ModuleMissing, "configurationOrCustomizationError"},
+	switchOnTrial:        {"switch_on_trial", "configurationOrCustomizationError"},
+	trialLimited:         {"trial_limited", "resourceAtOrNearingCapacity"},
+	upgradeHeld:          {"upgrade_held", "versionMismatch"},
+	holdMissing:          {"hold_missing", "versionMismatch"},
 	linkEventless:        {"link_eventless", "lossOfSignal"},
 	moveWaiting:          {"move_waiting", "delayedInformation"},
 	AssumptionBroken:     {"assumption_broken", "timingProblem"},

@@ -44,8 +44,10 @@ var rules = []rule{
 	lostQuorum,
 	divergedStates,
 	differingSettings,
+	heldUpgrade,
 	troubledEdges,
 
+	switchesOnTrial,
 	unservedSwitches,
 	unclaimedSwitches,
 	differingServers,

@@ -158,6 +158,7 @@ var (
 	_ apipbconnect.OperatorHandler = (*Service)(nil)
 	_ apipbconnect.BackupsHandler  = (*Service)(nil)
 	_ apipbconnect.ClientsHandler  = (*Service)(nil)
+	_ apipbconnect.TrialsHandler   = (*Service)(nil)
 	_ apipbconnect.RecordsHandler  = (*Service)(nil)
 )
 

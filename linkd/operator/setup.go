@@ -93,7 +93,7 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: text}.Error()}
 		return nil, nil
 	}
-	for _, text := range append(deletedRecords(v, now, to), deletedArchives(now, to)...) {
+	for _, text := range slices.Concat(deletedRecords(v, now, to), deletedArchives(now, to), endedTrials(v, to)) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
 	changes, err := now.ChangesContext(ctx, to)
@@ -113,6 +113,8 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 // newestSetting returns the setting in use that needs the highest feature level, if one needs any.
 func newestSetting(s *config.Shared) (name string, level uint32) {
 	switch {
+	case slices.ContainsFunc(s.Switches, func(sw config.Switch) bool { return sw.Trial }):
+		return "trial", fsm.LevelTrials
 	case s.Limits.CallRecords != fsm.DefaultCallRecords:
 		return "call_records", fsm.LevelRecordLimit
 	case len(archiveClients(s)) > 0:

@@ -275,6 +275,7 @@ func switches(v *fsm.State) []*apipb.SwitchStatus {
 		if l, ok := v.Link(sw.Link); ok {
 			st.Node = l.Node
 		}
+		st.Trial = sw.Trial != nil
 		st.Servers = serversOf(v, sw)
 		if up := linksUp(st.Servers); len(up) > 0 { // the server of the claimed link may be down
 			st.Link = up[0]

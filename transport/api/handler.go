@@ -55,6 +55,9 @@ func NewHandler(svc Service, opts ...connect.HandlerOption) http.Handler {
 	if clients, ok := svc.(apipbconnect.ClientsHandler); ok {
 		mux.Handle(apipbconnect.NewClientsHandler(clients, opts...))
 	}
+	if trials, ok := svc.(apipbconnect.TrialsHandler); ok {
+		mux.Handle(apipbconnect.NewTrialsHandler(trials, opts...))
+	}
 	if records, ok := svc.(apipbconnect.RecordsHandler); ok {
 		mux.Handle(apipbconnect.NewRecordsHandler(records, opts...))
 	}

@@ -22,6 +22,7 @@ func withPages(api, pages http.Handler) http.Handler {
 	mux.Handle("/"+apipbconnect.ConfigurationName+"/", forPages(api))
 	mux.Handle("/"+apipbconnect.BackupsName+"/", forPages(api))
 	mux.Handle("/"+apipbconnect.RecordsName+"/", forPages(api))
+	mux.Handle("/"+apipbconnect.TrialsName+"/", forPages(api))
 	mux.Handle("/"+apipbconnect.ClientsName+"/", forPages(api))
 	mux.Handle("/", pages)
 	return mux

@@ -18,9 +18,10 @@ func NewNodeClient(c connect.HTTPClient, url string, opts ...connect.ClientOptio
 		apipbconnect.BackupsClient
 		apipbconnect.ClientsClient
 		apipbconnect.ConfigurationClient
+		apipbconnect.TrialsClient
 	}{
 		apipbconnect.NewOperatorClient(c, url, opts...), apipbconnect.NewRecordsClient(c, url, opts...), apipbconnect.NewBackupsClient(c, url, opts...),
-		apipbconnect.NewClientsClient(c, url, opts...), apipbconnect.NewConfigurationClient(c, url, opts...),
+		apipbconnect.NewClientsClient(c, url, opts...), apipbconnect.NewConfigurationClient(c, url, opts...), apipbconnect.NewTrialsClient(c, url, opts...),
 	}
 }
 

@@ -27,6 +27,7 @@ func linkInfos(nodeID string, manager *links.Manager) (out []*apipb.LinkInfo) {
 			Standby: string(l.Standby), Covered: uint64(l.Covered), CoversAll: l.CoversAll,
 			LastError: strings.ToValidUTF8(l.LastError, "?"), FailedMs: unixMilliOrZero(l.Failed),
 			Losses: l.Losses, Mismatches: l.Mismatches, BrokenAssumptions: broken, LoginError: loginError,
+			Matched: l.Matched, Differed: l.Differed, Missing: l.Missing, Difference: l.Difference, DifferenceAtMs: unixMilliOrZero(l.DifferenceAt),
 		})
 	}
 	return out

@@ -4,12 +4,12 @@ import (
 	"context"
 	"net"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
+	"github.com/holdline/holdline/linkd/internal/cluster/hold"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
 	"github.com/holdline/holdline/linkd/internal/cluster/partition"
 	"github.com/holdline/holdline/linkd/internal/cluster/recovery"
@@ -71,7 +71,8 @@ func nodeOptions(env *environment, data *store.Store, port net.Listener, timelin
 		EntryBytes: c.Limits.EntryBytes, Handshakes: c.Limits.HandshakesPending,
 		Failover: timeline, Fatal: env.exit.fatal, SpoilState: env.Faults.SpoilState,
 		Self: &fsmpb.Node{
-			Id: c.Node.ID, Site: c.Node.Site, RaftAddress: c.Node.RaftAdvertise, Version: api.Version(), Level: fsm.MaxLevel, Edge: c.IsEdge(),
+			Id: c.Node.ID, Site: c.Node.Site, RaftAddress: c.Node.RaftAdvertise, Version: api.Version(), Edge: c.IsEdge(),
+			Level: hold.Offered(env.heldLevel, c.IsEdge()),
 		},
 	}
 	o.Timing, _ = group.TimingProfile(c.Node.Timing) // package config has checked the name

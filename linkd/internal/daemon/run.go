@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/cluster/hold"
 	"github.com/holdline/holdline/linkd/internal/host"
 	"github.com/holdline/holdline/linkd/internal/process"
 	"github.com/holdline/holdline/linkd/logbook"
@@ -23,6 +24,8 @@ type Options struct {
 	Logger hclog.Logger
 	Reload Reload
 	Faults Faults
+
+	heldLevel uint32 // 0: the process has no hold
 }
 
 // Reload has the fields of linkd.Reload, which documents them.
@@ -53,6 +56,11 @@ func RunProcess(ctx context.Context, o Options) error {
 	for _, warning := range o.Config.Warnings() {
 		o.Logger.Warn("configuration file has a probable mistake", "warning", warning)
 	}
+	held, err := hold.Parse(os.Getenv(hold.Variable))
+	if err != nil {
+		return err
+	}
+	o.heldLevel = held
 	return Run(ctx, o)
 }
 

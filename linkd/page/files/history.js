@@ -1,5 +1,6 @@
 // The history of gaps, failovers and alarms, newest first.
 import {ask} from "./api.js";
+import {evidenceSection} from "./evidence.js";
 import {ago, count, el, nodeLink, number, table, time} from "./page.js";
 
 export const causes = {crash: "leader process exited", planned: "planned switchover", silence: "leader heartbeat timed out", start: "start or quorum loss"};
@@ -8,10 +9,13 @@ export const causes = {crash: "leader process exited", planned: "planned switcho
 export const span = ms => (ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`);
 
 export async function history() {
-  const [{history: failovers = [], gapHistory}, {alarms = []}] = await Promise.all([ask("Failover", {history: true}), ask("Alarms")]);
+  const [{history: failovers = [], gapHistory}, {alarms = []}, {links = []}] = await Promise.all([
+    ask("Failover", {history: true}), ask("Alarms"), ask("Status"),
+  ]);
   return [
     gapHistory && gapSection(gapHistory),
     el("section", {}, el("h2", {}, "Failovers"), failoverTable(failovers)),
+    evidenceSection(links),
     el("section", {}, el("h2", {}, "Alarms"), alarmTable(alarms)),
   ];
 }

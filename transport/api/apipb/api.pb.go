@@ -1414,6 +1414,7 @@ type SwitchStatus struct {
 	Standby       string                 `protobuf:"bytes,15,opt,name=standby,proto3" json:"standby,omitempty"`  // the best mode in effect on a follower: hot, warm or cold
 	Covered       uint64                 `protobuf:"varint,16,opt,name=covered,proto3" json:"covered,omitempty"` // devices that a failover would continue without a gap
 	Servers       []*ServerStatus        `protobuf:"bytes,17,rep,name=servers,proto3" json:"servers,omitempty"`  // with separate_servers, by priority; link is then the first that is up
+	Trial         bool                   `protobuf:"varint,18,opt,name=trial,proto3" json:"trial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1565,6 +1566,13 @@ func (x *SwitchStatus) GetServers() []*ServerStatus {
 		return x.Servers
 	}
 	return nil
+}
+
+func (x *SwitchStatus) GetTrial() bool {
+	if x != nil {
+		return x.Trial
+	}
+	return false
 }
 
 // ServerStatus is the cluster's view of one of a switch's separate servers.
@@ -3085,8 +3093,14 @@ type LinkInfo struct {
 	CoversAll         bool                   `protobuf:"varint,24,opt,name=covers_all,json=coversAll,proto3" json:"covers_all,omitempty"`   // covered includes every device that a client monitors
 	Site              string                 `protobuf:"bytes,25,opt,name=site,proto3" json:"site,omitempty"`                               // of the link; empty: unknown
 	LoginError        string                 `protobuf:"bytes,26,opt,name=login_error,json=loginError,proto3" json:"login_error,omitempty"` // why the node's next login would fail, even if the link is open now
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The active link's events by their copies on this node's standbys of the link, since the node's start.
+	Matched        uint64 `protobuf:"varint,27,opt,name=matched,proto3" json:"matched,omitempty"`
+	Differed       uint64 `protobuf:"varint,28,opt,name=differed,proto3" json:"differed,omitempty"`
+	Missing        uint64 `protobuf:"varint,29,opt,name=missing,proto3" json:"missing,omitempty"`
+	Difference     string `protobuf:"bytes,30,opt,name=difference,proto3" json:"difference,omitempty"` // describes the last that differed or was missing
+	DifferenceAtMs int64  `protobuf:"varint,31,opt,name=difference_at_ms,json=differenceAtMs,proto3" json:"difference_at_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *LinkInfo) Reset() {
@@ -3299,6 +3313,41 @@ func (x *LinkInfo) GetLoginError() string {
 		return x.LoginError
 	}
 	return ""
+}
+
+func (x *LinkInfo) GetMatched() uint64 {
+	if x != nil {
+		return x.Matched
+	}
+	return 0
+}
+
+func (x *LinkInfo) GetDiffered() uint64 {
+	if x != nil {
+		return x.Differed
+	}
+	return 0
+}
+
+func (x *LinkInfo) GetMissing() uint64 {
+	if x != nil {
+		return x.Missing
+	}
+	return 0
+}
+
+func (x *LinkInfo) GetDifference() string {
+	if x != nil {
+		return x.Difference
+	}
+	return ""
+}
+
+func (x *LinkInfo) GetDifferenceAtMs() int64 {
+	if x != nil {
+		return x.DifferenceAtMs
+	}
+	return 0
 }
 
 // BrokenAssumption is a recent measurement that contradicts an assumption of the guarantees about the switch.
@@ -9940,6 +9989,87 @@ func (x *DiscoveredDevice) GetDisplayName() string {
 	return ""
 }
 
+// RetryTrial lets a trial request again what its switch has refused or ended.
+type RetryTrialRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryTrialRequest) Reset() {
+	*x = RetryTrialRequest{}
+	mi := &file_api_proto_msgTypes[125]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryTrialRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryTrialRequest) ProtoMessage() {}
+
+func (x *RetryTrialRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[125]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryTrialRequest.ProtoReflect.Descriptor instead.
+func (*RetryTrialRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{125}
+}
+
+func (x *RetryTrialRequest) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+type RetryTrialResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryTrialResponse) Reset() {
+	*x = RetryTrialResponse{}
+	mi := &file_api_proto_msgTypes[126]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryTrialResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryTrialResponse) ProtoMessage() {}
+
+func (x *RetryTrialResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[126]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryTrialResponse.ProtoReflect.Descriptor instead.
+func (*RetryTrialResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{126}
+}
+
 var File_api_proto protoreflect.FileDescriptor
 
 const file_api_proto_rawDesc = "" +
@@ -10072,7 +10202,7 @@ const file_api_proto_rawDesc = "" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x12\n" +
 	"\x04edge\x18\x14 \x01(\bR\x04edge\x12\x16\n" +
 	"\x06client\x18\x15 \x01(\bR\x06client\x12\x1b\n" +
-	"\tlost_site\x18\x16 \x01(\tR\blostSite\"\xe1\x03\n" +
+	"\tlost_site\x18\x16 \x01(\tR\blostSite\"\xf7\x03\n" +
 	"\fSwitchStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x12\x16\n" +
@@ -10093,7 +10223,8 @@ const file_api_proto_rawDesc = "" +
 	"\rperipheral_id\x18\x0e \x01(\rR\fperipheralId\x12\x18\n" +
 	"\astandby\x18\x0f \x01(\tR\astandby\x12\x18\n" +
 	"\acovered\x18\x10 \x01(\x04R\acovered\x127\n" +
-	"\aservers\x18\x11 \x03(\v2\x1d.holdline.api.v1.ServerStatusR\aservers\"\xb8\x01\n" +
+	"\aservers\x18\x11 \x03(\v2\x1d.holdline.api.v1.ServerStatusR\aservers\x12\x14\n" +
+	"\x05trial\x18\x12 \x01(\bR\x05trial\"\xb8\x01\n" +
 	"\fServerStatus\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1a\n" +
@@ -10204,7 +10335,7 @@ const file_api_proto_rawDesc = "" +
 	"\x05local\x18\x01 \x01(\bR\x05local\"t\n" +
 	"\rLinksResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12/\n" +
-	"\x05links\x18\x02 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"\xf8\x05\n" +
+	"\x05links\x18\x02 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"\x92\a\n" +
 	"\bLinkInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x12\n" +
@@ -10237,7 +10368,14 @@ const file_api_proto_rawDesc = "" +
 	"covers_all\x18\x18 \x01(\bR\tcoversAll\x12\x12\n" +
 	"\x04site\x18\x19 \x01(\tR\x04site\x12\x1f\n" +
 	"\vlogin_error\x18\x1a \x01(\tR\n" +
-	"loginError\"N\n" +
+	"loginError\x12\x18\n" +
+	"\amatched\x18\x1b \x01(\x04R\amatched\x12\x1a\n" +
+	"\bdiffered\x18\x1c \x01(\x04R\bdiffered\x12\x18\n" +
+	"\amissing\x18\x1d \x01(\x04R\amissing\x12\x1e\n" +
+	"\n" +
+	"difference\x18\x1e \x01(\tR\n" +
+	"difference\x12(\n" +
+	"\x10difference_at_ms\x18\x1f \x01(\x03R\x0edifferenceAtMs\"N\n" +
 	"\x10BrokenAssumption\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -10803,7 +10941,10 @@ const file_api_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
 	"\aaliases\x18\x03 \x03(\tR\aaliases\x12!\n" +
-	"\fdisplay_name\x18\x04 \x01(\tR\vdisplayName2\xa3\x12\n" +
+	"\fdisplay_name\x18\x04 \x01(\tR\vdisplayName\"+\n" +
+	"\x11RetryTrialRequest\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\"\x14\n" +
+	"\x12RetryTrialResponse2\xa3\x12\n" +
 	"\bOperator\x12I\n" +
 	"\x06Status\x12\x1e.holdline.api.v1.StatusRequest\x1a\x1f.holdline.api.v1.StatusResponse\x12I\n" +
 	"\x06Alarms\x12\x1e.holdline.api.v1.AlarmsRequest\x1a\x1f.holdline.api.v1.AlarmsResponse\x12a\n" +
@@ -10849,7 +10990,10 @@ const file_api_proto_rawDesc = "" +
 	"\aRestore\x12\x1f.holdline.api.v1.RestoreRequest\x1a .holdline.api.v1.RestoreResponse2\xab\x01\n" +
 	"\rConfiguration\x12I\n" +
 	"\x06Reload\x12\x1e.holdline.api.v1.ReloadRequest\x1a\x1f.holdline.api.v1.ReloadResponse\x12O\n" +
-	"\bDiscover\x12 .holdline.api.v1.DiscoverRequest\x1a!.holdline.api.v1.DiscoverResponseB2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
+	"\bDiscover\x12 .holdline.api.v1.DiscoverRequest\x1a!.holdline.api.v1.DiscoverResponse2_\n" +
+	"\x06Trials\x12U\n" +
+	"\n" +
+	"RetryTrial\x12\".holdline.api.v1.RetryTrialRequest\x1a#.holdline.api.v1.RetryTrialResponseB2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
 
 var (
 	file_api_proto_rawDescOnce sync.Once
@@ -10864,7 +11008,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 125)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 127)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -10992,6 +11136,8 @@ var file_api_proto_goTypes = []any{
 	(*DiscoverRequest)(nil),        // 123: holdline.api.v1.DiscoverRequest
 	(*DiscoverResponse)(nil),       // 124: holdline.api.v1.DiscoverResponse
 	(*DiscoveredDevice)(nil),       // 125: holdline.api.v1.DiscoveredDevice
+	(*RetryTrialRequest)(nil),      // 126: holdline.api.v1.RetryTrialRequest
+	(*RetryTrialResponse)(nil),     // 127: holdline.api.v1.RetryTrialResponse
 }
 var file_api_proto_depIdxs = []int32{
 	3,   // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
@@ -11116,45 +11262,47 @@ var file_api_proto_depIdxs = []int32{
 	113, // 119: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
 	121, // 120: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
 	123, // 121: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
-	5,   // 122: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	17,  // 123: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	20,  // 124: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	22,  // 125: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	24,  // 126: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	26,  // 127: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	34,  // 128: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	37,  // 129: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	41,  // 130: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	43,  // 131: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	49,  // 132: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	56,  // 133: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	59,  // 134: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	71,  // 135: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	74,  // 136: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	77,  // 137: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	80,  // 138: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	61,  // 139: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	64,  // 140: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	83,  // 141: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	85,  // 142: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	88,  // 143: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	90,  // 144: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	93,  // 145: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	97,  // 146: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	99,  // 147: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	104, // 148: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	117, // 149: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	120, // 150: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	109, // 151: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	66,  // 152: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
-	69,  // 153: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
-	95,  // 154: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
-	111, // 155: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
-	114, // 156: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
-	122, // 157: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
-	124, // 158: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
-	122, // [122:159] is the sub-list for method output_type
-	85,  // [85:122] is the sub-list for method input_type
+	126, // 122: holdline.api.v1.Trials.RetryTrial:input_type -> holdline.api.v1.RetryTrialRequest
+	5,   // 123: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	17,  // 124: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	20,  // 125: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	22,  // 126: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	24,  // 127: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	26,  // 128: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	34,  // 129: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	37,  // 130: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	41,  // 131: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	43,  // 132: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	49,  // 133: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	56,  // 134: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	59,  // 135: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	71,  // 136: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	74,  // 137: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	77,  // 138: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	80,  // 139: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	61,  // 140: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	64,  // 141: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	83,  // 142: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	85,  // 143: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	88,  // 144: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	90,  // 145: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	93,  // 146: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	97,  // 147: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	99,  // 148: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	104, // 149: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	117, // 150: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	120, // 151: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	109, // 152: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	66,  // 153: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
+	69,  // 154: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
+	95,  // 155: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
+	111, // 156: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
+	114, // 157: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
+	122, // 158: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
+	124, // 159: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
+	127, // 160: holdline.api.v1.Trials.RetryTrial:output_type -> holdline.api.v1.RetryTrialResponse
+	123, // [123:161] is the sub-list for method output_type
+	85,  // [85:123] is the sub-list for method input_type
 	85,  // [85:85] is the sub-list for extension type_name
 	85,  // [85:85] is the sub-list for extension extendee
 	0,   // [0:85] is the sub-list for field type_name
@@ -11171,9 +11319,9 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   125,
+			NumMessages:   127,
 			NumExtensions: 0,
-			NumServices:   5,
+			NumServices:   6,
 		},
 		GoTypes:           file_api_proto_goTypes,
 		DependencyIndexes: file_api_proto_depIdxs,

@@ -217,6 +217,8 @@ func (s *Server) responseTo(o *fsmpb.KeyedOutcome) (any, *problem) {
 		return done{"done", appevent.CallID(v.PublicCallID(v.RecordID(o.Call)))}, nil
 	case fsm.Retryable(o):
 		p = unavailable("the request was not executed (%s): repeat it", o.Value)
+	case o.Value == fsm.RefusedOnTrial && s.d.Replica.View().OnTrial(s.o.Switch):
+		p = fail(http.StatusConflict, "rejected", "the request was rejected: the switch is on trial, until linkctl trial end")
 	case o.Result == fsmpb.OutcomeResult_NOT_DONE, o.Result == fsmpb.OutcomeResult_REFUSED:
 		p = fail(http.StatusConflict, "rejected", "the request was rejected: %s%s", o.Value, remedies[o.Value])
 	default:

@@ -31,6 +31,8 @@ const (
 	BackupsName = "holdline.api.v1.Backups"
 	// ConfigurationName is the fully-qualified name of the Configuration service.
 	ConfigurationName = "holdline.api.v1.Configuration"
+	// TrialsName is the fully-qualified name of the Trials service.
+	TrialsName = "holdline.api.v1.Trials"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -115,6 +117,8 @@ const (
 	ConfigurationReloadProcedure = "/holdline.api.v1.Configuration/Reload"
 	// ConfigurationDiscoverProcedure is the fully-qualified name of the Configuration's Discover RPC.
 	ConfigurationDiscoverProcedure = "/holdline.api.v1.Configuration/Discover"
+	// TrialsRetryTrialProcedure is the fully-qualified name of the Trials's RetryTrial RPC.
+	TrialsRetryTrialProcedure = "/holdline.api.v1.Trials/RetryTrial"
 )
 
 // OperatorClient is a client for the holdline.api.v1.Operator service.
@@ -1297,4 +1301,74 @@ func (UnimplementedConfigurationHandler) Reload(context.Context, *connect.Reques
 
 func (UnimplementedConfigurationHandler) Discover(context.Context, *connect.Request[apipb.DiscoverRequest]) (*connect.Response[apipb.DiscoverResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Configuration.Discover is not implemented"))
+}
+
+// TrialsClient is a client for the holdline.api.v1.Trials service.
+type TrialsClient interface {
+	RetryTrial(context.Context, *connect.Request[apipb.RetryTrialRequest]) (*connect.Response[apipb.RetryTrialResponse], error)
+}
+
+// NewTrialsClient constructs a client for the holdline.api.v1.Trials service. By default, it uses
+// the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
+// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
+// connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewTrialsClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) TrialsClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	trialsMethods := apipb.File_api_proto.Services().ByName("Trials").Methods()
+	return &trialsClient{
+		retryTrial: connect.NewClient[apipb.RetryTrialRequest, apipb.RetryTrialResponse](
+			httpClient,
+			baseURL+TrialsRetryTrialProcedure,
+			connect.WithSchema(trialsMethods.ByName("RetryTrial")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// trialsClient implements TrialsClient.
+type trialsClient struct {
+	retryTrial *connect.Client[apipb.RetryTrialRequest, apipb.RetryTrialResponse]
+}
+
+// RetryTrial calls holdline.api.v1.Trials.RetryTrial.
+func (c *trialsClient) RetryTrial(ctx context.Context, req *connect.Request[apipb.RetryTrialRequest]) (*connect.Response[apipb.RetryTrialResponse], error) {
+	return c.retryTrial.CallUnary(ctx, req)
+}
+
+// TrialsHandler is an implementation of the holdline.api.v1.Trials service.
+type TrialsHandler interface {
+	RetryTrial(context.Context, *connect.Request[apipb.RetryTrialRequest]) (*connect.Response[apipb.RetryTrialResponse], error)
+}
+
+// NewTrialsHandler builds an HTTP handler from the service implementation. It returns the path on
+// which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewTrialsHandler(svc TrialsHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	trialsMethods := apipb.File_api_proto.Services().ByName("Trials").Methods()
+	trialsRetryTrialHandler := connect.NewUnaryHandler(
+		TrialsRetryTrialProcedure,
+		svc.RetryTrial,
+		connect.WithSchema(trialsMethods.ByName("RetryTrial")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/holdline.api.v1.Trials/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case TrialsRetryTrialProcedure:
+			trialsRetryTrialHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedTrialsHandler returns CodeUnimplemented from all methods.
+type UnimplementedTrialsHandler struct{}
+
+func (UnimplementedTrialsHandler) RetryTrial(context.Context, *connect.Request[apipb.RetryTrialRequest]) (*connect.Response[apipb.RetryTrialResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Trials.RetryTrial is not implemented"))
 }

@@ -1,0 +1,24 @@
+package hold
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/holdline/holdline/fsm"
+)
+
+func TestOnlyAVoterOffersLess(t *testing.T) {
+	held, err := Parse("15")
+	got := []uint32{Offered(held, false), Offered(held, true), Offered(0, false)}
+	if err != nil || !slices.Equal(got, []uint32{15, fsm.MaxLevel, fsm.MaxLevel}) {
+		t.Errorf("a voter, an edge and a voter without a hold offer %v: %v", got, err)
+	}
+}
+
+func TestMistypedHoldIsAnError(t *testing.T) {
+	for _, value := range []string{"0.15", "true", "150", "14", "0", "-15", " "} {
+		if level, err := Parse(value); err == nil {
+			t.Errorf("%q is level %d", value, level)
+		}
+	}
+}
