@@ -147,12 +147,15 @@ func (r *ArchiveReader) callGaps() []Gap {
 	case r.callsRestart && readMS < j.CoveredMs:
 		gaps = append(gaps, Gap{j.Switch, callsOverrun, Period{readMS, j.CoveredMs}})
 	}
-	// A new outage can come with earlier ones, so the archive then receives all again.
+	// A new outage can come with earlier ones, so the archive then receives those again.
 	isNew := func(o *fsmpb.Outage) bool { return o.ToMs == 0 || o.ToMs >= min(readMS, r.settledMS) }
 	if !slices.ContainsFunc(j.Outages, isNew) {
 		return gaps
 	}
 	for _, o := range j.Outages {
+		if o.Cause == "" && !isNew(o) { // it may be a merger, which would overwrite the archive's first part of it
+			continue
+		}
 		if !o.Provisional && (o.ToMs == 0 || o.ToMs > r.inheritedMS) {
 			gaps = append(gaps, Gap{j.Switch, Outage, Period{max(o.FromMs, r.inheritedMS), o.ToMs}})
 		}
