@@ -110,12 +110,15 @@ func (n *Node) checkOwnAge(a applicant) {
 	}
 }
 
-// storeAges does nothing until this process has applied its own registration. Before that, its state
-// may be an old Raft snapshot, with lower ages than the stored ones.
+// storeAges also stores the lineage. It does nothing until this process has applied its own registration.
+// Before that, its state may be an old Raft snapshot, with lower ages than the stored ones.
 func (n *Node) storeAges() error {
 	v := n.Replica().View()
 	if self, _ := v.Node(n.o.ID); self.GetBootId() != n.port.BootID() {
 		return nil
+	}
+	if err := n.o.Store.SetLineage(lineageOf(v)); err != nil {
+		return err
 	}
 	return n.seen.update(v, n.o.Store)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/node/internal/admission"
+	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet"
 )
 
@@ -32,6 +33,8 @@ type applicant struct {
 	Level          uint32 // the highest feature level that it supports
 	// Ages are its records of the voters' directories, by their IDs. Releases before 0.15 send none.
 	Ages map[string]ageRecord `json:",omitempty"`
+	// Lineage is that of its data. Releases before 0.16 neither send nor forward it.
+	Lineage store.Lineage `json:",omitzero"`
 }
 
 // The codes with which a join request is refused.
@@ -57,6 +60,7 @@ func (n *Node) application() applicant {
 		ID: n.o.ID, Disk: n.disk, Boot: n.port.BootID(), Address: address, Age: n.age.Load(),
 		Blank: blank, Removed: !blank && !hasMember(n.KnownMembers(), n.o.ID),
 		Edge: n.o.Self.GetEdge(), Site: n.o.Self.GetSite(), Level: n.o.Self.GetLevel(), Ages: n.voterAges(),
+		Lineage: n.o.Store.Lineage(),
 	}
 }
 
@@ -174,7 +178,7 @@ func (n *Node) handleJoin(ctx context.Context, from string, request []byte) ([]b
 		n.checkOwnAge(a)
 	}
 	if n.Late().State() == raft.Leader {
-		return nil, encodeRefusal(n.members.admit(ctx, a))
+		return nil, n.decideJoin(ctx, a)
 	}
 	if a.Blank {
 		n.lost.Store(a.ID, emptyDisk{a.Disk, time.Now()})
@@ -185,6 +189,15 @@ func (n *Node) handleJoin(ctx context.Context, from string, request []byte) ([]b
 	}
 	a.Passed = true
 	return nil, n.callJoin(ctx, string(leader), a)
+}
+
+// decideJoin is the leader's part of handleJoin. It does not judge the data of a later generation: an error
+// without a code lets that node start, as if it had reached no leader.
+func (n *Node) decideJoin(ctx context.Context, a applicant) error {
+	if !a.Blank && !a.Leaves && a.Lineage.Succeeds(lineageOf(n.Replica().View())) {
+		return fmt.Errorf("node %s leads the cluster from before the recovery (split brain)", n.o.ID)
+	}
+	return encodeRefusal(n.members.admit(ctx, a))
 }
 
 // encodeRefusal gives an error its code. It returns nil for nil.

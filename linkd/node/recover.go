@@ -30,6 +30,10 @@ const strandedDisk = "stranded"
 // Stranded reports whether a node is an edge that has not rejoined since a recovery.
 func Stranded(n *fsm.Node) bool { return n.GetDisk() == strandedDisk }
 
+func lineageOf(v *fsm.State) store.Lineage {
+	return store.Lineage{Cluster: v.ClusterID(), Generation: v.Generation()}
+}
+
 // Remains are what a disk has of its cluster.
 type Remains struct {
 	State   *fsm.State
@@ -92,6 +96,11 @@ func (n *Node) Recover(r *Remains) error {
 	}
 	if err == nil {
 		err = s.SetEdge(false)
+	}
+	if err == nil {
+		next := lineageOf(r.State)
+		next.Generation++
+		err = s.SetLineage(next)
 	}
 	if err != nil {
 		return err

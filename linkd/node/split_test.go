@@ -76,10 +76,29 @@ func TestRejoinEndsASplitBrainEitherWay(t *testing.T) {
 	}
 }
 
+func TestRecoveredNodeRestartsDuringASplitBrain(t *testing.T) {
+	withEdge(t, func(t *testing.T, v *virtual, _ *Node) {
+		v.splitBrain()
+		v.kill("n3")
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		if err := v.open("n3").Start(ctx); err != nil {
+			t.Fatal(err)
+		}
+		v.register("n3")
+		v.wantGeneration("n3", 1)
+		v.await(time.Minute, "n3 reports the split", func() bool { return v.nodes["n3"].Rival() != "" })
+	})
+}
+
 func TestRejectedOnlyVoterCanBeRecoveredAgain(t *testing.T) {
 	withEdge(t, func(t *testing.T, v *virtual, _ *Node) {
 		v.splitBrain()
 		v.kill("n3")
+		// A restored cluster has another ID, and rejects any generation. So does a leader of release 0.15.
+		if err := v.stores["n3"].SetLineage(store.Lineage{Cluster: "another", Generation: 1}); err != nil {
+			t.Fatal(err)
+		}
 		v.staysOut("n3", "no longer belongs")
 		has, err := ReadRemains(v.stores["n3"])
 		if err != nil {

@@ -52,7 +52,7 @@ func Inspect(dir string) (c Contents, err error) {
 func inspectVotes(path string) (c Contents) {
 	c.Used = true
 	defer func() { _ = recover() }() // bbolt panics on a corrupt page
-	bolt, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: time.Millisecond}})
+	bolt, err := openReadOnly(path)
 	if err != nil {
 		c.Running = errors.Is(err, bbolterrors.ErrTimeout)
 		return c
@@ -63,6 +63,10 @@ func inspectVotes(path string) (c Contents) {
 	verdict, _ := bolt.Get([]byte(keyVerdict))
 	_, err = bolt.Get([]byte("CurrentTerm"))
 	return Contents{Used: !errors.Is(err, raftboltdb.ErrKeyNotFound), Node: string(node), Joined: len(verdict) > 0, Edge: string(role) == roleEdge}
+}
+
+func openReadOnly(path string) (*raftboltdb.BoltStore, error) {
+	return raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: time.Millisecond}})
 }
 
 func withOwnerRemedy(dir string, err error) error {

@@ -345,6 +345,7 @@ const (
 	keyApplied = "Applied"
 	keyVerdict = "Verdict"
 	keyRole    = "Role"
+	keyLineage = "Lineage"
 )
 
 // Close ends the watchdog, closes the files and gives up the lock. Shut Raft
