@@ -146,7 +146,11 @@ func (a *admitter) round(ctx context.Context, inspect func() admission.Observati
 		case admission.Wait:
 			return s, nil
 		case admission.Survey:
-			o = a.node.formation.survey(ctx)
+			var err error
+			o, err = a.node.formation.survey(ctx)
+			if err != nil {
+				return s, err
+			}
 		case admission.Bootstrap:
 			if err := a.node.formation.bootstrap(); err != nil {
 				return s, err

@@ -33,9 +33,12 @@ func (a applicant) method() string {
 // isEdge reports whether a member is an edge.
 func (n *Node) isEdge(id raft.ServerID) bool { return n.Replica().View().IsEdge(string(id)) }
 
-// isRemovedEdge reports whether this node runs from memory, and an operator has removed it. Its data would
-// have kept it out.
-func (n *Node) isRemovedEdge(members []raft.Server) bool {
+// errNeedsDisk ends the process, because only a start tests the disk.
+var errNeedsDisk = errors.New("the data directory is unusable, and only a member may run from memory: free or repair the disk, and restart linkd")
+
+// needsDisk reports whether this node runs from memory, and is new or has been removed. A removed edge's data
+// would have kept it out.
+func (n *Node) needsDisk(members []raft.Server) bool {
 	rejoining := n.admitter.state().FoundCluster || len(n.o.Origin.members) > 0
 	return edgedisk.IsMemory(n.disk) && !rejoining && !hasMember(members, n.o.ID)
 }

@@ -34,28 +34,28 @@ func (f *formation) initialMembers() []raft.Server {
 	return nil
 }
 
-// survey carries out admission.Survey.
-func (f *formation) survey(ctx context.Context) admission.Observation {
+// survey carries out admission.Survey. An error ends the start.
+func (f *formation) survey(ctx context.Context) (admission.Observation, error) {
 	members, err := f.findCluster(ctx)
 	switch {
 	case err != nil:
-		return admission.Observation{Event: admission.NoCluster, Reason: err.Error()}
+		return admission.Observation{Event: admission.NoCluster, Reason: err.Error()}, nil
 	case slices.ContainsFunc(members, f.node.isThisDisk):
-		return admission.Observation{Event: admission.Listed}
-	case len(members) > 0 && f.node.isRemovedEdge(members):
-		return admission.Observation{Event: admission.NoCluster, Reason: "its data directory is unusable, and only a member may run from memory: repair the disk"}
+		return admission.Observation{Event: admission.Listed}, nil
+	case len(members) > 0 && f.node.needsDisk(members):
+		return admission.Observation{}, errNeedsDisk
 	case len(members) > 0:
-		return admission.Observation{Event: admission.Unlisted}
+		return admission.Observation{Event: admission.Unlisted}, nil
 	}
 	members, err = f.planCluster(ctx)
 	if err != nil {
-		return admission.Observation{Event: admission.NoCluster, Reason: err.Error()}
+		return admission.Observation{Event: admission.NoCluster, Reason: err.Error()}, nil
 	}
 	if first := string(members[0].ID); first != f.node.o.ID {
-		return admission.Observation{Event: admission.PeerForms, Reason: fmt.Sprintf("node %s is responsible for forming the cluster", first)}
+		return admission.Observation{Event: admission.PeerForms, Reason: fmt.Sprintf("node %s is responsible for forming the cluster", first)}, nil
 	}
 	f.initial.Store(&members)
-	return admission.Observation{Event: admission.SelfForms}
+	return admission.Observation{Event: admission.SelfForms}, nil
 }
 
 // findCluster returns the members of an existing cluster. It returns neither members nor an error

@@ -200,8 +200,8 @@ func TestRemovedEdgeDoesNotReturnFromMemory(t *testing.T) {
 		if err := v.settle().Members().Remove(t.Context(), "e1", false); err != nil {
 			t.Fatal(err)
 		}
-		if err := v.restartEdgeInMemory(); err == nil {
-			t.Error("it has joined")
+		if err := v.restartEdgeInMemory(); err == nil || !strings.Contains(err.Error(), "only a member") {
+			t.Errorf("want a start that fails, so that the next one tests the disk again; got %v", err)
 		}
 	})
 }
