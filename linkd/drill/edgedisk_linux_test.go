@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
-	"github.com/holdline/holdline/linkd/store"
 )
 
 func TestEdgeServesWithAFullDisk(t *testing.T) {
@@ -22,7 +21,10 @@ func TestEdgeServesWithAFullDisk(t *testing.T) {
 		s.restart(edge)
 		s.statusShows("e1 serves from memory")
 		s.judge("the edge runs from memory")
-		s.until("its old data is set aside", func(context.Context) bool { return !store.LastAside(edge.Data).IsZero() })
+		s.until("its old data is set aside", func(context.Context) bool {
+			_, err := os.Stat(filepath.Join(edge.Data, "aside-outdated"))
+			return err == nil
+		})
 
 		edge.Kill()
 		s.restart(edge)

@@ -20,6 +20,9 @@ import (
 // acknowledgements. To detect that, each directory has an age, which rises at each start and every
 // minute. A directory is a copy if another process has already registered it with that age or a higher one.
 
+// OutdatedCopy is the reason that Options.Renounce receives for such a directory.
+const OutdatedCopy = admission.CopyReason
+
 // aging is the time between two rises of a running node's age.
 const aging = time.Minute
 

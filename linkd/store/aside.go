@@ -89,10 +89,14 @@ func SetAside(dir string) (_ string, err error) {
 	return to, errors.Join(syncDir(to), syncDir(dir))
 }
 
-// LastAside is when data were last set aside in a directory; zero: never.
-func LastAside(dir string) (last time.Time) {
+func asideDirs(dir string) []string {
 	all, _ := filepath.Glob(filepath.Join(dir, asidePrefix+"*"))
-	for _, name := range all {
+	return all
+}
+
+// LastAside is when data were last set aside in a directory; zero: never. A renamed directory does not count.
+func LastAside(dir string) (last time.Time) {
+	for _, name := range asideDirs(dir) {
 		if at, err := time.Parse("20060102-150405", strings.TrimPrefix(filepath.Base(name), asidePrefix)); err == nil && at.After(last) {
 			last = at
 		}

@@ -44,7 +44,7 @@ func Inspect(dir string) (c Contents, err error) {
 	if _, err := os.Stat(filepath.Join(dir, fileName)); err == nil {
 		c = inspectVotes(filepath.Join(dir, fileName))
 	}
-	c.Used = c.Used || !LastAside(dir).IsZero()
+	c.Used = c.Used || len(asideDirs(dir)) > 0
 	return c, nil
 }
 

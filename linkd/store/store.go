@@ -143,7 +143,7 @@ func Open(dir string, opts Options) (_ *Store, err error) {
 	}
 	s := New(acked, withInjectedSyncs(bolt, logs), snaps, opts)
 	s.snaps.dir, s.snaps.acked, s.acked = dir, acked, acked
-	s.bolt, s.Joins = bolt, !LastAside(dir).IsZero()
+	s.bolt, s.Joins = bolt, len(asideDirs(dir)) > 0
 	s.close = append(s.close, opened...)
 	if opts.Metrics != nil {
 		if err := opts.Metrics.Register(s.writes); err != nil {

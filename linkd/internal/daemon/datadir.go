@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/cluster/edgedisk"
 	"github.com/holdline/holdline/linkd/internal/cluster/recovery"
+	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -98,4 +100,17 @@ func (d *dataDirectory) vacate(env *environment) func(context.Context) {
 			d.vacated.Store(ctx.Err() == nil)
 		}
 	}
+}
+
+// setAside empties the data directory for a rejoin. An edge's data is outdated after each run from memory,
+// which casts no suspicion on its host.
+func setAside(c *config.Config) (string, error) {
+	dir := c.Node.DataDir
+	if c.IsEdge() && store.Condemned(dir) == node.OutdatedCopy {
+		return edgedisk.Replace(dir)
+	}
+	if err := edgedisk.DeleteOutdated(dir); err != nil { // it may be from the cluster that the edge now leaves
+		return "", err
+	}
+	return store.SetAside(dir)
 }

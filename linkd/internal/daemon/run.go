@@ -13,7 +13,6 @@ import (
 	"github.com/holdline/holdline/linkd/internal/process"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/node"
-	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/linkd/trace"
 )
 
@@ -75,7 +74,7 @@ func Run(ctx context.Context, o Options) error {
 			return err
 		}
 		o.Config = env.currentConfig()
-		aside, err := store.SetAside(o.Config.Node.DataDir)
+		aside, err := setAside(o.Config)
 		if err != nil {
 			return err
 		}

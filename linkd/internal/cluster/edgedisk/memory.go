@@ -2,6 +2,8 @@ package edgedisk
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -14,6 +16,8 @@ const (
 	// memoryPrefix begins the disk ID of a store in memory. Nodes exchange it, so it must not change.
 	memoryPrefix = "memory-"
 	retryEvery   = 2 * time.Second
+	// outdatedDir holds the latest outdated data. Its name has no date, so store.LastAside ignores it.
+	outdatedDir = "aside-outdated"
 )
 
 // Memory returns an empty store that stands in for an edge's data directory.
@@ -51,6 +55,22 @@ func setAside(dir, node string) error {
 	case data.Node != node: // the directory is empty, or another node's
 		return nil
 	}
-	_, err = store.SetAside(dir)
+	_, err = Replace(dir)
 	return err
 }
+
+// Replace is store.SetAside for an edge's outdated data. It replaces any earlier such data.
+func Replace(dir string) (string, error) {
+	if err := DeleteOutdated(dir); err != nil {
+		return "", err
+	}
+	dated, err := store.SetAside(dir)
+	if err != nil {
+		return "", err
+	}
+	to := filepath.Join(dir, outdatedDir)
+	return to, os.Rename(dated, to)
+}
+
+// DeleteOutdated deletes the data that Replace has set aside, if there is any.
+func DeleteOutdated(dir string) error { return os.RemoveAll(filepath.Join(dir, outdatedDir)) }
