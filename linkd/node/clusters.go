@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet"
 )
 
@@ -88,9 +89,26 @@ func (n *Node) Origin() Origin {
 
 var errTwoClusters = errors.New("two clusters are running (split brain): end one, as linkctl status on a voter explains")
 
+var errEarlierCluster = errors.New("only the cluster from before the recovery responds (split brain): start or reconnect the other voters")
+
+// awaitsRecovered reports whether an edge in memory comes from a later generation than the latest that it
+// has found. That one may still exist, unless this one has all peers.
+func (n *Node) awaitsRecovered(latest ledCluster) bool {
+	if !n.o.Store.Lineage().Succeeds(store.Lineage{Cluster: latest.Cluster, Generation: latest.Generation}) {
+		return false
+	}
+	isMissing := func(p Peer) bool {
+		return !slices.ContainsFunc(latest.nodes, func(s standing) bool { return s.ID == p.ID })
+	}
+	return slices.ContainsFunc(n.o.Peers, isMissing)
+}
+
 // destination chooses the cluster that an empty directory joins. Of two, linkd rejoin means the one that
 // the node has not come from. In any other case, the node returns to its own.
 func (n *Node) destination(clusters []ledCluster) (ledCluster, error) {
+	if n.awaitsRecovered(clusters[0]) {
+		return ledCluster{}, errEarlierCluster
+	}
 	if len(clusters) == 1 {
 		return clusters[0], nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/internal/cluster/edgedisk"
 	"github.com/holdline/holdline/linkd/node/internal/admission"
 	"github.com/holdline/holdline/transport/raftnet"
 )
@@ -67,6 +68,9 @@ func (f *formation) findCluster(ctx context.Context) ([]raft.Server, error) {
 		chosen, err := f.node.destination(clusters)
 		f.contacts = chosen.addresses()
 		return chosen.Members, err
+	}
+	if edgedisk.IsMemory(f.node.disk) { // a request to all peers could reach either cluster of a split brain
+		return nil, errors.Join(errors.New("no peer is in contact with a leader"), err)
 	}
 	for id, s := range all {
 		switch {

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -165,7 +166,7 @@ func (v *virtual) restartEdgeOn(s *store.Store) error {
 func (v *virtual) restartEdgeInMemory() error {
 	previous := v.stores["e1"]
 	v.t.Cleanup(func() { _ = previous.Close() })
-	return v.restartEdgeOn(edgedisk.Memory(store.Options{}))
+	return v.restartEdgeOn(edgedisk.Memory(store.Options{}, previous.Lineage()))
 }
 
 func TestEdgeInMemoryKeepsItsSideOfASplit(t *testing.T) {
@@ -179,6 +180,26 @@ func TestEdgeInMemoryKeepsItsSideOfASplit(t *testing.T) {
 			v.wantGeneration("e1", generation)
 			v.requestRejoin("e1")
 		}
+	})
+}
+
+func TestEdgeInMemoryWaitsForItsRecoveredCluster(t *testing.T) {
+	withEdge(t, func(t *testing.T, v *virtual, _ *Node) {
+		v.splitBrain()
+		v.requestRejoin("e1")
+		time.Sleep(2 * inspectEvery)
+		v.kill("n3")
+		if err := v.restartEdgeInMemory(); !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("it has not waited: %v", err)
+		}
+
+		v.kill("e1")
+		v.restart("n3")
+		v.register("n3")
+		v.requestRejoin("n3") // the operator keeps the original cluster
+		v.start(v.openEdge(true))
+		v.register("e1")
+		v.wantGeneration("e1", 0)
 	})
 }
 

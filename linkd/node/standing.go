@@ -30,6 +30,7 @@ type standing struct {
 
 	// Release 0.16 added these.
 	Voting     bool   // its Raft runs
+	Cluster    string // its cluster's ID
 	Generation uint64 // how often its cluster was recovered
 	StartedMS  int64  // when the node started, in ms since the Unix epoch
 	ServedMS   int64  // when it last served a client; 0: never
@@ -41,7 +42,7 @@ func (n *Node) standing() standing {
 	s := standing{
 		ID: n.o.ID, Edge: n.o.Self.GetEdge(), Out: n.DataRejected(), Disk: n.disk, Blank: n.o.Store.Blank(), Joins: n.o.Store.Joins,
 		Leader: n.Role().Leader(), Peers: n.configuredPeers(), Members: n.KnownMembers(),
-		Voting: n.raftRuns(), Generation: n.Replica().View().Generation(),
+		Voting: n.raftRuns(), Cluster: n.Replica().View().ClusterID(), Generation: n.Replica().View().Generation(),
 		StartedMS: n.started.UnixMilli(), ServedMS: max(n.o.LastServed().UnixMilli(), 0),
 	}
 	s.Last, _ = n.o.Store.Logs.LastIndex()

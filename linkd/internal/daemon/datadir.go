@@ -42,7 +42,7 @@ func openDataDirectory(env *environment, metrics prometheus.Registerer) (_ *data
 	case env.Config.IsEdge() && edgedisk.IsFault(err):
 		env.Logger.Warn("data directory is unusable: this edge runs from memory", "error", err)
 		dir.fault = err
-		dir.store = edgedisk.Memory(options)
+		dir.store = edgedisk.Memory(options, edgedisk.Lineage(dir.path))
 	case errors.Is(err, store.ErrDamaged):
 		dir.damage = err.Error()
 		dir.store = store.Memory(options)

@@ -1,6 +1,7 @@
 package edgedisk
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -16,15 +17,30 @@ const (
 	// memoryPrefix begins the disk ID of a store in memory. Nodes exchange it, so it must not change.
 	memoryPrefix = "memory-"
 	retryEvery   = 2 * time.Second
+	// readLimit is short, because the edge's client waits. A disk that stalls usually has the data in its cache.
+	readLimit = 250 * time.Millisecond
 	// outdatedDir holds the latest outdated data. Its name has no date, so store.LastAside ignores it.
 	outdatedDir = "aside-outdated"
 )
 
-// Memory returns an empty store that stands in for an edge's data directory.
-func Memory(o store.Options) *store.Store {
+// Memory returns an empty store that stands in for an edge's data directory, whose lineage it keeps.
+func Memory(o store.Options, l store.Lineage) *store.Store {
 	s := store.Memory(o)
 	s.Joins, s.DiskPrefix = true, memoryPrefix
+	_ = s.SetLineage(l) // a write to memory does not fail
 	return s
+}
+
+// Lineage returns that of an edge's latest data, or the zero value if the disk does not supply it at once.
+func Lineage(dir string) store.Lineage {
+	read := make(chan store.Lineage, 1)
+	go func() { read <- cmp.Or(store.ReadLineage(dir), store.ReadLineage(filepath.Join(dir, outdatedDir))) }()
+	select {
+	case l := <-read:
+		return l
+	case <-time.After(readLimit):
+		return store.Lineage{}
+	}
 }
 
 // IsMemory reports whether a disk ID is that of a store from Memory.
