@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -26,8 +27,8 @@ func dnDiscoverCommand() *cli.Command {
 		Name:      "discover",
 		Usage:     "export the phones and queues of an Asterisk or a FreeSWITCH as CSV",
 		ArgsUsage: "[FILE]",
-		Description: "The leader queries the PBX with the address and login of each link. With --ami or --esl, linkctl\n" +
-			"logs in itself, and needs no cluster.\n" +
+		Description: "The leader queries the PBX with the address and login of each link. The row of an existing DN keeps its\n" +
+			"settings. With --ami or --esl, linkctl logs in itself and needs no cluster, so the file lacks them.\n" +
 			"On Asterisk, a numeric extension with a hint is a station,\n" +
 			"and its endpoints are aliases. An endpoint with a numeric name is a station too. A queue is an ACD device.\n" +
 			"If tenants have the same extensions, select one tenant's contexts with --context.\n" +
@@ -59,15 +60,10 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 	if (file == "" || file == "-") && c.out.json {
 		return usagef("dn discover writes CSV: name a FILE")
 	}
-	discover := c.discoverByLink
-	if c.IsSet("ami") || c.IsSet("esl") {
-		discover = c.discoverDirectly
-	}
-	sw, devices, err := discover(ctx)
+	table, err := c.discoverTable(ctx)
 	if err != nil {
 		return err
 	}
-	table := deviceTable(sw, devices)
 	write := func(w io.Writer) error { return csv.NewWriter(w).WriteAll(table) }
 	if file == "" || file == "-" {
 		return write(c.std.Out)
@@ -79,6 +75,23 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 		object{{"file", file}, {"devices", len(table) - 1}},
 		func(s *screen) { s.linef("%s: %s", file, plural(len(table)-1, "device")) },
 	})
+}
+
+// discoverTable returns the CSV table of dn discover.
+func (c *cmd) discoverTable(ctx context.Context) ([][]string, error) {
+	if c.IsSet("ami") || c.IsSet("esl") {
+		sw, devices, err := c.discoverDirectly(ctx)
+		return deviceTable(sw, devices), err
+	}
+	sw, devices, err := c.discoverByLink(ctx)
+	if err != nil {
+		return nil, err
+	}
+	existing, err := c.configured(ctx, sw, nil)
+	if err != nil {
+		return nil, err
+	}
+	return deviceTable(sw, devices, slices.Collect(maps.Values(existing))...), nil
 }
 
 // discoverByLink has the cluster list a switch's devices.
@@ -180,17 +193,4 @@ func (c *cmd) freeswitchDevices(ctx context.Context, password string) (devices [
 		devices = append(devices, inventory.Device{Number: name, Kind: "acd"})
 	}
 	return devices, t.Empty()
-}
-
-// deviceTable makes the CSV table of a switch's devices.
-func deviceTable(sw string, devices []inventory.Device) [][]string {
-	rows := each(devices, func(d inventory.Device) *apipb.DeviceInfo {
-		return &apipb.DeviceInfo{Switch: sw, Id: d.Number, Kind: d.Kind, Aliases: d.Aliases, DisplayName: d.DisplayName}
-	})
-	written := usedColumns([]string{"switch", "id", "kind", "aliases", "display_name"}, rows)
-	table := [][]string{written}
-	for _, d := range rows {
-		table = append(table, cellsOf(d, written, false))
-	}
-	return table
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/transport/ami/inventory"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -15,6 +16,17 @@ func TestDeviceTableEscapesFormulas(t *testing.T) {
 	devices := []inventory.Device{{Number: "1001", Kind: "station", Aliases: []string{"991001"}}, {Number: "=sales", Kind: "acd"}}
 	const want = "[[switch id kind aliases] [pbx 1001 station 991001] [pbx '=sales acd ]]"
 	if got := fmt.Sprint(deviceTable("pbx", devices)); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestDeviceTableKeepsExistingSettings(t *testing.T) {
+	table := deviceTable("pbx",
+		[]inventory.Device{{Number: "101", Kind: "station", Aliases: []string{"ada"}, DisplayName: "Desk"}, {Number: "99101", Kind: "station"}, {Number: "sales", Kind: "acd"}},
+		&apipb.DeviceInfo{Switch: "pbx", Id: "101", Kind: "station", Aliases: []string{"99101"}, Site: "east", DisplayName: "Ada", Provisioned: true},
+		&apipb.DeviceInfo{Switch: "pbx", Id: "700", Kind: "acd", Aliases: []string{"sales"}, DisplayName: "Sales", Provisioned: true})
+	const want = "[[switch id kind aliases site display_name] [pbx 101 station 99101|ada east Ada] [pbx 700 acd sales  Sales]]"
+	if got := fmt.Sprint(table); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }

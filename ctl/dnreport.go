@@ -8,7 +8,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// importView is the result of dn import, dn add and dn set.
+// importView is the result of dn import, dn add, dn set and dn sync.
 type importView struct {
 	DryRun    bool           `json:"dry_run"`
 	File      string         `json:"file"`
@@ -72,15 +72,20 @@ func (v *importView) add(batch []row, r *apipb.PutDevicesResponse, had map[strin
 func changes(old, new *apipb.DeviceInfo) []changeView {
 	diff := []changeView{}
 	for _, c := range columns {
-		usual := ""
-		if words, ok := keywords[c]; ok {
-			usual = words[0]
-		}
+		usual := defaultCell(c)
 		if from, to := cellOf(old, c), cellOf(new, c); or(from, usual) != or(to, usual) {
 			diff = append(diff, changeView{c, from, to})
 		}
 	}
 	return diff
+}
+
+// defaultCell returns the value for which an empty cell of a column stands.
+func defaultCell(column string) string {
+	if words, ok := keywords[column]; ok {
+		return words[0]
+	}
+	return ""
 }
 
 func (v *importView) refusals() []importResult {
