@@ -80,7 +80,7 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 			r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 		}
 	}
-	for _, text := range append(provision.DeferTLS(v, to), provision.DeferHabits(v, to)...) {
+	for _, text := range slices.Concat(provision.DeferTLS(v, to), provision.DeferHabits(v, to), provision.DeferPhoneContexts(v, to)) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
 	now := provision.Of(v)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/setup/probe"
+	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/ami"
 	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/tlsfiles"
@@ -31,6 +32,9 @@ func (d *draft) discover(ctx context.Context) error {
 		return fmt.Errorf("list the phones of Asterisk at %s: %w", d.links[0], err)
 	}
 	d.loggedIn = true
+	for _, module := range lists.MissingModules() {
+		d.printf("Warning: Asterisk %s:\n  %s\n", module.Problem(), module.Remedy())
+	}
 	tenant, err := d.selectTenant(lists, d.Context)
 	if d.DNs != "" {
 		d.printf("Login succeeded. Using the DNs from --dns.\n")
@@ -60,12 +64,33 @@ func (d *draft) discover(ctx context.Context) error {
 // recognise takes the settings that fit the tenant's dialplan.
 func (d *draft) recognise(tenant inventory.Lists) {
 	d.dialplan = probe.RecogniseDialplan(tenant)
+	d.takeContext(tenant)
 	if d.dialplan.FreePBX {
 		d.printf("Detected FreePBX. Add the nodes to its intrusion detection whitelist.\n")
 	}
 	if d.dialplan.MemberInterface != "" {
 		d.printf("Clients will log agents on as %s.\n", d.dialplan.MemberInterface)
 	}
+}
+
+// takeContext takes the context of most phones, unless --context names one.
+func (d *draft) takeContext(tenant inventory.Lists) {
+	contexts := tenant.PhoneContexts(d.isSelected)
+	given := list(d.Context)
+	switch {
+	case len(contexts) == 0 && len(given) == 0 && !d.dialplan.FreePBX:
+		d.printf("Warning: no phone shows its dialplan context. Check context in linkd.hcl.\n")
+	case len(contexts) == 0:
+	case len(given) == 0:
+		d.phoneContext = contexts[0]
+	case !slices.Contains(contexts, given[0]):
+		d.printf("Warning: routes and queues will dial in context %s, but the phones dial in %s.\n", given[0], contexts[0])
+	}
+}
+
+// isSelected reports whether --dns, if it is given, has a phone.
+func (d *draft) isSelected(phone inventory.Device) bool {
+	return d.DNs == "" || slices.ContainsFunc(list(d.DNs), func(item string) bool { return setting.HasNumber(item, phone.Number) })
 }
 
 // managerOptions returns the login and the TLS settings for one address.
@@ -119,9 +144,9 @@ func (d *draft) skipQueues(tenant inventory.Lists, queues []string) inventory.Li
 	return slices.DeleteFunc(tenant, func(m *ami.Message) bool { return slices.Contains(queues, m.Get("Queue")) })
 }
 
-// adopt takes the devices that a configuration file can name, and their context if they share one.
+// adopt takes the devices that a configuration file can name.
 func (d *draft) adopt(devices []inventory.Device) {
-	counts, contexts := make(map[string]int), make(map[string]bool)
+	counts := make(map[string]int)
 	taken := make(map[string]bool)
 	usable := func(name string) bool {
 		if taken[name] || len(config.DN{Number: name}.Warnings()) > 0 {
@@ -142,14 +167,7 @@ func (d *draft) adopt(devices []inventory.Device) {
 			dn.DisplayName = ""
 		}
 		d.dns = append(d.dns, dn)
-		if counts[device.Kind]++; device.Context != "" {
-			contexts[device.Context] = true
-		}
-	}
-	for name := range contexts {
-		if len(contexts) == 1 && d.Context == "" && name != "ext-local" { // FreePBX has only hints there
-			d.Context = name
-		}
+		counts[device.Kind]++
 	}
 	d.printf("%s lists %s and %s.\n", products[d.protocol].name, plural(counts["station"], "phone"), plural(counts["acd"], "queue"))
 }

@@ -25,3 +25,21 @@ func TestTenantGetsOnlyTheQueuesOfItsMembers(t *testing.T) {
 	}
 	contains(t, h.out.String(), `Skipped the queues ["empty"]`)
 }
+
+func TestContextIsThatOfMostPhones(t *testing.T) {
+	var rows inventory.Lists
+	for endpoint, context := range map[string]string{"101": "inside", "102": "phones", "103": "phones", "trunk": "carrier"} {
+		rows = append(rows,
+			&ami.Message{Headers: ami.NewAction("", "Event", "ExtensionStatus", "Exten", endpoint, "Context", "lamps", "Hint", "PJSIP/"+endpoint).Headers},
+			&ami.Message{Headers: ami.NewAction("", "Event", "EndpointContext", "Device", "PJSIP/"+endpoint, "DialContext", context).Headers})
+	}
+	for _, x := range []struct{ dns, flag, want string }{{"", "", "phones"}, {"100-101", "", "inside"}, {"", "lamps", "lamps"}} {
+		d := &draft{run: &run{sys: newHost(t).System}, protocol: asterisk}
+		d.DNs, d.Context = x.dns, x.flag
+		d.recognise(rows)
+		values, err := d.switchValues()
+		if err != nil || values["Context"] != x.want {
+			t.Errorf("%+v: context %v, error %v", x, values["Context"], err)
+		}
+	}
+}

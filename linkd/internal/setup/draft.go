@@ -68,6 +68,7 @@ type draft struct {
 	loggedIn  bool
 	// sectionShown: the text for the switch's configuration has been printed.
 	sectionShown bool
+	phoneContext string // in which most of an Asterisk's phones dial; empty: unknown
 
 	ranges    []config.Range
 	dns       []config.DN
@@ -230,7 +231,7 @@ func (d *draft) askKind(ctx context.Context, q question, kind string) error {
 			if isIPAddress(item) {
 				return invalid("%s is an IP address, but DNs are directory numbers, such as 1000-1099", item)
 			}
-			if from, to, ok := strings.Cut(item, "-"); ok && isNumeric(from) && isNumeric(to) {
+			if from, to, ok := strings.Cut(item, "-"); ok && isNumeric(strings.TrimLeft(from, "+*#")) && isNumeric(strings.TrimLeft(to, "+*#")) {
 				d.ranges = append(d.ranges, config.Range{From: from, To: to, Kind: kind})
 			} else {
 				d.dns = append(d.dns, config.DN{Number: item, Kind: kind})

@@ -76,7 +76,7 @@ func (d *draft) switchValues() (map[string]any, error) {
 	context, domain := d.Context, d.Domain
 	switch d.protocol {
 	case asterisk:
-		context = cmp.Or(append(list(d.Context), "from-internal")...)
+		context = cmp.Or(append(list(d.Context), d.phoneContext, "from-internal")...)
 	case freeswitch:
 		domain = cmp.Or(domain, undecidedDomain)
 	}

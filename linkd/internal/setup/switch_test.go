@@ -94,7 +94,7 @@ func TestUnusableNamesAreSkipped(t *testing.T) {
 	d.adopt([]inventory.Device{
 		{Number: "100", Kind: "station", Aliases: []string{"alice", "zoë"}, Context: "office"}, {Number: "alice", Kind: "acd"}, {Number: "first level", Kind: "acd"},
 	})
-	if len(d.dns) != 1 || fmt.Sprint(d.dns[0].Aliases) != "[alice]" || d.Context != "office" || strings.Count(out.String(), "Skipped") != 3 {
+	if len(d.dns) != 1 || fmt.Sprint(d.dns[0].Aliases) != "[alice]" || d.Context != "" || strings.Count(out.String(), "Skipped") != 3 {
 		t.Errorf("DNs %v in context %q:\n%s", d.dns, d.Context, &out)
 	}
 }

@@ -37,11 +37,11 @@ func (r *request) consult() error {
 			err = errNoFeature
 		}
 		restrict = r.Picture.restrictTransfers(first)
+		r.check = r.newTransferCheck(c, exten)
 	}); err != nil {
 		return err
 	}
-	check := transferCheck{channel: c.ID, device: r.names.Resolve(r.First.Device), context: r.own.Context, exten: exten}
-	if err := check.run(r.get); err != nil {
+	if err := r.checkTransfer(r.get); err != nil {
 		return err
 	}
 	switch features, err := r.get(c.ID, "CHANNEL(dtmf_features)"); {
@@ -61,7 +61,7 @@ func (r *request) consult() error {
 		}
 	}
 	// No # ends the number: if Asterisk needs none, it starts a blind transfer.
-	return r.until(ami.NewAction("Atxfer", "Channel", c.ID, "Exten", exten, "Context", r.own.Context), func() bool {
+	return r.until(ami.NewAction("Atxfer", "Channel", c.ID, "Exten", exten, "Context", r.check.context), func() bool {
 		switch {
 		case c.Call == nil || r.Picture.Channels[c.ID] == nil:
 			r.Result = refuse("operation", "invalidConnectionID")

@@ -38,21 +38,27 @@ func (r *request) makeCall() error {
 	if r.Request.Option == "doNotPrompt" {
 		header = answerAtOnce
 	}
-	phones, err := r.contacts(r.Request.Device)
+	var endpoint string
+	r.InTurn(func() { endpoint = r.dialsAs(r.Request.Device, nil) })
+	context, err := r.dialContext(r.get, endpoint)
+	if err != nil {
+		return err
+	}
+	phones, err := r.contacts(r.Request.Device, context)
 	if err != nil {
 		return err
 	}
 	if phones != "" {
-		return r.originate("Local/s@"+callContext+"/n", r.own.Context, exten, append(variables,
-			ami.Header{Key: to, Value: exten}, ami.Header{Key: "HOLDLINE_IN", Value: r.own.Context},
+		return r.originate("Local/s@"+callContext+"/n", context, exten, append(variables,
+			ami.Header{Key: to, Value: exten}, ami.Header{Key: "HOLDLINE_IN", Value: context},
 			ami.Header{Key: "HOLDLINE_PHONES", Value: phones}, ami.Header{Key: "HOLDLINE_ANSWER", Value: header}))
 	}
-	return r.ring(r.Request.Device, exten, r.own.Context, exten, append(variables, ami.Header{Key: "PJSIP_HEADER(add,Call-Info)", Value: header}))
+	return r.ring(r.Request.Device, exten, context, exten, append(variables, ami.Header{Key: "PJSIP_HEADER(add,Call-Info)", Value: header}))
 }
 
-// contacts lists a DN's PJSIP endpoints, separated by &, if they have several contacts and the
+// contacts lists a DN's PJSIP endpoints for a context, separated by &, if they have several contacts and the
 // shipped dialplan can ring them all. Otherwise it is empty.
-func (r *request) contacts(dn string) (string, error) {
+func (r *request) contacts(dn, context string) (string, error) {
 	var endpoints []string
 	r.InTurn(func() {
 		for _, name := range r.Picture.Names(r.Picture.Resolve(dn)) {
@@ -61,10 +67,11 @@ func (r *request) contacts(dn string) (string, error) {
 			}
 		}
 	})
+	endpoints, err := r.inContext(endpoints, context)
 	if len(endpoints) == 0 {
-		return "", nil
+		return "", err
 	}
-	all, err := "&", error(nil)
+	all := "&"
 	if len(endpoints) == 1 {
 		all, err = r.get("", "PJSIP_DIAL_CONTACTS("+endpoints[0]+")")
 	}

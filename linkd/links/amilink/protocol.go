@@ -25,8 +25,10 @@ type Settings struct {
 	PasswordFile string `hcl:"password_file" option:"-" own:"true" form:"text"`
 	// Context is where the numbers that clients dial are looked up.
 	Context string `hcl:"context" option:"ami_context" form:"text" default:"from-internal"`
-	TLS     bool   `hcl:"tls" option:"ami_tls" default:"false"`
-	CA      string `hcl:"ca_file" option:"ami_ca_file" form:"text"` // who signed its certificate; empty: the system's
+	// PhoneContexts makes a PJSIP station's requests use its endpoint's context instead.
+	PhoneContexts bool   `hcl:"phone_contexts" option:"ami_phone_contexts"`
+	TLS           bool   `hcl:"tls" option:"ami_tls" default:"false"`
+	CA            string `hcl:"ca_file" option:"ami_ca_file" form:"text"` // who signed its certificate; empty: the system's
 	// WrapUp is how long an agent gets no call after one, as the queues have it: Asterisk tells only what a
 	// member has of its own.
 	WrapUp time.Duration `hcl:"wrap_up" option:"ami_wrap_up" range:"1s..1h" off:"true" default:"0s"`

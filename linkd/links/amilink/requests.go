@@ -54,8 +54,11 @@ func (r *request) execute() {
 		patience += time.Duration(len(actions)) * digitTakes
 	}
 	limit := c.After(patience, func() { c.InTurn(func() { r.Finish(driver.ErrTimeout) }) })
-	if r.check != nil && !r.destinationExists(limit) {
-		return
+	if r.check != nil {
+		if !r.destinationExists(limit) {
+			return
+		}
+		setContext(actions[len(actions)-1], r.check.context)
 	}
 	for _, a := range actions {
 		done := make(chan struct{})
@@ -76,9 +79,18 @@ func (r *request) execute() {
 	}
 }
 
+// setContext replaces the context of the action that moves a caller.
+func setContext(move ami.Action, context string) {
+	for i, header := range move.Headers {
+		if header.Key == "Context" {
+			move.Headers[i].Value = context
+		}
+	}
+}
+
 // destinationExists runs the request's check, and settles the request if it must not be sent.
 func (r *request) destinationExists(limit driver.Timer) (exists bool) {
-	err := r.check.run(r.lookUp)
+	err := r.checkTransfer(r.lookUp)
 	r.InTurn(func() {
 		switch {
 		case r.Finished():
@@ -175,7 +187,7 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 		exten = plain
 	}
 	goTo := func(name string, on *callgraph.Channel) []ami.Action {
-		r.check = &transferCheck{channel: r.Channels(r.Picture.Graph)[0].ID, device: r.Picture.Resolve(r.First.Device), context: r.own.Context, exten: exten}
+		r.check = r.newTransferCheck(r.Channels(r.Picture.Graph)[0], exten)
 		move := ami.NewAction(name, "Channel", on.ID, "Context", r.own.Context, "Exten", exten, "Priority", "1")
 		return append(slices.Concat(r.setVariables(on.Call), r.Picture.restrictTransfers(on.Call)), move)
 	}

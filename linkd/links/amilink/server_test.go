@@ -29,7 +29,9 @@ type host struct {
 	peers   []chan string
 	actions map[string]int // by name
 	mute    bool           // it responds to nothing
-	slow    int            // the seconds that the channel list takes
+	// respond returns the further headers of a response. It may be nil.
+	respond func(action *ami.Message) string
+	slow    int // the seconds that the channel list takes
 }
 
 func newHost(t *testing.T) *host { return &host{t: t, actions: make(map[string]int)} }
@@ -87,6 +89,9 @@ func (h *host) obey(m *ami.Message, out chan<- string) {
 		for range h.slow {
 			out <- ""
 		}
+	}
+	if h.respond != nil {
+		response += "\r\n" + h.respond(m)
 	}
 	out <- fmt.Sprintf("Response: %s\r\nActionID: %s\r\nValue: prohib\r\n\r\n%s", response, m.Get("ActionID"), event)
 }

@@ -251,6 +251,10 @@ const (
 	AliasMissing         = "alias_missing"
 	PublicNumbersMissing = "public_numbers_missing"
 	ModuleMissing        = "module_missing"
+	ContextMissing       = "context_missing"
+	ContextDiffers       = "context_differs"
+	DNMissing            = "dn_missing"
+	AgentMissing         = "agent_missing"
 )
 
 // Adviser is implemented by a Conn that finds missing settings.

@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,8 +48,26 @@ func Read(ctx context.Context, conn net.Conn, o ami.Options) (rows Lists, err er
 			return nil, fmt.Errorf("%s (the user needs write = reporting): %w", list, err)
 		}
 	}
-	callerIDs, err := readCallerIDs(client, rows)
-	return append(rows, callerIDs...), err
+	callerIDs, err := readEndpoints(client, callerIDVariables(rows), callerIDRow, "CallerID")
+	if err != nil {
+		return nil, err
+	}
+	contexts, err := readEndpoints(client, contextVariables(rows), contextRow, contextHeader)
+	if err != nil {
+		return nil, err
+	}
+	rows = slices.Concat(rows, callerIDs, contexts)
+	missing, err := readModules(client, rows)
+	return append(rows, missing...), err
+}
+
+// memberPhone returns the device of a row that is a queue member with a numeric endpoint; otherwise "".
+func memberPhone(m *ami.Message) string {
+	device := cmp.Or(m.Get("StateInterface"), m.Get("Location"))
+	if m.Event() != "QueueMember" || !isExtension(endpointOf(device)) {
+		return ""
+	}
+	return device
 }
 
 func isExtension(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
@@ -75,6 +94,12 @@ func hintedEndpoints(m *ami.Message) (names []string) {
 	return names
 }
 
+// showsEndpoint reports whether a row's Device may be an endpoint. Without DeviceStateList, only the context
+// of a queue member shows its phone.
+func showsEndpoint(m *ami.Message) bool {
+	return m.Event() == "DeviceStateChange" || m.Event() == contextRow && m.Get(contextHeader) != ""
+}
+
 // Devices returns the devices, sorted by number. An endpoint belongs to the first DN that names it,
 // and a hint for another DN's endpoint is only a lamp.
 func (rows Lists) Devices() (all []Device) {
@@ -96,7 +121,7 @@ func (rows Lists) Devices() (all []Device) {
 	}
 	for _, m := range rows {
 		switch name, queue := endpointOf(m.Get("Device")), m.Get("Queue"); {
-		case m.Event() == "DeviceStateChange" && isExtension(name) && !taken[name]:
+		case showsEndpoint(m) && isExtension(name) && !taken[name]:
 			kinds[name] = "station"
 		case m.Event() == "QueueParams" && kinds[queue] == "":
 			kinds[queue] = "acd"

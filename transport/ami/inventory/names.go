@@ -28,7 +28,7 @@ func callerIDVariables(rows Lists) map[string]string {
 	variables := make(map[string]string)
 	for _, m := range rows {
 		hinted, _, _ := strings.Cut(m.Get("Hint"), ",")
-		for _, device := range append(strings.Split(hinted, "&"), m.Get("Device")) {
+		for _, device := range append(strings.Split(hinted, "&"), m.Get("Device"), memberPhone(m)) {
 			tech, endpoint, _ := strings.Cut(strings.TrimSpace(device), "/")
 			function, known := callerIDFunctions[strings.ToUpper(tech)]
 			if known && !strings.ContainsAny(endpoint, "$(),") { // a pattern's hint has variables
@@ -39,9 +39,9 @@ func callerIDVariables(rows Lists) map[string]string {
 	return variables
 }
 
-// readCallerIDs returns a row for each endpoint. It skips those that Asterisk refuses to read.
-func readCallerIDs(client *ami.Client, rows Lists) (found Lists, err error) {
-	variables := callerIDVariables(rows)
+// readEndpoints returns a row for each device's variable, with the value in a header. It skips those that
+// Asterisk refuses to read.
+func readEndpoints(client *ami.Client, variables map[string]string, row, header string) (found Lists, err error) {
 	for devices := range slices.Chunk(slices.Sorted(maps.Keys(variables)), callerIDBatch) {
 		answers, errs := make([]ami.Answer, len(devices)), make([]error, len(devices))
 		var pending sync.WaitGroup
@@ -59,10 +59,10 @@ func readCallerIDs(client *ami.Client, rows Lists) (found Lists, err error) {
 		for i, device := range devices {
 			switch {
 			case errs[i] == nil:
-				headers := []ami.Header{{Key: "Event", Value: callerIDRow}, {Key: "Device", Value: device}, {Key: "CallerID", Value: answers[i].Response.Get("Value")}}
+				headers := []ami.Header{{Key: "Event", Value: row}, {Key: "Device", Value: device}, {Key: header, Value: answers[i].Response.Get("Value")}}
 				found = append(found, &ami.Message{Headers: headers})
 			case !errors.Is(errs[i], ami.ErrRefused):
-				return nil, fmt.Errorf("read the caller ID of %s: %w", device, errs[i])
+				return nil, fmt.Errorf("read %s: %w", variables[device], errs[i])
 			}
 		}
 	}

@@ -168,6 +168,9 @@ func (b *book) variable(q map[string]string) string {
 		}
 		return nil
 	})
+	if endpoint, ok := strings.CutPrefix(name, "PJSIP_ENDPOINT("); ok {
+		return b.endpointSetting(strings.TrimSuffix(endpoint, ")"))
+	}
 	arguments, ok := strings.CutPrefix(name, "DIALPLAN_EXISTS(")
 	switch list := strings.Split(arguments, ","); {
 	case !ok || len(list) < 2:
@@ -176,4 +179,13 @@ func (b *book) variable(q map[string]string) string {
 		return "1"
 	}
 	return "0"
+}
+
+// endpointSetting is the function PJSIP_ENDPOINT. A phone has no setting but its context.
+func (b *book) endpointSetting(arguments string) string {
+	endpoint, setting, _ := strings.Cut(arguments, ",")
+	if setting != "context" || b.station("PJSIP/"+endpoint) == nil {
+		return ""
+	}
+	return "from-internal"
 }

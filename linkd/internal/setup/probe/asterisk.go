@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -31,6 +32,9 @@ func Asterisk(ctx context.Context, o Options, password string) (report string, u
 			continue
 		}
 		row("link "+l.Name, "%s: Asterisk, events arrive", l.Address)
+		for _, module := range lists.MissingModules() {
+			row("module", "Asterisk %s: %s", module.Problem(), module.Remedy())
+		}
 		if !usable {
 			first, usable = lists, true
 		}
@@ -85,6 +89,7 @@ func describeAsterisk(row func(name, format string, args ...any), lists inventor
 	row("lists", "phones: %d, queues: %d", counts["station"], counts["acd"])
 	describeUnlisted(row, sw, func(name string) bool { return listed[name] })
 
+	describeContexts(row, lists, sw)
 	dialplan := RecogniseDialplan(lists)
 	if dialplan.FreePBX {
 		row("product", "FreePBX: keep Holdline's AMI settings in manager_custom.conf")
@@ -99,4 +104,16 @@ func describeAsterisk(row func(name, format string, args ...any), lists inventor
 	}
 	recommend("member_interface", own.MemberInterface, dialplan.MemberInterface)
 	recommend("member_state_interface", own.MemberStateInterface, dialplan.MemberStateInterface)
+}
+
+// describeContexts compares the switch's context with those of its phones.
+func describeContexts(row func(name, format string, args ...any), lists inventory.Lists, sw *config.Switch) {
+	own, dns := sw.Asterisk(), sw.Numbers()
+	contexts := lists.PhoneContexts(func(d inventory.Device) bool { return len(dns) == 0 || dns[d.Number].Kind == "station" })
+	if len(contexts) > 0 && !slices.Contains(contexts, own.Context) {
+		row("dialplan", "no phone dials in context %s: unless that is intended, set context = %q", own.Context, contexts[0])
+	}
+	if !own.PhoneContexts && slices.ContainsFunc(contexts, func(context string) bool { return context != own.Context }) {
+		row("dialplan", "the phones dial in %s: to give a request its phone's rights, set phone_contexts = true", strings.Join(contexts, ", "))
+	}
 }
