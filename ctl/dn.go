@@ -39,6 +39,7 @@ func dnCommand() *cli.Command {
 			dnImportCommand(),
 			dnExportCommand(),
 			dnDiscoverCommand(),
+			dnSyncCommand(),
 			dnAddCommand(),
 			dnSetCommand(),
 			{

@@ -64,8 +64,9 @@ func applySettings(d *apipb.DeviceInfo, settings []string) error {
 }
 
 // storeDNs imports rows from the command line, and prints the result. source stands for the file's name.
-func (c *cmd) storeDNs(ctx context.Context, source string, rows []row, refusal string) error {
+func (c *cmd) storeDNs(ctx context.Context, source string, rows []row, refusal string, warnings ...string) error {
 	v := newImportView(c, source, len(rows))
+	v.Warnings = append(v.Warnings, warnings...)
 	if err := c.importRows(ctx, v, rows); err != nil {
 		return fmt.Errorf("store %s: %w", plural(len(rows), "DN"), err)
 	}

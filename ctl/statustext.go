@@ -36,7 +36,7 @@ func showFindings(s *screen, findings []*apipb.Finding) {
 			continue
 		}
 		mark := "!"
-		if isNote(f) {
+		if isNote(f) && f.Name != "agent_missing" { // the cluster is healthy, but its queue figures are wrong
 			mark = "note:"
 		}
 		s.linef("%s %s", mark, f.Text)

@@ -180,6 +180,13 @@ func TestSwitchAndPasswordTakeOneCommandOnEachHost(t *testing.T) {
 		}
 		r.awaitFileNotes(t, 0)
 		r.operate(t, 0, "fs,1001,station", "dn", "discover", "--switch", "fs")
+		for _, sw := range []string{"branch", "fs"} {
+			r.operate(t, 0, "1 changed", "dn", "set", "--switch", sw, "1000", "aliases=ada")
+			r.operate(t, 0, " 0 changed", "dn", "sync", "--switch", sw)
+			r.operate(t, 0, "0 rows", "dn", "sync", "--switch", sw)
+			r.operate(t, 0, "station", "dn", "show", "--switch", sw, "1001")
+			r.operate(t, 0, sw+",1000,station,ada", "dn", "discover", "--switch", sw)
+		}
 		old.monitor(t, "1901")
 
 		_ = filepath.WalkDir(n1.Data, func(path string, _ fs.DirEntry, _ error) error {

@@ -21,7 +21,7 @@ func (m *Manager) Discover(ctx context.Context, name string, contexts []string) 
 	if discover == nil {
 		return driver.Inventory{}, fmt.Errorf("protocol %s of switch %s cannot list DNs: use linkctl dn import", sw.GetProtocol(), name)
 	}
-	var all driver.Inventory
+	all := driver.Inventory{Doubts: make(map[string]string)}
 	devices := make(map[string]inventory.Device)
 	listed, failure := 0, fmt.Errorf("switch %s has no enabled link on node %s: see linkctl links", name, m.o.NodeID)
 	for _, info := range m.discoveryLinks(name) {
@@ -34,13 +34,16 @@ func (m *Manager) Discover(ctx context.Context, name string, contexts []string) 
 			all.Warnings = append(all.Warnings, fmt.Sprintf("link %s is down, and was not queried", info.Name))
 			continue
 		}
-		found, err := discover(ctx, m.sideLink(l.config.Load(), info.Via), contexts)
+		side := m.sideLink(l.config.Load(), info.Via)
+		side.State = driverState{m: m, sw: name}
+		found, err := discover(ctx, side, contexts)
 		if err != nil {
 			failure = fmt.Errorf("link %s on node %s: %w", info.Name, m.o.NodeID, err)
 			all.Warnings = append(all.Warnings, failure.Error())
 			continue
 		}
 		listed++
+		maps.Copy(all.Doubts, found.Doubts)
 		all.Warnings = append(all.Warnings, found.Warnings...)
 		for _, d := range found.Devices {
 			devices[d.Number] = d

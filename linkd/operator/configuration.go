@@ -50,7 +50,10 @@ func (s *Service) Discover(ctx context.Context, req *connect.Request[apipb.Disco
 		if err != nil {
 			return nil, err
 		}
-		r := &apipb.DiscoverResponse{Switch: sw, Warnings: validTexts(found.Warnings...)}
+		if q.OnlyNew {
+			found = newDevices(s.o.Replica.View(), sw, found) // v is as old as the login
+		}
+		r := &apipb.DiscoverResponse{Switch: sw, OnlyNew: q.OnlyNew, Warnings: validTexts(found.Warnings...)}
 		for _, d := range found.Devices {
 			r.Devices = append(r.Devices, &apipb.DiscoveredDevice{
 				Id: strings.ToValidUTF8(d.Number, "?"), Kind: d.Kind, Aliases: validTexts(d.Aliases...), DisplayName: strings.ToValidUTF8(d.DisplayName, "?"),

@@ -86,6 +86,10 @@ const (
 	trialLimited
 	upgradeHeld
 	holdMissing
+	contextMissing
+	contextDiffers
+	dnMissing
+	agentMissing
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -156,6 +160,10 @@ var kinds = [...]struct{ name, cause string }{
 	trialLimited:         {"trial_limited", "resourceAtOrNearingCapacity"},
 	upgradeHeld:          {"upgrade_held", "versionMismatch"},
 	holdMissing:          {"hold_missing", "versionMismatch"},
+	contextMissing:       {driver.ContextMissing, "configurationOrCustomizationError"},
+	contextDiffers:       {driver.ContextDiffers, "configurationOrCustomizationError"},
+	dnMissing:            {driver.DNMissing, "configurationOrCustomizationError"},
+	agentMissing:         {driver.AgentMissing, "configurationOrCustomizationError"},
 	linkEventless:        {"link_eventless", "lossOfSignal"},
 	moveWaiting:          {"move_waiting", "delayedInformation"},
 	AssumptionBroken:     {"assumption_broken", "timingProblem"},

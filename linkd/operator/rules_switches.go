@@ -109,6 +109,7 @@ func unreportedDevices(s *snapshot) (found findings) {
 
 // adviceKinds are the findings for the settings that a driver finds missing, and for the notes of package links.
 var adviceKinds = map[string]Kind{
+	driver.ContextMissing: contextMissing, driver.ContextDiffers: contextDiffers, driver.DNMissing: dnMissing, driver.AgentMissing: agentMissing,
 	driver.AliasMissing: AliasMissing, driver.PublicNumbersMissing: PublicNumbersMissing, driver.ModuleMissing: ModuleMissing,
 	"link_eventless": linkEventless, "move_waiting": moveWaiting,
 }

@@ -71,8 +71,11 @@ func (a *advice) check(p *picture) {
 
 // Advice implements driver.Adviser.
 func (c *Conn) Advice() []driver.Advice {
-	if found := c.advice.found.Load(); found != nil {
-		return *found
+	var all []driver.Advice
+	for _, found := range []*[]driver.Advice{c.advice.found.Load(), c.survey.found.Load()} {
+		if found != nil {
+			all = append(all, *found...)
+		}
 	}
-	return nil
+	return append(all, c.survey.missingDNs.Advice(c.o)...)
 }

@@ -34,6 +34,7 @@ type Conn struct {
 	fenceTag string
 	deaf     deaf
 	advice   advice
+	survey   survey
 	missing  missingEvents
 	making   map[string]func(made bool) // calls that Asterisk is to make, by their first channel's ID
 	names    callgraph.Directory
@@ -91,6 +92,7 @@ func (c *Conn) start(ctx context.Context) error {
 		return fmt.Errorf("read Asterisk's channel and queue lists (the user needs write = call): %w", err)
 	}
 	c.checkPermissions()
+	c.Go(c.surveySetup)
 	if c.o.Siblings != nil {
 		c.Go(c.compareServers)
 	}
@@ -114,7 +116,10 @@ func (c *Conn) event(m *ami.Message) {
 		}
 	case "QueueCallerJoin", "DeviceStateChange":
 		c.deaf.event(m)
+	case "Unload":
+		c.survey.outdated.Store(true)
 	case "Reload", "Load":
+		c.survey.outdated.Store(true)
 		if module := m.Get("Module"); c.IsDrawn() && (module == "All" || strings.HasPrefix(module, "app_queue")) {
 			c.LookAtMembers()
 		}

@@ -46,8 +46,12 @@ func discover(ctx context.Context, l *driver.Link, contexts []string) (none driv
 	if len(contexts) == 0 {
 		contexts = []string{own.Context}
 	}
-	if queues := rows.UnassignedQueues(contexts); len(queues) > 0 {
-		found.Warnings = append(found.Warnings, fmt.Sprintf("no member shows the tenant of the queues %q: remove those of other tenants before the import", queues))
+	queues := rows.UnassignedQueues(contexts)
+	if l.State != nil {
+		found.Doubts = newOwnership(l, &own, rows).doubts(found.Devices, queues)
+	}
+	if len(queues) > 0 {
+		found.Warnings = append(found.Warnings, fmt.Sprintf("no member shows the tenant of the queues %q: import only those of this tenant", queues))
 	}
 	return found, nil
 }
@@ -59,8 +63,12 @@ func tenantRows(rows inventory.Lists, requested []string, own string) (inventory
 		return rows.OfTenant(requested)
 	}
 	tenant, err := rows.OfTenant([]string{own})
-	if errors.Is(err, inventory.ErrNoHints) {
-		return rows.OfTenant(nil)
+	if !errors.Is(err, inventory.ErrNoHints) {
+		return tenant, err
 	}
-	return tenant, err
+	tenant, err = rows.OfTenant(nil)
+	if err != nil { // tenants have the same extensions, and their hints in contexts of their own
+		return rows.OfTenant(rows.HintContexts(own))
+	}
+	return tenant, nil
 }

@@ -31,6 +31,7 @@ const (
 type agent struct {
 	name          string
 	user          string // its phone, or else the number or name by which it is known
+	hasUser       bool   // its contact is no gateway
 	reach         fsmpb.Membership_Reach
 	status, state string
 	channel       string // the ID of its answered channel or its line, as it was last listed
@@ -48,6 +49,7 @@ func (p *picture) drawAgents(l esl.CallCenter) {
 	for _, row := range l.Queues {
 		if queue, own := p.queue(row["name"]); own {
 			p.AddQueue(queue)
+			p.ownQueues = append(p.ownQueues, queue)
 		}
 	}
 	queues := make(map[string][]string)
@@ -72,6 +74,7 @@ func (p *picture) drawAgents(l esl.CallCenter) {
 func (p *picture) setContact(a *agent, contact string) {
 	var user string
 	user, a.reach = p.placeOf(a, contact)
+	a.hasUser = !strings.Contains(contact, "sofia/gateway/")
 	if a.user != "" && a.user != user {
 		p.SetMembers(p.Resolve(a.user), a.name, nil)
 		delete(p.agents, a.name)

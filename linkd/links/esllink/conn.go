@@ -49,6 +49,7 @@ type Conn struct {
 	peers      *peers
 	rows       outdatedRows
 
+	missingDNs   graphlink.MissingDNs
 	noCallCenter atomic.Bool
 	otherServer  atomic.Pointer[string] // the report that another link leads elsewhere
 }
@@ -79,6 +80,7 @@ func (c *Conn) start(ctx context.Context) error {
 			c.startPendingWrapUps()
 		}
 	})
+	c.Go(c.surveyDNs)
 	c.After(listLag, func() { // without a checkpoint, the first list may have lacked the youngest channels
 		if !c.Overlapped() {
 			c.InTurn(func() { c.Look(func(error) {}) })
@@ -196,17 +198,6 @@ func (c *Conn) Info() driver.Info {
 		n.Lacks = *other
 	}
 	return n
-}
-
-// Advice implements driver.Adviser.
-func (c *Conn) Advice() []driver.Advice {
-	if !c.noCallCenter.Load() {
-		return nil
-	}
-	return []driver.Advice{{
-		Name: driver.ModuleMissing, Text: "reports no queues or agents, because FreeSWITCH has not loaded mod_callcenter",
-		Remedy: `add mod_callcenter to modules.conf.xml, and run fs_cli -x "load mod_callcenter"`,
-	}}
 }
 
 // socket is a link as a graphlink.PBX.

@@ -7,6 +7,7 @@ import (
 	"net"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/linkd/setting"
 	ami "github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/esl"
@@ -42,6 +43,11 @@ func discover(ctx context.Context, l *driver.Link, _ []string) (found driver.Inv
 		found.Devices = append(found.Devices, ami.Device{Number: number, Kind: "station", DisplayName: tenant.DisplayNames[number]})
 	}
 	for _, name := range tenant.Queues {
+		for _, full := range []string{name + "@" + tenant.Domain, name + "@" + tenant.Context} {
+			if graphlink.ProvisionedDN(l, full) != "" {
+				name = full
+			}
+		}
 		found.Devices = append(found.Devices, ami.Device{Number: name, Kind: "acd"})
 	}
 	if tenant.NoCallCenter {

@@ -17,6 +17,7 @@ type picture struct {
 	agents        map[string]*agent    // by name
 	offers        map[string]time.Time // the start of each agent's open offer, by name; no fact depends on it
 	registrations registrations
+	ownQueues     []string // as they were last listed; no fact depends on it
 
 	concerned bool // the last event was the tenant's
 	outdated  bool // an event has shown that agents or registrations must be listed again
@@ -36,7 +37,7 @@ func (p *picture) Replace(old *picture) {
 
 // TakeQueues implements graphlink.Picture.
 func (p *picture) TakeQueues(drawn *picture) {
-	p.agents = drawn.agents
+	p.agents, p.ownQueues = drawn.agents, drawn.ownQueues
 	p.TakeMembers(drawn.Graph)
 	p.takeRegistrations(drawn.registrations.withRecent(p.registrations, p.Now))
 }

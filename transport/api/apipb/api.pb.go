@@ -9803,9 +9803,10 @@ func (x *ReloadResponse) GetIneffective() []string {
 
 type DiscoverRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Read          *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`         // chooses the node that logs in
-	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`     // empty: the only one
-	Contexts      []string               `protobuf:"bytes,3,rep,name=contexts,proto3" json:"contexts,omitempty"` // of an Asterisk's hints; empty: the switch's own
+	Read          *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`                       // chooses the node that logs in
+	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`                   // empty: the only one
+	Contexts      []string               `protobuf:"bytes,3,rep,name=contexts,proto3" json:"contexts,omitempty"`               // of an Asterisk's hints; empty: the switch's own
+	OnlyNew       bool                   `protobuf:"varint,4,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"` // only the devices that are no DNs yet, and need no review; the response repeats it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9861,11 +9862,19 @@ func (x *DiscoverRequest) GetContexts() []string {
 	return nil
 }
 
+func (x *DiscoverRequest) GetOnlyNew() bool {
+	if x != nil {
+		return x.OnlyNew
+	}
+	return false
+}
+
 type DiscoverResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
 	Devices       []*DiscoveredDevice    `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
 	Warnings      []string               `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	OnlyNew       bool                   `protobuf:"varint,4,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9919,6 +9928,13 @@ func (x *DiscoverResponse) GetWarnings() []string {
 		return x.Warnings
 	}
 	return nil
+}
+
+func (x *DiscoverResponse) GetOnlyNew() bool {
+	if x != nil {
+		return x.OnlyNew
+	}
+	return false
 }
 
 type DiscoveredDevice struct {
@@ -10928,15 +10944,17 @@ const file_api_proto_rawDesc = "" +
 	"\x06errors\x18\x01 \x03(\tR\x06errors\x12\x18\n" +
 	"\achanges\x18\x02 \x03(\tR\achanges\x12\x1a\n" +
 	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12 \n" +
-	"\vineffective\x18\x04 \x03(\tR\vineffective\"p\n" +
+	"\vineffective\x18\x04 \x03(\tR\vineffective\"\x8b\x01\n" +
 	"\x0fDiscoverRequest\x12)\n" +
 	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
-	"\bcontexts\x18\x03 \x03(\tR\bcontexts\"\x83\x01\n" +
+	"\bcontexts\x18\x03 \x03(\tR\bcontexts\x12\x19\n" +
+	"\bonly_new\x18\x04 \x01(\bR\aonlyNew\"\x9e\x01\n" +
 	"\x10DiscoverResponse\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12;\n" +
 	"\adevices\x18\x02 \x03(\v2!.holdline.api.v1.DiscoveredDeviceR\adevices\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"s\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12\x19\n" +
+	"\bonly_new\x18\x04 \x01(\bR\aonlyNew\"s\n" +
 	"\x10DiscoveredDevice\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +

@@ -1,6 +1,7 @@
 package callgraph
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -9,6 +10,9 @@ import (
 
 // AddQueue notes that the PBX has a queue.
 func (g *Graph) AddQueue(name string) { g.queues[strings.Clone(name)] = true }
+
+// QueueNames returns the PBX's names of the known queues, in no order.
+func (g *Graph) QueueNames() []string { return slices.Collect(maps.Keys(g.queues)) }
 
 // JoinQueue takes the arrival of a channel in a queue, at a position from 1 among count callers.
 func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32) {

@@ -1,0 +1,37 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+func dnSyncCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "sync",
+		Usage: "add the new phones and queues of an Asterisk or a FreeSWITCH",
+		Description: "It changes and deletes no DN, so it can run from a timer. A device that may be a trunk or another\n" +
+			"tenant's is skipped with a warning, which does not change the exit status.\n\n" +
+			examples("linkctl dn sync --dry-run", "linkctl dn sync --switch pbx"),
+		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "name of the switch (default: the cluster's only one)"}, dryRunFlag()},
+		Action: do(dnSync),
+	}
+}
+
+func dnSync(ctx context.Context, c *cmd) error {
+	r, err := c.api.Discover(ctx, &apipb.DiscoverRequest{Read: c.read(), Switch: c.String("switch"), OnlyNew: true})
+	if err != nil {
+		return err
+	}
+	if !r.OnlyNew {
+		return errors.New("nothing was changed, because dn sync needs version 0.16 on the nodes: until the upgrade, use linkctl dn add")
+	}
+	var rows []row
+	for i, d := range r.Devices {
+		rows = append(rows, row{i + 1, &apipb.DeviceInfo{Switch: r.Switch, Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, DisplayName: d.DisplayName, Provisioned: true}})
+	}
+	return c.storeDNs(ctx, r.Switch, rows, "no DN was added", each(r.Warnings, func(text string) string { return "linkctl: warning: " + text })...)
+}
