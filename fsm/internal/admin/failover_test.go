@@ -30,3 +30,15 @@ func TestNewestFailoversOutlastAFloodOfAlarms(t *testing.T) {
 	}
 	fsmtest.CheckRestored(t, r.M)
 }
+
+func TestLevel14StoresNeitherFailoversNorOptionalClients(t *testing.T) {
+	r := fsmtest.NewRig(t)
+	r.Raise(14)
+	r.Alarm(&fsmpb.ChangeAlarms{Failovers: []*fsmpb.Failover{{Term: 1}}})
+	client := &fsmpb.Client{Name: "ts", Addresses: []string{"192.0.2.1"}, Optional: true}
+	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: client}}})
+	_, stored := r.M.View().Client("ts")
+	if failovers := slices.Collect(r.M.View().Failovers()); stored || len(failovers) > 0 {
+		t.Errorf("the client is stored: %t; failovers: %v", stored, failovers)
+	}
+}

@@ -201,3 +201,12 @@ func TestCallThatEndsInAGapOnItsWayToAnotherDNEndsWithTheList(t *testing.T) {
 		t.Errorf("the record is %v", c)
 	}
 }
+
+func TestQueueThatAwaitsItsExitRevealsNoCall(t *testing.T) {
+	r := newSoftswitch(t)
+	r.event("Originated x/55", "55:connected")
+	e := r.followed("A: ConnectionCleared x/55", "55:null", "A:queued_state")
+	e.HasLocal, e.Local = true, fsmpb.ConnectionState_NULL
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
+	r.wantForClients("", 0)
+}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
 )
 
 func journalOf(r *fsmtest.Rig) *fsmpb.Journal {
@@ -108,4 +110,27 @@ func TestRecordWithAnImpossibleIDIsRestoredOnce(t *testing.T) {
 	restore(r, new(fsmpb.Restore), 1<<62|7, 7)
 	restore(r, new(fsmpb.Restore), 1<<62|7)
 	wantKept(r, "[7]")
+}
+
+func TestEarlierRecordOfACallCanBeErasedAfterTheUpgrade(t *testing.T) {
+	r := newSoftswitch(t).Rig
+	r.Raise(state.LevelLatestEndedRecord - 1)
+	restore(r, new(fsmpb.Restore), 1, 2)
+	call := state.RestoredCall(1)
+	l := fsmtest.LayersOf(r.M)
+	records := l.Store.Writers().EndedCalls
+	second := proto.CloneOf(l.Txn.EndedCall("pbx", state.RestoredCall(2)))
+	records.Delete(state.JournalKey("pbx", second.Number))
+	second.Call = call // it has ended twice
+	records.Put(second)
+	wantAfterErasure := func(want int) {
+		t.Helper()
+		must(r, &fsmpb.Command{Kind: &fsmpb.Command_Erase{Erase: &fsmpb.Erase{Switch: "pbx", Calls: []uint64{call, call}}}})
+		if got := fsmtest.Data(r.M).EndedCalls.Len(); got != want {
+			t.Errorf("%d records are left, want %d", got, want)
+		}
+	}
+	wantAfterErasure(1)
+	must(r, &fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: state.LevelLatestEndedRecord}}})
+	wantAfterErasure(0)
 }

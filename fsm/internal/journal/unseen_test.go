@@ -138,3 +138,13 @@ func TestHistoryMarksACallWhoseStartTheFeedHasDropped(t *testing.T) {
 		}
 	}
 }
+
+func TestConsultationHasTheGapOfAHeldCallThatWasFoundLate(t *testing.T) {
+	r := compared(t, true)
+	r.Say("A: Originated y/A calling=A called=B\nA: Established y/B calling=A called=B")
+	r.Pass(state.Second)
+	r.Change("A", func(d *fsmpb.Device) { d.VerifiedEpoch = 0 })
+	r.Snapshot("A", r.Ordinal, "y:connected", "x:hold")
+	r.Say("A: " + conference)
+	wantGaps(r, true)
+}
