@@ -19,7 +19,7 @@ CLUSTERS := ./linkd/drill ./linkd/e2e
 
 # The other packages whose tests do less with -short.
 LONG = $(filter-out $(CLUSTERS) ./cmd/bench%,$(sort $(patsubst %/,./%,$(dir \
-	$(shell grep -rlE --include='*_test.go' 'testing\.Short|testkit/short"' $(CODE))))))
+	$(shell grep -rlE --include='*_test.go' 'testing\.Short|testkit/short"|RunAtFirstLevel' $(CODE))))))
 
 # The packages of the module except $(1).
 except = $$(go list ./... | grep -vxF "$$(go list $(1))")

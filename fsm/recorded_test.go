@@ -89,7 +89,10 @@ func TestGoldenScenarios(t *testing.T) {
 		writeRecordings(t, file, all)
 	}
 	for _, file := range []string{"closed.gob.zst", "earlier.gob.zst", "open.gob.zst"} {
-		for _, r := range readRecordings(t, filepath.Join(dir, file)) {
+		for i, r := range readRecordings(t, filepath.Join(dir, file)) {
+			if testing.Short() && i%10 != 0 {
+				continue
+			}
 			if err := r.replay(); err != nil {
 				t.Errorf("%s: %s at level %d: %v", file, r.Name, r.Level, err)
 			}

@@ -1,7 +1,6 @@
 package fsmtest
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"slices"
@@ -61,7 +60,10 @@ func RunAtFirstLevel(t *testing.T) {
 	if !AtHighest() {
 		t.Skip("this is the second run")
 	}
-	again := exec.Command(os.Args[0], "-test.short="+flag.Lookup("test.short").Value.String(), "-test.skip=^Fuzz|^Example|Golden|RandomHistories|EqualLogs")
+	if testing.Short() {
+		t.Skip("make test-long runs it")
+	}
+	again := exec.Command(os.Args[0], "-test.skip=^Fuzz|^Example|Golden|RandomHistories|EqualLogs")
 	again.Env = append(os.Environ(), envFirst+"=1")
 	if out, err := again.CombinedOutput(); err != nil {
 		t.Errorf("with %s=1: %v\n%s", envFirst, err, out)

@@ -28,6 +28,7 @@ func TestSlowAndAbsentClients(t *testing.T) {
 
 // The client's node lags behind the state from which the island starts.
 func TestIslandClearsCallsThatEndedBeforeItFormed(t *testing.T) {
+	short.Skip(t)
 	mustHold(t, Options{Seed: 900213, Strict: true, Relay: true, Witness: true, Island: true, Episodes: []Episode{
 		{{Cut, 0, 223, 17301, 27}}, {{Cut, 0, 704, 2779, 50}}, {{Transfer, 2, 0, 100, 0}}, {{Cut, 0, 635, 14842, 39}},
 	}})

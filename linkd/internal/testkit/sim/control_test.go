@@ -106,17 +106,20 @@ func TestControlNodeAgreesWithoutFaults(t *testing.T) {
 
 // The client's write to the dead node fails, so it closes the connection with events unread.
 func TestBusyClientLosesNothingWhenItsNodeFails(t *testing.T) {
+	short.Skip(t)
 	episodes := []Episode{{{Crash, 0, 1500, 500, 0}}, {{Restart, 0, 1500, 500, 0}}, {{Crash, 0, 1500, 500, 0}}}
 	mustHold(t, Options{Seed: 1, Control: true, Hurried: true, Clients: []Client{{"leader", Busy}}, Episodes: episodes})
 }
 
 func TestTimesAreRightAfterAnOutage(t *testing.T) {
+	short.Skip(t)
 	episodes := []Episode{{{Outage, 0, 0, 6000, 0}}, {{Nothing, 0, 0, 2000, 0}}, {{Isolation, 0, 500, 3000, 0}}}
 	mustHold(t, Options{Seed: 1, Control: true, Hurried: true, With: []ClientKind{AppClient}, Episodes: episodes})
 }
 
 // The node answers probes, but closes its connections before it can commit their positions.
 func TestCiscoClientOfANodeWithStalledRaftHasNoGap(t *testing.T) {
+	short.Skip(t)
 	const whileStepping, stall = 95, 4800 // see pauseLines
 	episodes := slices.Repeat([]Episode{{{Pause, 0, 500, stall, whileStepping}}}, 3)
 	mustHold(t, Options{Seed: 1, Control: true, Hurried: true, Brief: true, Traits: []Trait{Regulars}, With: []ClientKind{CiscoClient, CiscoDesktop}, Episodes: episodes})

@@ -89,9 +89,10 @@ func TestLeadershipPlacement(t *testing.T) {
 // The leader's path returns just after it has closed its link. Only a standby that it reaches
 // through the witness has the events.
 func TestPathReturnsAfterTheLinkIsClosed(t *testing.T) {
+	short.Skip(t)
 	const leaderAndWitness = 1<<0 | 1<<3 | 1<<5
 	var episodes []Episode
-	for lasts := 1500; lasts <= short.Or(1500, 2300); lasts += 200 {
+	for lasts := 1500; lasts <= 2300; lasts += 200 {
 		episodes = append(episodes, Episode{{Cut, 0, 425, lasts, leaderAndWitness}})
 	}
 	mustHold(t, Options{Seed: 27, Strict: true, Relay: true, Witness: true, Delay: 15 * time.Millisecond, Episodes: episodes})
@@ -100,6 +101,7 @@ func TestPathReturnsAfterTheLinkIsClosed(t *testing.T) {
 // Short cuts inflate the round trips that are known of the leader's tunnel. Then it loses the tunnel,
 // and must neither keep it for long nor hand over as if it still worked.
 func TestDeadTunnelAfterShortCuts(t *testing.T) {
+	short.Skip(t)
 	mustHold(t, Options{Seed: 70, Strict: true, Island: true, Episodes: []Episode{
 		{{Cut, 0, 573, 19839, 46}}, {{Transfer, 1, 0, 100, 0}}, {{Cut, 0, 663, 1657, 61}}, {{Cut, 0, 841, 1534, 42}}, {{Cut, 0, 309, 8005, 2}},
 	}})
@@ -123,6 +125,7 @@ func TestCutSoonAfterAMismatch(t *testing.T) {
 
 // The kind's bound on the gap applies, and no event may be lost.
 func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
+	short.Skip(t)
 	r := mustHold(t, Options{Seed: 1, Strict: true, Relay: true, Episodes: []Episode{{{LinkMute, 0, 0, 10000, 0}}}})
 	if !strings.Contains(strings.Join(r.History[r.LastEpisode:], "\n"), "but does on another") || r.Failovers > 0 || r.Needless > 0 {
 		t.Errorf("the link was not closed as dead, or there were %d elections and %d needless messagesLost", r.Failovers, r.Needless)
@@ -131,7 +134,8 @@ func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
 
 // A BER association ends with a release request, for whose response a dead path must not wait.
 func TestSilentLinkIsLeftWithoutARelease(t *testing.T) {
-	for name, o := range short.FirstNamed(map[string]Options{"BER": {Protocol: BER}, "explicit": {Settings: `association = "explicit"`}}) {
+	short.Skip(t)
+	for name, o := range map[string]Options{"BER": {Protocol: BER}, "explicit": {Settings: `association = "explicit"`}} {
 		t.Run(name, func(t *testing.T) {
 			o.Strict, o.Relay, o.Episodes = true, true, []Episode{{{LinkMute, 0, 0, 10000, 0}}}
 			var gap time.Duration
@@ -147,6 +151,7 @@ func TestSilentLinkIsLeftWithoutARelease(t *testing.T) {
 
 // The oracle requires messagesLost for any loss without a quorum.
 func TestOnlyGapsAreReported(t *testing.T) {
+	short.Skip(t)
 	r := mustHold(t, Options{Seed: 1, Strict: true, Episodes: []Episode{{{Crash, 0, 0, 500, 0}}, {{Transfer, 1, 0, 100, 0}}, {{Outage, 0, 0, 5000, 0}}}})
 	const line = "messagesLost sent to a client"
 	if before, after := strings.Join(r.History[:r.LastEpisode], "\n"), strings.Join(r.History[r.LastEpisode:], "\n"); strings.Contains(before, line) || strings.Count(after, line) != 1 {
@@ -156,6 +161,7 @@ func TestOnlyGapsAreReported(t *testing.T) {
 
 // The followers are a witness and a drained node, so leadership stays with the node that needs the tunnel.
 func TestBroadWorksKeepsItsChannelsThroughATunnel(t *testing.T) {
+	short.Skip(t)
 	r := mustHold(t, Options{Seed: 1, Protocol: BroadWorks, Witness: true, Episodes: []Episode{{{Drain, 1, 0, 30000, 0}, {SwitchCut, 0, 500, 29000, 0}}}})
 	_, tunnelled, found := strings.Cut(lastEpisode(r), "tunnelling the link through another node")
 	if failures := strings.Count(tunnelled, "event channel error"); !found || failures > 0 {

@@ -43,6 +43,7 @@ func TestMonitorRestartedAfterItExpiredIsReported(t *testing.T) {
 
 // The old leader's monitors end before the switch accepts the new leader's.
 func TestSwitchoverWithRefusedMonitorsIsReported(t *testing.T) {
+	short.Skip(t)
 	r := mustHold(t, Options{Seed: 1, Traits: []Trait{Warm, OneMonitor}, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}}}})
 	if r.Resynced+r.Needless == 0 {
 		t.Error("the client received no messagesLost")
@@ -51,7 +52,8 @@ func TestSwitchoverWithRefusedMonitorsIsReported(t *testing.T) {
 
 // The seed selects the lag of the late monitors: 0.5 s, then 1.5 s.
 func TestHotStandbyPairsTheEventsOfLateMonitors(t *testing.T) {
-	for _, seed := range short.First([]uint64{1, 6}) {
+	short.Skip(t)
+	for _, seed := range []uint64{1, 6} {
 		r := mustHold(t, Options{Seed: seed, Strict: true, Relay: true, Traits: []Trait{LateMonitors}, Episodes: []Episode{
 			{{LinkDrop, 0, 0, 100, 0}}, {{LinkDrop, 0, 0, 100, 1}},
 		}})
@@ -62,6 +64,7 @@ func TestHotStandbyPairsTheEventsOfLateMonitors(t *testing.T) {
 }
 
 func TestCallIDReusedBetweenSnapshotsAddsNoParty(t *testing.T) {
+	short.Skip(t)
 	mustHold(t, Options{Seed: 1, Traits: []Trait{LowestIDs, NoLinkage}, Episodes: shortOutage, Script: []Cue{
 		{Moves: moves(callIn(firstCaller, stationA), act(stationA, "answer"))},
 		{At: 1000, Before: "SnapshotCall", Device: stationA, Moves: moves(act(stationA, "clear"), callIn(secondCaller, stationB))},
@@ -70,6 +73,7 @@ func TestCallIDReusedBetweenSnapshotsAddsNoParty(t *testing.T) {
 
 // The switch keeps its links, and counts its calls from 1 again.
 func TestCallIDReusedAfterASwitchRestartIsANewCall(t *testing.T) {
+	short.Skip(t)
 	mustHoldInBothModes(t, Options{Seed: 1, Traits: []Trait{CountedIDs, NoLinkage}, Episodes: []Episode{{{SwitchRestart, 0, 1000, 2000, 1}}}, Script: []Cue{
 		{Moves: moves(callIn(firstCaller, stationA), act(stationA, "answer"))},
 		{At: 900, Before: "MonitorStart", Device: "1000", Moves: moves(callIn(secondCaller, stationB))},
@@ -79,6 +83,7 @@ func TestCallIDReusedAfterASwitchRestartIsANewCall(t *testing.T) {
 
 // The gap hides a Delivered and an AgentLoggedOn.
 func TestEventsBeforeTheSnapshotFollowReconstructedOnes(t *testing.T) {
+	short.Skip(t)
 	agent := func(state string) model.Move {
 		return model.Move{Action: "agent", Device: stationB, State: state}
 	}
@@ -90,6 +95,7 @@ func TestEventsBeforeTheSnapshotFollowReconstructedOnes(t *testing.T) {
 
 // The resync is slow, and reaches the device with the call last. Held and Retrieved are lost.
 func TestOneMessagesLostFollowsTheLastRepair(t *testing.T) {
+	short.Skip(t)
 	r := mustHold(t, Options{Seed: 1, Settings: "resync_rate = 5", Episodes: shortOutage, Script: []Cue{
 		{At: 2000, Moves: moves(callIn(firstCaller, stationC), act(stationC, "answer"), act(stationC, "hold"), act(stationC, "retrieve"))},
 	}})
@@ -101,6 +107,7 @@ func TestOneMessagesLostFollowsTheLastRepair(t *testing.T) {
 // Latency steers the client to n2, which is partitioned before the call ends. The island starts from
 // a state without the call.
 func TestIslandClearsACallWhoseEndTheClientMissed(t *testing.T) {
+	short.Skip(t)
 	mustHold(t, Options{Seed: 1, Island: true, Episodes: []Episode{{
 		{Latency, 0, 0, 1000, 50}, {Latency, 2, 0, 1000, 50}, {Reconnect, 0, 100, 100, 0}, {Partition, 1, 2000, 10000, 0}, {Partition, 2, 2200, 10000, 0},
 	}}, Script: []Cue{
@@ -112,6 +119,7 @@ func TestIslandClearsACallWhoseEndTheClientMissed(t *testing.T) {
 // A party leaves during a gap, and a conference omits it before its snapshot. The judge would accept
 // the omission as the end of the connection, so the test reads the feed.
 func TestPartyThatAConferenceOmitsIsCleared(t *testing.T) {
+	short.Skip(t)
 	r := mustHold(t, Options{Seed: 1, Trace: true, Episodes: shortOutage, Script: []Cue{
 		{Moves: moves(callIn(firstCaller, stationA), act(stationA, "answer"), actOn(stationA, "join", stationC))},
 		{Moves: moves(actOn(stationA, "consult", stationB), act(stationB, "answer"))},
@@ -125,6 +133,7 @@ func TestPartyThatAConferenceOmitsIsCleared(t *testing.T) {
 
 // The run settles only if the active link has all its monitors again.
 func TestActiveLinkHasPriorityForMonitors(t *testing.T) {
+	short.Skip(t)
 	mustHold(t, Options{Seed: 1, Traits: []Trait{FewMonitors}, Episodes: []Episode{{{LinkReset, 0, 0, 100, 0}}}})
 	mustHold(t, Options{Seed: 1, Traits: []Trait{OneMonitor}, Episodes: []Episode{{{SwitchRestart, 0, 0, 1000, 0}}}})
 }

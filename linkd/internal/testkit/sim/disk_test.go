@@ -80,6 +80,7 @@ func TestRequestsAndRoutesOutlastAStall(t *testing.T) {
 
 // The node may exit for that write, which the next episode would not expect.
 func TestEpisodeLastsUntilItsSlowWritesEnd(t *testing.T) {
+	short.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		d := new(disk)
 		w := &world{machines: []*machine{{id: "n1", disk: d}}}
@@ -98,6 +99,7 @@ func TestEpisodeLastsUntilItsSlowWritesEnd(t *testing.T) {
 
 // Commits lag by more than 4 s before such a leader exits. A request of that time must reach its successor.
 func TestRequestsWaitForASlowLeadersSuccessor(t *testing.T) {
+	short.Skip(t)
 	const secondPerWrite = 2 // see diskDelay
 	mustHold(t, Options{Seed: 1, Brief: true, Hurried: true, Traits: []Trait{TwoLinks, BusyQueue, Sites}, Episodes: []Episode{
 		{{Transfer, 1, 0, 100, 0}}, // the client stays on a follower

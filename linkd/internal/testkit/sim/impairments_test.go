@@ -105,6 +105,7 @@ func TestLostSiteBesideASlowFollowerLosesNothing(t *testing.T) {
 }
 
 func TestCutLineBesideAWitnessIsDetoured(t *testing.T) {
+	short.Skip(t)
 	r := mustHold(t, Options{
 		Seed: 2, Traits: []Trait{Sites}, Witness: true, Delay: 15 * time.Millisecond, Control: true, With: []ClientKind{AppClient},
 		Episodes: []Episode{{{CutLine, 0, 500, 20000, 0}}},
@@ -151,6 +152,7 @@ func TestRouteSelectionOutlivesARefusingLink(t *testing.T) {
 
 // Either XSP may be reached first, while the dead channel is at the other.
 func TestTunnelledLinkDeletesTheChannelAtAnotherXSP(t *testing.T) {
+	short.Skip(t)
 	episodes := slices.Repeat([]Episode{{{SwitchCut, 0, 772, 15000, 0}}}, 2)
 	r := mustHold(t, Options{Seed: 1, Protocol: BroadWorks, Traits: []Trait{TwoLinks}, Brief: true, Episodes: episodes})
 	if n := logged(r, "cannot delete a previous leader's event channel"); n > 0 {
@@ -160,14 +162,15 @@ func TestTunnelledLinkDeletesTheChannelAtAnotherXSP(t *testing.T) {
 
 // The lost leader returns while a slow follower still has the only copy of the events.
 func TestReturningLeaderCausesNoGap(t *testing.T) {
-	for name, o := range short.FirstNamed(map[string]Options{
+	short.Skip(t)
+	for name, o := range map[string]Options{
 		"its draining link was silent": {
 			Seed: 2000, Witness: true, Episodes: []Episode{{{SlowFollower, 1, 300, 10766, 39}, {Isolation, 0, 3658, 6025, 19}}},
 		},
 		"it has just started": {
 			Seed: 2001, Protocol: Asterisk, Delay: betweenSites, Episodes: []Episode{{{SlowFollower, 1, 300, 13886, 14}, {SiteSilent, 0, 2026, 10410, 29}}},
 		},
-	}) {
+	} {
 		t.Run(name, func(t *testing.T) {
 			o.Traits, o.Brief = []Trait{Sites}, true
 			if r := mustHold(t, o); r.Promised == 0 {

@@ -39,12 +39,13 @@ func TestEveryProtocolAndClient(t *testing.T) {
 // Between any two steps of a consultation the leader restarts and leads again. Callers wait for the
 // router meanwhile. CSTA switches keep both dialogues themselves.
 func TestComebackAtEachStepOfADialogue(t *testing.T) {
+	short.Skip(t)
 	const steps = 7 // of the first two consultations
 	var episodes []Episode
 	for i := range steps + 2 {
 		episodes = append(episodes, Episode{{Comeback, 0, 0, 100, i}})
 	}
-	for _, p := range short.First(slices.DeleteFunc(directedProtocols(), func(p Protocol) bool { return protocols[p].csta })) {
+	for _, p := range slices.DeleteFunc(directedProtocols(), func(p Protocol) bool { return protocols[p].csta }) {
 		t.Run(string(p), func(t *testing.T) {
 			r := mustHold(t, Options{Seed: 4 * uint64(setting(t, "SIM_SEED", 1)), Protocol: p, With: []ClientKind{Desk, Router}, Stepwise: true, Episodes: episodes})
 			if r.Steps < steps || r.Routed == 0 && !protocols[p].noRoutes {
@@ -55,8 +56,9 @@ func TestComebackAtEachStepOfADialogue(t *testing.T) {
 }
 
 func TestTwoSwitches(t *testing.T) {
+	short.Skip(t)
 	episodes := []Episode{{{Crash, 0, 700, 500, 0}}, {{Transfer, 1, 700, 100, 0}}, {{Isolation, 0, 700, 3000, 0}}}
-	for _, pair := range short.First([][2]Protocol{{XML, Asterisk}, {BroadWorks, BER}}) {
+	for _, pair := range [][2]Protocol{{XML, Asterisk}, {BroadWorks, BER}} {
 		if r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: pair[0], Second: pair[1], Episodes: episodes}); r.Events == 0 {
 			t.Errorf("%v: nothing was compared", pair)
 		}
@@ -65,7 +67,8 @@ func TestTwoSwitches(t *testing.T) {
 
 // The leader writes a request to a link that carries nothing. The events of that time are not lost.
 func TestLeaderLosesItsPathToTheSwitch(t *testing.T) {
-	for _, p := range short.First([]Protocol{XML, Asterisk, BroadWorks}) {
+	short.Skip(t)
+	for _, p := range []Protocol{XML, Asterisk, BroadWorks} {
 		r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: p, Episodes: []Episode{{{SwitchCut, 0, 0, 20000, 0}}}})
 		if p == XML && r.Unknown == 0 { // on the others the client leaves before the responses
 			t.Errorf("%s: none of %d responses left the outcome open", p, r.Responses)
@@ -76,6 +79,7 @@ func TestLeaderLosesItsPathToTheSwitch(t *testing.T) {
 // The leader is on the second link. Its restarted successor claims the first, which has carried nothing since
 // before some callers arrived.
 func TestRouteSelectOnASilentLinkIsSentAgain(t *testing.T) {
+	short.Skip(t)
 	mustHold(t, Options{Seed: 1, Protocol: Asterisk, With: []ClientKind{Router}, Traits: []Trait{TwoLinks}, Hurried: true, Episodes: []Episode{
 		{{LinkDrop, 0, 0, 100, 0}, {Restart, 1, 100, 100, 0}, {LinkMute, 0, 2000, 4500, 0}, {Transfer, 1, 3000, 100, 0}},
 	}})
@@ -83,14 +87,16 @@ func TestRouteSelectOnASilentLinkIsSentAgain(t *testing.T) {
 
 // The leader reconnects before the loss of its link is committed, but only the standbys have overlapped it.
 func TestResetAMIConnectionLeavesNoGap(t *testing.T) {
+	short.Skip(t)
 	reset := Episode{{LinkReset, 0, 0, 100, 0}}
-	for _, delay := range short.First([]time.Duration{0, 5 * time.Millisecond}) {
+	for _, delay := range []time.Duration{0, 5 * time.Millisecond} {
 		mustHold(t, Options{Seed: 1, Protocol: Asterisk, Delay: delay, Episodes: []Episode{reset, reset, reset}})
 	}
 }
 
 // The leader's AMI connection falls silent, and leadership moves to a node that connects after that.
 func TestSilentAMIConnectionOverlapsNoLaterOne(t *testing.T) {
+	short.Skip(t)
 	t.Run("another standby has the events", func(t *testing.T) {
 		r := mustHold(t, Options{Seed: 1, Protocol: Asterisk, Nodes: 5, Episodes: []Episode{
 			{{Restart, 1, 0, 1500, 0}, {SwitchCut, 0, 500, 4500, 0}, {Transfer, 1, 3500, 100, 0}},
@@ -114,6 +120,7 @@ func TestSilentAMIConnectionOverlapsNoLaterOne(t *testing.T) {
 
 // A firewall forgets the connections to an XSP, which still sends events on the leader's old channel.
 func TestReopenedBroadWorksChannelReceivesAllEvents(t *testing.T) {
+	short.Skip(t)
 	episodes := slices.Repeat([]Episode{{{LinkMute, 0, 520, 15000, 0}}}, 2)
 	r := mustHold(t, Options{Seed: 3, Protocol: BroadWorks, Brief: true, Episodes: episodes})
 	if logged(r, "priority=1 reason") == 0 {

@@ -55,6 +55,7 @@ func TestSchedules(t *testing.T) {
 
 // The old leader has offered a switchover and restarts, and a later leader must not rely on the offer.
 func TestOutagesDuringASwitchoverOfFiveNodes(t *testing.T) {
+	short.Skip(t)
 	mustHold(t, Options{Seed: 370, Nodes: 5, Episodes: []Episode{{
 		{"transfer", 3, 0, 6350, 1}, {"outage", 4, 27, 1174, 76}, {"latency", 1, 100, 453, 73}, {"full-disk", 4, 220, 3108, 76},
 		{"outage", 2, 744, 10880, 76}, {"restart", 4, 1036, 1679, 92}, {"drain", 3, 1124, 1177, 43}, {"torn-write", 0, 1480, 4539, 17},
@@ -62,6 +63,7 @@ func TestOutagesDuringASwitchoverOfFiveNodes(t *testing.T) {
 }
 
 func TestSkippedResyncIsDetected(t *testing.T) {
+	short.Skip(t)
 	o := Options{Seed: 1, Episodes: []Episode{{{"outage", 0, 0, 10000, 0}}, {{"outage", 0, 0, 10000, 0}}}}
 	mustHold(t, o)
 	o.Planted = linkd.Faults{SkipResync: true}
@@ -73,7 +75,8 @@ func TestSkippedResyncIsDetected(t *testing.T) {
 
 // The leader's path to the switch falls silent, and leadership is transferred before it has noticed.
 func TestSwitchoverFromASilentLinkIsReported(t *testing.T) {
-	for seed := range uint64(setting(t, "SIM_REPEAT", short.Or(1, 2))) {
+	short.Skip(t)
+	for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
 		r := mustHold(t, Options{Seed: 1 + seed, Traits: []Trait{Warm}, Episodes: []Episode{{{SwitchCut, 0, 0, 5000, 0}, {Transfer, 1, 1000, 100, 0}}}})
 		if r.Resynced+r.Needless == 0 {
 			t.Errorf("seed %d: the client received no messagesLost", 1+seed)
@@ -84,7 +87,8 @@ func TestSwitchoverFromASilentLinkIsReported(t *testing.T) {
 // The old leader, which is the island's node, offers a switchover and crashes. No node reads the
 // switch for 5 s. The latency harms a second node, which waives the bound on the gap.
 func TestSwitchoverFromARestartedNodeIsReported(t *testing.T) {
-	for seed := range uint64(setting(t, "SIM_REPEAT", short.Or(1, 2))) {
+	short.Skip(t)
+	for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
 		r := mustHold(t, Options{Seed: 1 + seed, Island: true, Gaps: true, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}, {Crash, 0, 100, 5000, 0}, {Latency, 2, 0, 100, 0}}}})
 		if r.Resynced+r.Needless == 0 {
 			t.Errorf("seed %d: the client received no messagesLost", 1+seed)
@@ -94,17 +98,20 @@ func TestSwitchoverFromARestartedNodeIsReported(t *testing.T) {
 
 // The switch allows one association, and the drained node would keep it as a standby.
 func TestDrainedNodeYieldsTheOnlyAssociation(t *testing.T) {
-	for seed := range uint64(setting(t, "SIM_REPEAT", short.Or(1, 2))) {
+	short.Skip(t)
+	for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
 		mustHold(t, Options{Seed: 1 + seed, Traits: []Trait{OneAssociation}, Episodes: []Episode{{{Drain, 0, 0, 50000, 0}}}})
 	}
 }
 
 // The switch keeps its links, and reports "enabled" twice with no other status in between.
 func TestSwitchRestartsTwice(t *testing.T) {
+	short.Skip(t)
 	mustHold(t, Options{Seed: 1, Episodes: []Episode{{{SwitchRestart, 0, 0, 3000, 1}, {SwitchRestart, 1, 1000, 3000, 1}}}})
 }
 
 func TestRejoiningLeaderStaysAMemberUntilItsLinkIsClaimed(t *testing.T) {
+	short.Skip(t)
 	const slowSwitchover = `monitor_lag = "5s"` // for the silent queue and stations
 	r := mustHold(t, Options{Seed: 1, Strict: true, Traits: []Trait{Warm}, Settings: slowSwitchover, Script: []Cue{}, Episodes: []Episode{{{Join, 0, 0, 100, 0}}}})
 	history := strings.Join(r.History[r.LastEpisode:], "\n")
@@ -115,6 +122,7 @@ func TestRejoiningLeaderStaysAMemberUntilItsLinkIsClaimed(t *testing.T) {
 
 // The node beside the switch comes back, and is refused its monitors.
 func TestNoMoveForProximityWithoutMonitors(t *testing.T) {
+	short.Skip(t)
 	r := mustHold(t, Options{Seed: 1, Strict: true, Delay: 15 * time.Millisecond, Traits: []Trait{TwoMonitors}, Episodes: []Episode{
 		{{Crash, 0, 0, 5000, 0}, {Latency, 2, 100, 60000, 0}},
 	}})
