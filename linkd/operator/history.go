@@ -152,7 +152,7 @@ func notOver(v *fsm.State, id uint64, sinceMS int64) error {
 	if v.IsUnmonitored(id) {
 		return fmt.Errorf("call %d is still active, at no monitored device", id)
 	}
-	return fmt.Errorf("unknown call %d: it was erased, or is older than the history, which reaches back to %s", id, time.UnixMilli(sinceMS).Format(time.DateTime))
+	return fmt.Errorf("unknown call %d: it was erased, or is older than the history, which reaches back to %s", id, time.UnixMilli(sinceMS).Format(time.DateTime+" MST"))
 }
 
 // endedCall is put together from a call's records.

@@ -52,7 +52,7 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 			names = append(names, sw.Name)
 		}
 		say(operator.NodeAlone, operator.Degraded, "restore the network to the other nodes; the cluster then merges the island's calls automatically (docs/guides/islands.md)",
-			"has been partitioned since %s and serves %s as an island: other switches and configuration changes are unavailable on it", time.UnixMilli(served.WallMS(served.Island().SinceMs)).Local().Format(time.DateTime), strings.Join(names, " and "))
+			"has been partitioned since %s and serves %s as an island: other switches and configuration changes are unavailable on it", time.UnixMilli(served.WallMS(served.Island().SinceMs)).Local().Format(time.DateTime+" MST"), strings.Join(names, " and "))
 	}
 	if text, todo := Unauthenticated(d.Config); text != "" {
 		say(operator.NodeOpen, operator.OK, todo, "%s", text)
