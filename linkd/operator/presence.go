@@ -52,7 +52,8 @@ func expectedClients(v *fsm.State) map[string]bool {
 // An expected client that has gone gets one row, from any trace of it: its session, which soon expires;
 // a node's memory, which a restart erases; or its alarm, which lasts for as long as the row does.
 func clientsOf(v *fsm.State, r *apipb.StatusResponse) (all []*apipb.ClientStatus) {
-	candidates := slices.Concat(sessionClients(v, r), r.Clients, alarmedClients(v))
+	sessions := sessionClients(v, r)
+	candidates := slices.Concat(sessions, r.Clients, alarmedClients(v))
 	missing := expectedClients(v)
 	for _, c := range candidates {
 		if c.State == clientAway {
@@ -69,6 +70,7 @@ func clientsOf(v *fsm.State, r *apipb.StatusResponse) (all []*apipb.ClientStatus
 			all = append(all, &apipb.ClientStatus{Name: c.Name, Configured: true, Kind: c.Kind, State: clientAway})
 		}
 	}
+	locateClients(all, sessions, v, r)
 	slices.SortFunc(all, func(a, b *apipb.ClientStatus) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Listener, b.Listener), cmp.Compare(a.State, b.State))
 	})

@@ -49,7 +49,7 @@ func (s *snapshot) followsFromLoss(f *apipb.Finding, site string) bool {
 	case NodeUnreachable.matches(f), EdgeUnreachable.matches(f):
 		return isThere(f.Object) && remedy(f.Text, "") == "" // a wrong secret is a cause
 	case clientAbsent.matches(f):
-		return slices.ContainsFunc(s.clients, func(c *apipb.ClientStatus) bool { return c.Name == f.Object && isThere(c.Node) })
+		return slices.ContainsFunc(s.clients, func(c *apipb.ClientStatus) bool { return c.Name == f.Object && c.Site == site })
 	case LinkLost.matches(f), LinkSilent.matches(f):
 		links, _ := s.linksAt(site)
 		return slices.Contains(links, f.Object)

@@ -574,6 +574,7 @@ type ClientStatus struct {
 	Node          string                 `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`              // empty: unknown
 	Listener      string                 `protobuf:"bytes,6,opt,name=listener,proto3" json:"listener,omitempty"`      // empty: unknown
 	Proxied       bool                   `protobuf:"varint,7,opt,name=proxied,proto3" json:"proxied,omitempty"`       // it connects with the PROXY protocol
+	Site          string                 `protobuf:"bytes,8,opt,name=site,proto3" json:"site,omitempty"`              // of its node; if it is away, of the edge on its host or of its last node; empty: unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -655,6 +656,13 @@ func (x *ClientStatus) GetProxied() bool {
 		return x.Proxied
 	}
 	return false
+}
+
+func (x *ClientStatus) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
 }
 
 // ListenerInfo is a listener that a node runs.
@@ -10135,7 +10143,7 @@ const file_api_proto_rawDesc = "" +
 	"\astreams\x18( \x01(\x04R\astreams\x127\n" +
 	"\aclients\x18) \x03(\v2\x1d.holdline.api.v1.ClientStatusR\aclients\x12\x18\n" +
 	"\aservice\x18* \x01(\tR\aservice\x12'\n" +
-	"\x0fawaited_clients\x18+ \x03(\tR\x0eawaitedClients\"\xb6\x01\n" +
+	"\x0fawaited_clients\x18+ \x03(\tR\x0eawaitedClients\"\xca\x01\n" +
 	"\fClientStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -10145,7 +10153,8 @@ const file_api_proto_rawDesc = "" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
 	"\x04node\x18\x05 \x01(\tR\x04node\x12\x1a\n" +
 	"\blistener\x18\x06 \x01(\tR\blistener\x12\x18\n" +
-	"\aproxied\x18\a \x01(\bR\aproxied\"s\n" +
+	"\aproxied\x18\a \x01(\bR\aproxied\x12\x12\n" +
+	"\x04site\x18\b \x01(\tR\x04site\"s\n" +
 	"\fListenerInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1a\n" +
