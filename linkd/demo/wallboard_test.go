@@ -221,7 +221,7 @@ func picture(t *testing.T, name string) string {
 }
 
 func fitsATVAndAPhone(t *testing.T, _ *drill.Scene, b *browser) {
-	const page, clipped = "document.documentElement", `[...document.querySelectorAll("#totals div, section, .paged")].filter(e => e.scrollWidth > e.clientWidth + 1).length`
+	const page, clipped = "document.documentElement", `[...document.querySelectorAll("#totals div, section, .paged, #queues tr > :first-child")].filter(e => e.scrollWidth > e.clientWidth + 1).length`
 	b.until(`document.querySelectorAll("#agents .name").length > 0 && document.querySelectorAll("#plot i").length > 0`)
 	for _, size := range []struct {
 		name          string
