@@ -13,17 +13,16 @@ func TestPage_Details(t *testing.T) {
 	b.open(url + "/cluster")
 	b.until(`/leader for \d+ s/.test(view.innerText) && view.querySelectorAll(".u-axis").length == 6`)
 
-	if b.eval(`[...view.querySelectorAll("a[href^='#node/']")].every(a => a.closest("tr").cells[3].innerText)`) != "true" {
-		t.Errorf("a node has no uptime:\n%s", b.eval("view.innerText"))
-	}
+	b.until(`[...view.querySelectorAll("a[href^='#node/']")].every(a => a.closest("tr").cells[3].innerText)`) // each has an uptime
 
 	// A follower is drained once it has been up for a while.
-	const follower = `[...view.querySelectorAll("tr")].find(r => /follower|drained/.test(r.cells[2]?.innerText) && r.querySelector("a[href^='#node/']"))`
+	const follower = `[...view.querySelectorAll("tr")].find(r => /follower/.test(r.cells[2]?.innerText) && r.querySelector("a[href^='#node/']"))`
 	b.until(`parseInt(` + follower + `.cells[3].innerText) > 15`)
 	id := b.eval(follower + `.cells[0].innerText`)
 	b.eval(`import("/page/api.js").then(api => api.ask("DrainMember", {id: "` + id + `"}))`)
-	b.until(`/drained for \d+ s/.test(view.innerText)`)
-	if b.eval(`(r => parseInt(r.cells[2].innerText.match(/\d+/)) + 10 < parseInt(r.cells[3].innerText))(`+follower+`)`) != "true" {
+	const drained = `[...view.querySelectorAll("tr")].find(r => /drained for \d+ s/.test(r.cells[2]?.innerText))`
+	b.until(drained + " != null")
+	if b.eval(`(r => parseInt(r.cells[2].innerText.match(/\d+/)) + 10 < parseInt(r.cells[3].innerText))(`+drained+`)`) != "true" {
 		t.Errorf("the time since the drain is the uptime:\n%s", b.eval("view.innerText"))
 	}
 
@@ -39,6 +38,12 @@ func TestPage_Details(t *testing.T) {
 	visit("clients", "Last rejection", "cisco", "connected", "Reconnects")
 	b.picture(picture(t, "clients"))
 	visit("history", "Failovers", "Alarms")
+	b.until(`/time zone, \w/.test(zone.innerText)`)
+	for name, width := range map[string]int{"history": 1100, "history-phone": 360} {
+		b.resize(width, 700)
+		b.picture(picture(t, name))
+	}
+	b.resize(1100, 700)
 	visit("calls/?connected", "Connections")
 	if rows := b.eval(`[...view.querySelectorAll("tbody tr")].filter(r => !r.innerText.includes("connected")).length`); rows != "0" {
 		t.Errorf("%s calls without a connected party pass the filter", rows)

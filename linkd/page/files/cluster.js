@@ -61,6 +61,7 @@ async function show() {
   }
 }
 
+$("zone").textContent = `Times are in this browser's time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`;
 addEventListener("hashchange", show);
 addEventListener("keydown", e => {
   if (e.key == "/" && e.target == document.body && $("search")) { e.preventDefault(); $("search").focus(); }

@@ -3,7 +3,7 @@ import {ask} from "./api.js";
 import {evidenceSection} from "./evidence.js";
 import {ago, count, el, nodeLink, number, table, time} from "./page.js";
 
-export const causes = {crash: "leader process exited", planned: "planned switchover", silence: "leader heartbeat timed out", start: "start or quorum loss"};
+export const causes = {crash: "leader exit", planned: "planned switchover", silence: "leader silence", start: "start or quorum loss"};
 
 /** span writes a short duration. */
 export const span = ms => (ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`);
@@ -38,7 +38,7 @@ function gapLength({fromMs, toMs}) {
   return toMs - fromMs < 120000 ? span(toMs - fromMs) : ago(toMs - fromMs);
 }
 
-export function failoverTable(failovers) {
+function failoverTable(failovers) {
   return table(["Began", "Cause", "From", "To", "Pause", "Gaps"], failovers.toReversed().map(f => [
     time(f.beganMs, true), causes[f.kind] ?? f.kind, f.previous && nodeLink(f.previous), nodeLink(f.node),
     f.pauseUs ? span(number(f.pauseUs) / 1000) : "unknown", gaps(f),

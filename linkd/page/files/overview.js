@@ -1,8 +1,8 @@
-// The overview: health, a drawing of the cluster, findings, nodes, switches and the latest failovers.
+// The overview: health, a drawing of the cluster, findings, nodes, switches and the last failover.
 import {ask, hear, know, mayAct, seldom} from "./api.js";
-import {causes, failoverTable, span} from "./history.js";
+import {causes, span} from "./history.js";
 import {$, ago, count, el, nodeLink, number, table, time} from "./page.js";
-import {topology} from "./topology.js";
+import {maxSwitches, topology} from "./topology.js";
 
 const verdicts = {ok: "Healthy", degraded: "Degraded: in service, needs attention", unhealthy: "Unhealthy: service is affected",
   no_leader: "No leader", leader_lost: "The leader does not respond", unserved: "Outage: clients receive no events"};
@@ -20,7 +20,7 @@ function healthOf({health, service, leader, members, findings = []}) {
 }
 
 export async function overview() {
-  const [status, {failover, history = []}, rates, sites] = await Promise.all([ask("Status"), seldom("Failover", {history: true}), seldom("Rates"), seldom("Sites")]);
+  const [status, {failover}, rates, sites] = await Promise.all([ask("Status"), seldom("Failover"), seldom("Rates"), seldom("Sites")]);
   const may = mayAct();
   know(status.members.map(m => m.apiAddress));
   const health = healthOf(status);
@@ -29,15 +29,14 @@ export async function overview() {
       el("h1", {}, verdicts[health] ?? health),
       status.survival && el("p", {class: "survival"}, status.survival.text),
       el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}, ${count(status.streams, "event stream")}`)),
-    (status.findings ?? []).filter(f => f.health != "ok").map(finding),
+    problems((status.findings ?? []).filter(f => f.health != "ok")),
     el("section", {}, topology({...status, clients: drawnClients(status)}, $("view").clientWidth)),
     (status.findings ?? []).filter(f => f.health == "ok").map(finding),
     el("section", {}, el("h2", {}, "Nodes"), nodes(status, may)),
     (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),
-    sites.sites?.length > 1 && siteList(sites),
+    sites.sites?.length > 1 && sites.sites.some(s => s.dns) && siteList(sites),
     failover && failover.kind != "start" && lastFailover(failover),
-    history.length > 1 && el("section", {}, el("h2", {}, "Latest failovers"), failoverTable(history.slice(-3)),
-      el("p", {class: "more"}, el("a", {href: "#history"}, "All failovers and alarms"))),
+    el("p", {class: "more"}, el("a", {href: "#history"}, "All failovers and alarms")),
   ];
 }
 
@@ -47,7 +46,21 @@ function drawnClients({clients = []}) {
 }
 
 export function finding(f) {
-  return el("section", {class: "finding " + f.health}, el("b", {}, f.text), f.todo && el("code", {}, f.todo));
+  return el("section", {class: "finding " + f.health}, el("b", {}, f.text), f.todo && el("p", {}, f.todo));
+}
+
+/** problems lists a lost site's consequences under it. A single one keeps its remedy, because only that node may have failed. */
+function problems(findings) {
+  const consequences = cause => {
+    const all = findings.filter(f => cause.name == "site_cut_off" && f.lostSite == cause.object);
+    return all.length > 1 ? all : [];
+  };
+  const explained = findings.flatMap(consequences);
+  return findings.filter(f => !explained.includes(f)).map(f => {
+    const section = finding(f), items = consequences(f).map(effect => el("li", {}, effect.text));
+    if (items.length) section.append(el("ul", {}, items));
+    return section;
+  });
 }
 
 function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {
@@ -56,16 +69,27 @@ function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {
   const over = {last: number(lastMs) || number(status.applied.nowMs), every: number(everyMs) || 10000};
   return el("section", {class: "switch"},
     el("h2", {}, `Switch ${s.name}: ${s.status}${s.reason ? ", " + s.reason : ""}`),
-    el("p", {class: "monitored"}, `${number(s.monitored)} of ${count(s.devices, "DN")} monitored.`,
+    el("p", {class: "summary"}, `${number(s.monitored)} of ${count(s.devices, "DN")} monitored.`,
       !s.monitored && " The switch reports no calls until a CTI client starts a monitor, or monitor_all = true is set for its provisioned DNs."),
     el("div", {class: "plots"}, plot("calls/s", r.calls, over), plot("events/s", r.events, over), plot("ms round trip to the switch", r.roundTrip, over)),
-    s.servers ? servers(s, links, status) : table([], Object.entries(links).map(([name, on]) => [
-      "Link " + name, linkState(s, on, status), on.map(connection),
-      may && status.leader && linkState(s, on, status) == "standby" && act("Make active", `Make ${name} the active link of switch ${s.name}?`,
-        "Holdline switches over now. Clients stay connected and calls are not affected.", "ChangeLink", {link: name, action: "SWITCH"}),
-    ])),
+    s.servers ? servers(s, links, status) : undrawnLinks(s, links, status),
+    may && linkButtons(s, links, status),
     may && act("Resync", `Resync all calls with switch ${s.name}?`,
       "Holdline requests a snapshot of every monitored device. Calls that the switch no longer has are cleared, and clients receive the events.", "Resync", {switch: s.name}));
+}
+
+function linkButtons(s, links, status) {
+  if (s.servers || !status.leader) return [];
+  const standbys = Object.keys(links).filter(name => linkState(s, links[name], status) == "standby");
+  return standbys.map(name => act(`Make link ${name} active`, `Make ${name} the active link of switch ${s.name}?`,
+    "Holdline switches over now. Clients stay connected and calls are not affected.", "ChangeLink", {link: name, action: "SWITCH"}));
+}
+
+/** undrawnLinks lists the links for which the drawing is not enough: those in trouble, and those of further switches. */
+function undrawnLinks(s, links, status) {
+  const works = on => /^(active|standby)$/.test(linkState(s, on, status)) && on.every(l => l.state != "down");
+  const listed = Object.entries(links).filter(([, on]) => !works(on) || status.switches.indexOf(s) >= maxSwitches);
+  return listed.length > 0 && table([], listed.map(([name, on]) => ["Link " + name, linkState(s, on, status), on.map(connection)]));
 }
 
 /** linkState sums up the nodes' connections on one link. An idle link is a standby, unless it has failed or its site is lost. */
@@ -97,13 +121,12 @@ function serverState({state, sameAs, sinceMs}, now) {
   return el("span", {class: state == "down" && "bad"}, sinceMs ? `${state} for ${ago(now - number(sinceMs))}` : state);
 }
 
-/** siteList counts calls and DNs only at sites that have DNs. */
+/** siteList counts the calls and DNs of the sites that have DNs. */
 function siteList({sites, dnsWithoutSite, callsWithoutSite}) {
-  const filter = (view, s, text) => s.dns && el("a", {href: `#${view}/@${encodeURIComponent(s.name)}`}, text);
-  return el("section", {}, el("h2", {}, "Sites"),
-    table([], sites.map(s => [
-      s.name, el("span", {class: s.cutOff && "bad"}, s.cutOff ? "partitioned" : (s.nodes ?? ["no node"]).join(", ")),
-      s.links?.map(name => "link " + name).join(", "), filter("calls", s, count(s.calls, "call")), filter("dns", s, count(s.dns, "DN")),
+  const filter = (view, s, text) => el("a", {href: `#${view}/@${encodeURIComponent(s.name)}`}, text);
+  return el("section", {}, el("h2", {}, "Calls and DNs by site"),
+    table([], sites.filter(s => s.dns).map(s => [
+      s.name, filter("calls", s, count(s.calls, "call")), filter("dns", s, count(s.dns, "DN")),
       s.outOfService && el("span", {class: "bad"}, `${s.outOfService} out of service`),
     ])),
     dnsWithoutSite && el("p", {class: "more"}, `${count(dnsWithoutSite, "DN")} and ${count(callsWithoutSite, "call")} belong to no site.`));
@@ -120,7 +143,8 @@ export const uptime = (m, now) => !m.error && m.sinceMs && ago(now - number(m.si
 function nodes({members, applied, leader}, may) {
   const now = number(applied.nowMs);
   return table(["Node", "Site", "State", "Uptime", "Version", "Lag", ""], members.map(m => [
-    m.edge ? el("span", {}, nodeLink(m.id), " (edge)") : nodeLink(m.id), m.site, nodeState(m, now), uptime(m, now), m.version, !m.error && lag(m),
+    m.edge ? el("span", {}, nodeLink(m.id), " (edge)") : nodeLink(m.id), m.site,
+    m.error ? el("span", {class: "bad", title: m.error}, m.state) : nodeState(m, now), uptime(m, now), m.version, !m.error && lag(m),
     may && !m.error && [leader && switchoverButton(m), drainButton(m)],
   ]));
 }
@@ -151,7 +175,8 @@ const steps = {
 function lastFailover(f) {
   const seen = new Map();
   for (const s of f.steps) if (steps[s.step] && !seen.has(steps[s.step])) seen.set(steps[s.step], number(s.afterUs) / 1000);
-  return el("section", {}, el("h2", {}, `Last failover: ${time(f.beganMs, true)}, ${causes[f.kind]}; new leader ${f.node}`),
+  return el("section", {}, el("h2", {}, "Last failover"),
+    el("p", {class: "summary"}, `${time(f.beganMs, true)}, ${causes[f.kind]}; new leader ${f.node}`),
     el("ol", {class: "steps"}, [...seen].map(([step, ms]) => el("li", {}, step, el("small", {}, span(ms))))));
 }
 

@@ -1,7 +1,8 @@
-// Draws a cluster from top to bottom: switches, links or servers, the nodes in their sites, and clients.
+// Draws a cluster from top to bottom: switches, links or servers, and in each site its voters, clients and edges.
 import {count, el} from "./page.js";
 
-const maxSwitches = 3, maxClientNames = 3;
+export const maxSwitches = 3;
+const maxClientNames = 3, maxEdges = 3;
 const minColumn = 80, maxBox = 128, lineHeight = 17, charWidth = 6.4; // px
 
 /** The kind of line for each state of an open connection. */
@@ -41,8 +42,8 @@ function drawLine(from, to, kind) {
   return svg("path", {class: kind, d: `M${from.x} ${top}C${from.x} ${middle} ${to.x} ${middle} ${to.x} ${to.y}`});
 }
 
-function drawSite({name, left, width, nodes}, y, height) {
-  const lost = nodes.every(n => n.down);
+function drawSite({name, left, width, nodes, edges}, y, height) {
+  const lost = [...nodes, ...edges].every(n => n.down);
   return svg("g", {class: lost ? "site down" : "site"}, svg("rect", {x: left + 3, y, width: width - 6, height, rx: 12}),
     svg("text", {x: left + 10, y: y + 17}, shorten(name == "default" ? "" : name, width - 16)));
 }
@@ -67,7 +68,7 @@ function nameLines(clients, most) {
   return names.length > most ? [count(names.length, "client")] : names;
 }
 
-/** nodeBox stands for one node, or for all edges. */
+/** nodeBox stands for one node, or for the many edges of a site. */
 function nodeBox(members, clients) {
   const [first] = members, up = members.filter(m => !m.error), down = up.length == 0;
   const own = clients.filter(c => members.some(m => m.id == c.node)), drawn = down ? own : own.filter(c => !c.lost);
@@ -78,13 +79,36 @@ function nodeBox(members, clients) {
   };
 }
 
-/** groupBySite returns the sites with their nodes and links. The edges form a group without a name. */
+/** absentBoxes returns one box for the lost clients that no node's box has, or none. */
+function absentBoxes(clients, nodes) {
+  const absent = clients.filter(c => c.lost && !nodes.some(n => n.clients.drawn.includes(c)));
+  return absent.length ? [{classes: "clients down", lines: [...nameLines(absent, maxClientNames), "not connected"]}] : [];
+}
+
+/** groupBySite returns the sites with their boxes. */
 function groupBySite(members, links, clients) {
-  const sites = [...Map.groupBy(members.filter(m => !m.edge), m => m.site ?? "default")].map(([name, here]) =>
-    ({name, nodes: here.map(m => nodeBox([m], clients)), links: links.filter(l => l.site == name)}));
-  const edges = members.filter(m => m.edge);
-  if (edges.length) sites.push({nodes: [nodeBox(edges, clients)], links: []});
-  return sites;
+  return [...Map.groupBy(members, m => m.site || "default")].map(([name, here]) => {
+    const own = clients.filter(c => c.site == name || here.some(m => m.id == c.node)), all = here.filter(m => m.edge);
+    const nodes = here.filter(m => !m.edge).map(m => nodeBox([m], own));
+    const edges = (all.length > maxEdges ? [all] : all.map(m => [m])).map(group => nodeBox(group, own));
+    return {name, nodes, edges, clients: own, absent: absentBoxes(own, [...nodes, ...edges]), links: links.filter(l => l.site == name)};
+  });
+}
+
+/** stack places a site's edges, their clients and its absent clients below each other from y on, and returns where they end. */
+function stack(site, y) {
+  const boxes = [...site.edges.flatMap(edge => [edge, edge.clients]), ...site.absent];
+  for (const box of boxes.filter(b => b.lines.length)) {
+    spread([box], site.left, site.width, y);
+    y += box.height + 12;
+  }
+  return y;
+}
+
+/** drawReplication joins an edge to the voters' line, which runs at y between two x, past the boxes above it. */
+function drawReplication(edge, y, from, to) {
+  const side = edge.x < (from + to) / 2 ? 1 : -1, x = edge.x + side * (edge.width / 2 + (edge.width < maxBox ? 4 : 16));
+  return svg("path", {class: "raft branch", d: `M${edge.x} ${edge.y + edge.height / 2}H${x}V${y}H${Math.min(Math.max(x, from), to)}`});
 }
 
 /**
@@ -99,10 +123,10 @@ export function topology({members, switches = [], links = [], clients = []}, roo
   const sites = groupBySite(members, linkBoxes, clients), nodes = sites.flatMap(s => s.nodes);
   const outside = linkBoxes.filter(l => !sites.some(s => s.links.includes(l)));
 
-  const columnsOf = site => Math.max(site.nodes.length, site.links.length);
+  const columnsOf = site => Math.max(1, site.nodes.length, site.links.length);
   const columns = sites.reduce((sum, site) => sum + columnsOf(site), 0);
   const width = Math.max(room, Math.max(columns, outside.length) * minColumn);
-  const sitesY = outside.length ? 140 : 56, nodesY = sitesY + (outside.length < linkBoxes.length ? 124 : 26), clientsY = nodesY + 78;
+  const sitesY = outside.length ? 140 : 56, nodesY = sitesY + (outside.length < linkBoxes.length ? 124 : 26), clientsY = nodesY + 58;
   spread(outside, 0, width, 60);
   let left = 0;
   for (const site of sites) {
@@ -115,24 +139,27 @@ export function topology({members, switches = [], links = [], clients = []}, roo
   spread(switchBoxes, 0, width, 1);
   if (switchBoxes.length == 1 && linkBoxes.length) switchBoxes[0].x = linkBoxes.reduce((sum, l) => sum + l.x, 0) / linkBoxes.length;
 
-  const absent = clients.filter(c => c.lost && !nodes.some(n => n.clients.drawn.includes(c)));
-  const absentBoxes = nameLines(absent, maxClientNames).map(name => ({classes: "clients down", lines: [name, "not connected"]}));
-  const serving = nodes.filter(n => n.clients.lines.length);
-  const absentY = clientsY + Math.max(0, ...serving.map(n => n.clients.height + 14));
-  spread(absentBoxes, 0, width, absentY);
-  const height = Math.max(clientsY + maxClientNames * lineHeight + 14, ...absentBoxes.map(b => b.y + b.height + 2));
+  const hasClients = n => n.clients.lines.length > 0;
+  const edgesY = clientsY + Math.max(0, ...nodes.filter(hasClients).map(n => n.clients.height + 18));
+  const sitesEnd = Math.max(edgesY, ...sites.map(site => stack(site, edgesY)));
+  const siteless = absentBoxes(clients.filter(c => !sites.some(s => s.clients.includes(c))), []);
+  spread(siteless, 0, width, sitesEnd + 10);
+  for (const box of siteless) box.width = width - 6; // so that it is below no single site
+  const height = Math.max(sitesEnd, ...siteless.map(b => b.y + b.height)) + 2;
+  const edges = sites.flatMap(s => s.edges), absent = [...sites.flatMap(s => s.absent), ...siteless];
 
-  const up = nodes.filter(n => !n.down);
+  const up = nodes.filter(n => !n.down), serving = [...nodes, ...edges].filter(hasClients);
   const connections = linkBoxes.flatMap(link => link.connections.flatMap(c =>
     up.filter(n => n.id == c.node && connectionKinds[c.state]).map(n => drawLine(link, n, connectionKinds[c.state]))));
-  const label = [...linkBoxes, ...nodes, ...absentBoxes].map(b => b.lines.join(" ")).join(", ");
+  const label = [...linkBoxes, ...nodes, ...edges, ...absent].map(b => b.lines.join(" ")).join(", ");
   const drawing = svg("svg", {width, height, role: "img", "aria-label": label},
+    sites.map(site => drawSite(site, sitesY, sitesEnd - sitesY)),
     up.length > 1 ? svg("path", {class: "raft", d: `M${up[0].x} ${nodesY + up[0].height / 2}H${up.at(-1).x}`}) : [],
-    sites.filter(site => site.name).map(site => drawSite(site, sitesY, nodesY + 58 - sitesY)),
+    edges.filter(e => !e.down && up.length).map(e => drawReplication(e, nodesY + up[0].height / 2, up[0].x, up.at(-1).x)),
     linkBoxes.map(link => drawLine(switchBox(link.sw), link, link.kind)),
     connections,
     serving.map(n => drawLine(n, n.clients, n.down ? "down" : "active")),
-    [...switchBoxes, ...linkBoxes, ...nodes, ...serving.map(n => n.clients), ...absentBoxes].map(drawBox));
+    [...switchBoxes, ...linkBoxes, ...nodes, ...edges, ...serving.map(n => n.clients), ...absent].map(drawBox));
   return el("figure", {class: "topology"}, drawing, el("figcaption", {},
     el("span", {class: "active"}, "events"), el("span", {class: "standby"}, "standby connection"), el("span", {class: "raft"}, "Raft replication"),
     switches.length > maxSwitches && `The first ${maxSwitches} of ${switches.length} switches are shown.`));
