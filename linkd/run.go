@@ -31,6 +31,8 @@ type Faults struct {
 	SpoilState bool // the node's state differs from the others'
 	// CutOff names a file. While it exists, this node is partitioned from the others.
 	CutOff string
+	// DeadHosts names a file. The peers whose Raft addresses it lists accept no connection from this node.
+	DeadHosts string
 }
 
 // Version is the release of this program.

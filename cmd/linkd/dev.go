@@ -32,7 +32,7 @@ func devCommand() *cli.Command {
 			&cli.IntFlag{Name: "port", Value: 7700, Usage: "web UI `PORT`; the next ports serve CSTA clients, GED-188 clients and the JSON API, three each"},
 			&cli.Float64Flag{Name: "calls-per-second", Value: 20, Usage: "simulated call rate (0 to 200); without --drill the default is lower and calls last longer"},
 			&cli.IntFlag{Name: "agents", Value: 200, Usage: "number of simulated agents (10 to 800); without --drill the default is lower"},
-			&cli.IntFlag{Name: "sites", Value: 1, Usage: "number of sites that have their own phones: 1, or 3, which you can partition; the web UI always puts the nodes at three"},
+			&cli.IntFlag{Name: "sites", Value: 1, DefaultText: "the demo's three sites share their phones", Usage: "3 gives each site its own phones, and lets you partition it; 1 does not"},
 			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "random seed for the simulated traffic"},
 			&cli.BoolFlag{Name: "keep", Usage: "keep the nodes' data and logs, and print their location"},
 		},

@@ -90,6 +90,7 @@ func runCommand() *cli.Command {
 			configFlag(),
 			&cli.BoolFlag{Name: "skip-resync", Hidden: true, Usage: "injected fault: a new leader skips the resync"},
 			&cli.StringFlag{Name: "cut-off", Hidden: true, Usage: "injected fault: partition this node from the others while `FILE` exists"},
+			&cli.StringFlag{Name: "dead-hosts", Hidden: true, Usage: "injected fault: the Raft addresses in `FILE` accept no connection"},
 			&cli.BoolFlag{Name: "spoil-state", Hidden: true, Usage: "injected fault: corrupt this node's state"},
 		},
 		Before:       exactly(0, "no argument"),
@@ -107,7 +108,7 @@ func runCommand() *cli.Command {
 			if err := linkd.ActAsOwner(file.Node.DataDir, true, c.App.ErrWriter); err != nil {
 				return err
 			}
-			return linkd.Run(c.Context, file, linkd.NewLogger(file, c.App.ErrWriter), linkd.Reload{When: again, Read: read, File: c.String("config")}, linkd.Faults{SkipResync: c.Bool("skip-resync"), SpoilState: c.Bool("spoil-state"), CutOff: c.String("cut-off")})
+			return linkd.Run(c.Context, file, linkd.NewLogger(file, c.App.ErrWriter), linkd.Reload{When: again, Read: read, File: c.String("config")}, linkd.Faults{SkipResync: c.Bool("skip-resync"), SpoilState: c.Bool("spoil-state"), CutOff: c.String("cut-off"), DeadHosts: c.String("dead-hosts")})
 		},
 	}
 }

@@ -152,23 +152,6 @@ func (d *Demo) another(than *drill.Process) func(*apipb.StatusResponse) bool {
 	return func(s *apipb.StatusResponse) bool { return s.Applied.IsLeader && s.Applied.Node != than.ID }
 }
 
-// measure notes how long it took from the beginning until a node said that something is so, and
-// all T-Servers, with all their monitors, were told something new after that.
-func (d *Demo) measure(ctx context.Context, began time.Time, so func(*apipb.StatusResponse) bool) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	if d.await(ctx, so) != nil {
-		return
-	}
-	since := time.Now()
-	for _, t := range d.scene.TServers {
-		if t.WaitNewEvent(ctx, since) != nil {
-			return
-		}
-	}
-	d.set(func() { d.last.Seconds = time.Since(began).Seconds() })
-}
-
 // whole waits until everything is as it should be, so that the next fault meets all three nodes
 // and both links.
 func (d *Demo) whole(ctx context.Context) {
@@ -182,6 +165,13 @@ func (d *Demo) whole(ctx context.Context) {
 		r, err := node.Status(limit, connect.NewRequest(new(apipb.StatusRequest)))
 		return err == nil && r.Msg.GetSurvival().GetSurvives()
 	})
+	recovered := time.Now()
+	for _, t := range d.scene.TServers {
+		_ = t.WaitNewEvent(limit, recovered)
+	}
+	for _, a := range d.scene.Applications {
+		_ = a.WaitNewEvent(limit, recovered)
+	}
 	d.set(func() { d.busy = len(d.away) > 0 })
 }
 

@@ -35,11 +35,13 @@ type Demo struct {
 
 // outcome is what came of breaking something.
 type outcome struct {
-	What    string  `json:"what"`              // site, kill, link, forget or freeze; empty: nothing was broken yet
-	Object  string  `json:"object"`            // the site, the node, the link, or how many calls
-	Seconds float64 `json:"seconds,omitempty"` // until all went on; 0: it is waited for
-	Waiting float64 `json:"waiting,omitempty"` // seconds, so far
-	began   time.Time
+	What         string  `json:"what"`                    // site, kill, link, forget or freeze; empty: nothing was broken yet
+	Object       string  `json:"object"`                  // the site, the node, the link, or how many calls
+	Seconds      float64 `json:"seconds,omitempty"`       // until the T-Servers went on; 0: it is waited for
+	Waiting      float64 `json:"waiting,omitempty"`       // seconds, so far
+	CiscoSeconds float64 `json:"cisco_seconds,omitempty"` // Seconds for the Cisco client
+	Reconnects   int     `json:"reconnects"`              // of the T-Servers that Seconds is about
+	began        time.Time
 }
 
 // Calm gives the scene fewer people, who talk at their own pace.
@@ -152,11 +154,13 @@ func (d *Demo) keep(ctx context.Context, n *drill.Process) {
 	}
 }
 
-// back waits until a node takes part again.
-func (d *Demo) back(ctx context.Context, n *drill.Process) {
-	d.set(func() { d.away[n.ID] = "starting" })
-	if n.WaitReady(ctx) == nil {
-		d.set(func() { delete(d.away, n.ID) })
+// back waits until some nodes take part again.
+func (d *Demo) back(ctx context.Context, nodes ...*drill.Process) {
+	for _, n := range nodes {
+		d.set(func() { d.away[n.ID] = "starting" })
+		if n.WaitReady(ctx) == nil {
+			d.set(func() { delete(d.away, n.ID) })
+		}
 	}
 	d.whole(ctx)
 }

@@ -28,7 +28,6 @@ type scenery struct {
 	Lost   int     `json:"lost"`
 	Stuck  int     `json:"stuck"`
 	Nodes  []node  `json:"nodes"`
-	Edge   *edge   `json:"edge,omitempty"`
 	Link   string  `json:"link"` // through which the switch is heard
 	You    agent   `json:"you"`
 	Agents []agent `json:"agents"`
@@ -39,14 +38,8 @@ type scenery struct {
 type node struct {
 	ID    string `json:"id"`
 	Site  string `json:"site"`
+	Edge  bool   `json:"edge,omitempty"`
 	State string `json:"state"` // leads, ready, dead, lost, frozen or starting
-}
-
-// edge is the edge node and its T-Server.
-type edge struct {
-	State      string `json:"state"` // as of a node
-	Reconnects int    `json:"reconnects"`
-	Duplicates uint64 `json:"duplicates"`
 }
 
 // agent is a person with a phone, as T-Servers know them.
@@ -88,6 +81,7 @@ func (d *Demo) look(ctx context.Context) {
 		// Calls are compared only with a reading of the switch that has reached all clients, so that a
 		// late call counts as neither lost nor stuck.
 		delivered, pending = new(drill.Truth), new(drill.Truth)
+		receivers          = d.scene // has the T-Servers that delivered has reached
 		tally              drill.Tally
 		lost               int // a difference counts when it was found twice
 	)
@@ -105,10 +99,11 @@ func (d *Demo) look(ctx context.Context) {
 			if n%tallyEvery == 0 {
 				after, err := d.scene.Sides().Truth(ctx)
 				if err == nil {
-					if d.scene.CaughtUp(pending, after, held) {
-						delivered, pending = pending, after
+					surviving := &drill.Scene{Devices: d.scene.Devices, TServers: d.survivors()}
+					if surviving.CaughtUp(pending, after, held) {
+						delivered, pending, receivers = pending, after, surviving
 					}
-					found := d.scene.Tally(delivered, after, held)
+					found := receivers.Tally(delivered, after, held)
 					lost, tally = min(tally.Lost, found.Lost), found
 				}
 			}
@@ -132,9 +127,6 @@ func (d *Demo) show(s scenery) {
 			d.leader = n.ID
 		}
 	}
-	if t := d.scene.EdgeTServer(); t != nil {
-		s.Edge = &edge{cmp.Or(d.away[d.scene.Cluster.Edge.ID], "ready"), t.Connections() - 1, t.Report().Repeats}
-	}
 	d.seen = s
 }
 
@@ -147,10 +139,7 @@ func ask(ctx context.Context, from apipbconnect.OperatorClient) (s scenery, held
 		return s, nil, err
 	}
 	for _, m := range status.Msg.Members {
-		if m.Edge {
-			continue
-		}
-		n := node{ID: m.Id, Site: m.Site, State: "ready"}
+		n := node{ID: m.Id, Site: m.Site, Edge: m.Edge, State: "ready"}
 		if m.Id == status.Msg.Leader {
 			n.State = "leads"
 		}

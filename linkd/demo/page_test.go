@@ -177,7 +177,7 @@ func TestPage_OfANode(t *testing.T) {
 		t.Error("what a switch says becomes markup")
 	}
 	b.eval(`location.hash = ""`)
-	b.until(`/Healthy/.test(view.innerText) && view.querySelectorAll(".topology .node").length == 4`)
+	b.until(`/Healthy/.test(view.innerText) && view.querySelectorAll(".topology .node").length == 5`)
 	for name, width := range map[string]int{"overview": 1100, "overview-phone": 360} {
 		b.resize(width, 900)
 		b.until(`view.querySelector(".topology svg").clientWidth == view.clientWidth`)
@@ -226,12 +226,16 @@ func TestPage_OfACall(t *testing.T) {
 func TestPage_Picture(t *testing.T) {
 	_, url := show(t, program(t))
 	b := openBrowser(t)
-	b.looks(1100, 700, "light")
+	b.looks(1100, 676, "light")
 	b.open(url)
 	b.until(`parseInt(said.children[1].textContent) >= 50`)
 	b.eval(`document.querySelector("[data-break=east]").click()`)
 	b.until(`/^Next event after [0-9.]+ s; \d+ calls, 0 lost, 0 stuck/.test(said.textContent)`)
 	b.until(`drawing.querySelector(".site.down")?.textContent == "east" && /link a down, link b active/.test(drawing.querySelector("svg").ariaLabel)`)
+	b.until(`parseFloat(ours.textContent) > 0`)
+	b.until(fmt.Sprintf(boxesInSite, "east") + `.includes("e1, lost")`)
+	b.until(fmt.Sprintf(boxesInSite, "west") + `.includes("e2, edge")`)
+	t.Log(b.eval("said.textContent + why.textContent + ours.textContent"))
 	name := picture(t, "demo")
 	b.picture(name)
 	const widthOf = `document.querySelector(".bar.%s").getBoundingClientRect().width`

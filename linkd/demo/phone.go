@@ -53,7 +53,7 @@ func (d *Demo) request(ctx context.Context, service, call, more string) (err err
 			return errors.New("your phone has no call to transfer")
 		}
 		connection := fmt.Sprintf("<%s><callID>%d</callID><deviceID>%s</deviceID></%[1]s>", call, now.Call, you)
-		if err = d.scene.TServers[0].Ask(ctx, service, connection+more); err == nil {
+		if err = d.survivors()[0].Ask(ctx, service, connection+more); err == nil {
 			return nil
 		}
 		_ = sleep(ctx, 100*time.Millisecond)

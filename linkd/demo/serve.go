@@ -47,9 +47,10 @@ func (d *Demo) handler(ctx context.Context) http.Handler {
 	return api.OwnPages(mux)
 }
 
-// operators leads to the operators' API of a node that answers.
+// operators leads to the operators' API of a node that answers. It keeps no connection, because that
+// node may be frozen next.
 func (d *Demo) operators() http.Handler {
-	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		err := net.ErrClosed
 		for _, n := range d.scene.Cluster.Nodes {
 			d.mu.Lock()

@@ -27,7 +27,10 @@ import (
 // Cluster is three linkd processes on loopback, and spares.
 type Cluster struct {
 	Nodes []*Process
-	Edge  *Process // nil without SceneOptions.Edge
+	Edge  *Process   // the first of Edges, or nil
+	Edges []*Process // each serves one of the scene's last T-Servers
+	// DeadHosts is the file of linkd.Faults.DeadHosts. Only the demo has one.
+	DeadHosts string
 	// Platform is what the nodes run on, and HTTP a client on its network.
 	Platform platform.Platform
 	HTTP     *http.Client
@@ -167,8 +170,6 @@ switch "pbx" {
 }
 {{.Extra}}`))
 
-const edgeID = "e1"
-
 // linkNames are the names of the links, the switch's first link first.
 var linkNames = []string{"a", "b"}
 
@@ -194,10 +195,12 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 	for i := range voters + o.Spares {
 		ids = append(ids, fmt.Sprintf("n%d", i+1))
 	}
-	if o.Edge {
-		ids = append(ids, edgeID)
+	firstEdge := len(ids)
+	for i := range o.edges() {
+		ids = append(ids, fmt.Sprintf("e%d", i+1))
 	}
 	for i, id := range ids {
+		isEdge := i >= firstEdge
 		n := &Process{ID: id, CSTA: map[string]string{}, cluster: c, ended: make(chan struct{})}
 		close(n.ended)
 		addresses := make([]string, 5+len(o.Listeners))
@@ -211,13 +214,13 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 		for j, name := range o.Listeners {
 			n.CSTA[name] = addresses[5+j]
 		}
-		if o.Apps && id != edgeID {
+		if o.Apps && !isEdge {
 			var err error
 			if n.App, err = c.Platform.Reserve(); err != nil {
 				return nil, err
 			}
 		}
-		if o.Ports != 0 && id != edgeID {
+		if o.Ports != 0 && !isEdge {
 			n.CSTA[o.Listeners[0]], n.Cisco = fmt.Sprintf("127.0.0.1:%d", o.Ports+i), fmt.Sprintf("127.0.0.1:%d", o.Ports+3+i)
 			n.App = fmt.Sprintf("127.0.0.1:%d", o.Ports+6+i)
 			for _, address := range []string{n.CSTA[o.Listeners[0]], n.Cisco, n.App} {
@@ -230,12 +233,16 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 		}
 		n.Config, n.Log, n.Data = filepath.Join(o.Dir, n.ID+".hcl"), filepath.Join(o.Dir, n.ID+".log"), filepath.Join(o.Dir, n.ID)
 		n.command = []string{cmp.Or(o.Release, o.Linkd), "run", "--config", n.Config}
-		if o.Sites || o.located && id != edgeID {
+		if o.Sites || o.located {
 			n.Site = siteNames[i%len(siteNames)]
 		}
 		if o.Sites {
 			n.Cut = filepath.Join(o.Dir, n.Site+".cut")
 			n.command = append(n.command, "--cut-off", n.Cut)
+		}
+		if o.located {
+			c.DeadHosts = filepath.Join(o.Dir, "dead-hosts")
+			n.command = append(n.command, "--dead-hosts", c.DeadHosts)
 		}
 		if o.Plant != "" {
 			n.command = append(n.command, "--"+o.Plant)
@@ -245,8 +252,9 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 			return dialer.DialContext(ctx, "unix", n.Socket)
 		})
 		n.operator = apipbconnect.NewOperatorClient(n.api, api.URL(n.Socket), connect.WithGRPC(), connect.WithAcceptCompression("gzip", nil, nil)) // it is on this machine
-		if id == edgeID {
-			c.Edge = n
+		if isEdge {
+			c.Edges = append(c.Edges, n)
+			c.Edge = c.Edges[0]
 		} else {
 			c.Nodes = append(c.Nodes, n)
 		}
@@ -278,7 +286,7 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 	}
 	for _, n := range c.Members() {
 		var file bytes.Buffer
-		facts.Node, facts.IsEdge = n, n == c.Edge
+		facts.Node, facts.IsEdge = n, slices.Contains(c.Edges, n)
 		if err := configuration.Execute(&file, facts); err != nil {
 			return nil, fmt.Errorf("write the configuration of %s: %w", n.ID, err)
 		}
@@ -289,13 +297,8 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 	return c, nil
 }
 
-// Members are the nodes and the edge.
-func (c *Cluster) Members() []*Process {
-	if c.Edge == nil {
-		return c.Nodes
-	}
-	return append(slices.Clone(c.Nodes), c.Edge)
-}
+// Members are the nodes and the edges.
+func (c *Cluster) Members() []*Process { return slices.Concat(c.Nodes, c.Edges) }
 
 // Start starts every node and waits until all are ready.
 func (c *Cluster) Start(ctx context.Context) error {

@@ -78,9 +78,11 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 		o.Settings += "relay = true\n"
 	}
 	o.Settings += fmt.Sprintf("dn %q { service_from = \"client\" }\n", AgentsDN)
-	if !o.Drill { // which has people who see names, and nodes that stand still
-		o.Patience, o.Named = 500*time.Millisecond, runtime.GOOS == "linux"
-		o.Edge, o.Apps, o.located = !o.Sites, true, true
+	if !o.Drill {
+		o.Named = runtime.GOOS == "linux"
+		o.Apps, o.located = true, true
+		o.Edge, o.paired = true, true
+		o.TServers = 0 // besides those of the edges
 		o.Extra += fmt.Sprintf("client \"wallboard\" {\n  tokens = [%q]\n  may    = [\"monitor\"]\n}\n", WallboardToken)
 		tune := o.Tune
 		o.Tune = func(s *switchsim.Options) {
@@ -97,7 +99,7 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 	defer scene.Close()
 	say("starting three nodes, a simulated switch with two links, two T-Servers and a Cisco CTI Server client ...")
 	if o.Edge {
-		say("starting an edge node with a third T-Server ...")
+		say("starting the T-Servers' edge nodes ...")
 	}
 	starting, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()

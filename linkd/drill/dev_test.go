@@ -1,11 +1,16 @@
 package drill
 
 import (
+	"context"
+	"io"
+	"slices"
 	"strings"
 	"testing"
 
+	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
+	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 // The drill of linkd dev, with the command's defaults.
@@ -29,6 +34,42 @@ func TestDevDrillFindsStuckCallsWithoutTheResync(t *testing.T) {
 			t.Errorf("the drill returned %v, want a stuck call\n%s", err, &out)
 		}
 	})
+}
+
+func TestDemoHasATServerOnEachOfTwoEdges(t *testing.T) {
+	short.Skip(t)
+	for name, o := range map[string]SceneOptions{"default": {}, "BER and phones at each site": {BER: true, Sites: true}} {
+		t.Run(name, func(t *testing.T) {
+			testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
+				o.Linkd, o.Protocol, o.Agents, o.Platform = linkd, CSTA, 10, bed
+				want := []string{"e1 east tservers", "e2 west tservers"}
+				if o.BER {
+					want[1] = "e2 west ber"
+				}
+				var got []string
+				err := Dev(t.Context(), DevOptions{Out: io.Discard, SceneOptions: o, Show: func(ctx context.Context, s *Scene) (err error) {
+					got, err = placesOfTServers(ctx, s)
+					return err
+				}})
+				if err != nil || !slices.Equal(got, want) {
+					t.Errorf("got %q and error %v, want %q", got, err, want)
+				}
+			})
+		})
+	}
+}
+
+func placesOfTServers(ctx context.Context, s *Scene) (places []string, _ error) {
+	r, err := s.Cluster.Operators()["n1"].Status(ctx, connect.NewRequest(new(apipb.StatusRequest)))
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range r.Msg.Clients {
+		if c.Kind == "csta" {
+			places = append(places, strings.Join([]string{c.Node, c.Site, c.Listener}, " "))
+		}
+	}
+	return places, nil
 }
 
 func passDrill(t *testing.T, o SceneOptions) {

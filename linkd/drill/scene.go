@@ -64,15 +64,21 @@ type SceneOptions struct {
 	Platform      platform.Platform // for this module's tests on virtual time; nil: this machine
 
 	single  bool // the cluster has one node
-	located bool // the voters and the links name their sites
+	located bool // the nodes and the links name their sites
+	paired  bool // Edge adds two edges, each with a T-Server
 }
 
-func (o SceneOptions) tServers() int {
-	if o.Edge {
-		return o.TServers + 1
+func (o SceneOptions) edges() int {
+	switch {
+	case !o.Edge:
+		return 0
+	case o.paired:
+		return 2
 	}
-	return o.TServers
+	return 1
 }
+
+func (o SceneOptions) tServers() int { return o.TServers + o.edges() }
 
 // Scene is a cluster, the switch that it watches and the clients that it serves.
 type Scene struct {
@@ -187,10 +193,6 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		}
 	}
 	s.Devices = append(s.Devices, o.Monitored...)
-	var addresses, berAddresses []string
-	for _, n := range s.Cluster.Nodes {
-		addresses, berAddresses = append(addresses, n.CSTA[o.Listeners[0]]), append(berAddresses, n.CSTA[BERListener])
-	}
 	pair := new(tserver.Pair)
 	for i := range o.tServers() {
 		name := fmt.Sprintf("tserver%d", i+1)
@@ -207,11 +209,16 @@ func NewScene(o SceneOptions) (*Scene, error) {
 				whole(device, connection, fixture.AsBERCarries(event))
 			}
 		}
-		options := tserver.Options{Tap: tap, Gaps: o.Gaps, Name: name, Address: address, Dial: dialTCP(o.Platform.Dialer(address)), Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}
-		if i == o.TServers {
-			options.Links = []string{s.Cluster.Edge.CSTA[o.Listeners[0]]}
-		} else if o.BER && i%2 == 1 {
-			options.Links, options.Dial = berAddresses, fixture.DialBER(options.Dial)
+		options := tserver.Options{Tap: tap, Gaps: o.Gaps, Name: name, Address: address, Dial: dialTCP(o.Platform.Dialer(address)), Pair: pair, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}
+		nodes, listener := s.Cluster.Nodes, o.Listeners[0]
+		if i >= o.TServers {
+			nodes = []*Process{s.Cluster.Edges[i-o.TServers]}
+		}
+		if o.BER && i%2 == 1 {
+			listener, options.Dial = BERListener, fixture.DialBER(options.Dial)
+		}
+		for _, n := range nodes {
+			options.Links = append(options.Links, n.CSTA[listener])
 		}
 		s.TServers = append(s.TServers, tserver.New(options))
 	}
@@ -287,7 +294,7 @@ func (s *Scene) Sides() Sides {
 	return Sides{Switch: s.Control, Protocol: s.o.Protocol, Nodes: s.Cluster.Operators(), TServers: s.TServers, Applications: s.Applications, Devices: s.Devices, client: s.Cluster.HTTP}
 }
 
-// EdgeTServer is the T-Server on the edge, or nil.
+// EdgeTServer is the T-Server on the first edge, or nil.
 func (s *Scene) EdgeTServer() *tserver.TServer {
 	if !s.o.Edge {
 		return nil

@@ -58,6 +58,9 @@ func newNode(ctx context.Context, env *environment, res *resources, deps nodeDep
 		o.Dial = injector.Dial
 		o.Listener = injector.Listener(o.Listener)
 	}
+	if file := env.Faults.DeadHosts; file != "" {
+		o.Dial = partition.WithDeadHosts(o.Dial, file)
+	}
 	return node.New(o)
 }
 

@@ -39,6 +39,7 @@ type Faults struct {
 	SkipResync bool
 	SpoilState bool
 	CutOff     string
+	DeadHosts  string
 }
 
 // errRejoin stops a daemon whose data is to be set aside.

@@ -55,27 +55,25 @@ const nodeStates = {leads: "leader", ready: "follower", dead: "down", lost: "los
 /** clientName tells a visitor which kind of client a session is. */
 const clientName = ({name = ""}) => (name.startsWith("application") ? "Cisco app" : name.replace("tserver", "T-Server ") || "client");
 
-function showCluster({nodes, edge, links, sessions = []}) {
-  const members = [...nodes, ...(edge ? [{id: "e1", edge: true, state: edge.state}] : [])]
-    .map(n => ({...n, state: nodeStates[n.state], error: !["leads", "ready"].includes(n.state)}));
+function showCluster({nodes, links, sessions = []}) {
+  const members = nodes.map(n => ({...n, state: nodeStates[n.state], error: !["leads", "ready"].includes(n.state)}));
   const clients = sessions.filter(s => s.attached || s.node_unreachable).map(s => ({name: clientName(s), node: s.node, lost: !s.attached}));
   const cluster = {members, switches: [{name: "pbx"}], links, clients};
   $("drawing").replaceChildren(topology(cluster, $("drawing").clientWidth));
-  $("edge").textContent = edge ? `T-Server on the edge: ${edge.reconnects} reconnects, ${edge.duplicates} duplicates` : "";
 }
 
 const fullBarSeconds = 150;
 
-/** showPause draws the last measured pause. One that is shorter than a pixel gets one pixel. */
-function showPause(last) {
-  const fault = {kill: "crash", freeze: "freeze", link: "lost link", site: "lost site"}[last.what];
-  if (!fault || !last.seconds) return;
-  $("ours").textContent = `${seconds(last.seconds)} (${fault})`;
-  $("bar").style.width = `max(1px, ${100 * last.seconds / fullBarSeconds}%)`;
+/** showPause draws the pause of the demo's Cisco client. One that is shorter than a pixel gets one pixel. */
+function showPause({what, cisco_seconds: pause}) {
+  const fault = {kill: "crash", freeze: "freeze", link: "lost link", site: "lost site"}[what];
+  if (!fault) return;
+  $("ours").textContent = pause ? `${seconds(pause)} (${fault})` : "no event yet";
+  $("bar").style.width = pause ? `max(1px, ${100 * pause / fullBarSeconds}%)` : "0";
 }
 
 /** story says what was broken, and what has come of it. */
-function story({what, object, seconds}, leader) {
+function story({what, object, seconds, reconnects}, leader) {
   const after = {
     site: [`Site ${object} went silent.`, `The other two sites continued with the same calls, and ${leader} leads.`],
     kill: [`The leader process on ${object} was killed.`, `${leader} took over with the same calls and monitors.`],
@@ -84,10 +82,11 @@ function story({what, object, seconds}, leader) {
     forget: ["The PBX sent no events for them, so their agents appear busy.", "A resync cleared the stuck calls."],
   }[what];
   if (!after) return "A simulated contact centre is running on three sites. Lose one, and watch the path and the call timers.";
+  if (what != "forget" && !reconnects) after.push(what == "site" ? "No T-Server there had to reconnect." : "No T-Server had to reconnect.");
   return seconds ? after.join(" ") : after[0];
 }
 
-function seconds(s) { return `${s < 10 ? s.toFixed(s < 0.1 ? 2 : 1) : Math.round(s)} s`; }
+function seconds(s) { return `${s.toFixed(s < 0.1 ? 2 : 1)} s`; }
 
 /** headline is how it went on, and whether a call was harmed: both are measured. */
 function headline({calls, lost, stuck, last}) {

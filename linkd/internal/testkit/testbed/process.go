@@ -43,6 +43,7 @@ func (b *Bed) Start(command []string, output string) (platform.Process, error) {
 	flags.BoolVar(&faults.SkipResync, "skip-resync", false, "")
 	flags.BoolVar(&faults.SpoilState, "spoil-state", false, "")
 	flags.StringVar(&faults.CutOff, "cut-off", "", "")
+	flags.StringVar(&faults.DeadHosts, "dead-hosts", "", "")
 	if err := flags.Parse(command[2:]); err != nil {
 		return nil, err
 	}
