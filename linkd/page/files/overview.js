@@ -169,7 +169,7 @@ function drainButton(m) {
 
 const steps = {
   "old leader last heard": "Leader lost", "stream ended": "Leader lost", "process found ended": "Leader lost", "asked to lead": "Switchover requested",
-  elected: "Leader elected", "link claimed": "Link claimed", "event told": "First event delivered", "all verified": "Resync complete",
+  elected: "Leader elected", "link claimed": "Link claimed", "event told": "First event to the leader's own clients", "all verified": "Resync complete",
 };
 
 function lastFailover(f) {
