@@ -158,7 +158,7 @@ func (v *statusView) verdict() error {
 	case "no_leader":
 		return statusError{exitNoLeader, "no leader"}
 	}
-	problems := slices.DeleteFunc(slices.Clone(v.Findings), isNote)
+	problems := slices.DeleteFunc(slices.Clone(v.Findings), func(f *apipb.Finding) bool { return isNote(f) || isConsequence(v.Findings, f) })
 	return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.health(), plural(len(problems), "problem"))}
 }
 

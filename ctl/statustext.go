@@ -32,7 +32,7 @@ func (v *statusView) text(s *screen) {
 
 func showFindings(s *screen, findings []*apipb.Finding) {
 	for _, f := range findings {
-		if slices.Contains(consequences(findings, f.LostSite), f) {
+		if isConsequence(findings, f) {
 			continue
 		}
 		mark := "!"
@@ -52,6 +52,10 @@ func showFindings(s *screen, findings []*apipb.Finding) {
 	if len(findings) > 0 {
 		s.gap()
 	}
+}
+
+func isConsequence(findings []*apipb.Finding, f *apipb.Finding) bool {
+	return slices.Contains(consequences(findings, f.LostSite), f)
 }
 
 // consequences returns the findings that are listed below a lost site, without their own remedies. A single
