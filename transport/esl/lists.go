@@ -185,3 +185,21 @@ func Contact(dialString string) (user, domain string) {
 	}
 	return "", ""
 }
+
+var (
+	findAddress  = regexp.MustCompile(`\bsofia/[^/]+/(?:sips?:)?([\w.+-]+)@([\w.-]+)`).FindStringSubmatch
+	findPresence = regexp.MustCompile(`\bpresence_id='?([\w.+-]+)@([\w.-]+)`).FindStringSubmatch
+)
+
+// AddressedUser returns the user that a dial string calls by a SIP address, and not by its registration. Its
+// presence_id takes precedence, because the address may have a proxy's host. The user is empty for any other.
+func AddressedUser(dialString string) (user, domain string) {
+	address := findAddress(dialString)
+	if address == nil {
+		return "", ""
+	}
+	if presence := findPresence(dialString); presence != nil {
+		address = presence
+	}
+	return address[1], address[2]
+}

@@ -64,6 +64,9 @@ var findGatewayNumber = regexp.MustCompile(`sofia/gateway/[^/]+/([0-9*#+]+)`).Fi
 // placeOf returns the user of an agent with a dial string; empty if the agent is not the tenant's. It is the
 // tenant's by the domain of its phone, or else by its queues.
 func (p *picture) placeOf(a *agent, contact string) (string, fsmpb.Membership_Reach) {
+	if user := p.proxiedUser(contact); user != "" {
+		return user, fsmpb.Membership_REACHABLE
+	}
 	user, domain := esl.Contact(contact)
 	isOwn := domain == p.domain || domain == p.context || domain == "" && len(a.queues) > 0
 	switch {

@@ -137,6 +137,8 @@ func (l lists) tenant(o Options) (*Tenant, error) {
 	for _, row := range l.Agents {
 		user, domain := esl.Contact(row["contact"])
 		agents.addExtension(domain, user)
+		user, domain = esl.AddressedUser(row["contact"])
+		agents.addExtension(domain, user)
 	}
 	t := &Tenant{Domain: o.Domain, NoCallCenter: l.Missing, Domains: sorted(slices.Collect(maps.Keys(users)), slices.Collect(maps.Keys(registered)))}
 	if l.fusionPBX { // its agents' contacts name a domain, never a context

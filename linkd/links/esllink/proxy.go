@@ -1,0 +1,18 @@
+package esllink
+
+import "github.com/holdline/holdline/transport/esl"
+
+// A phone that registers at a proxy is in no list of FreeSWITCH. A queue calls it by a SIP address, for which
+// FreeSWITCH looks up no registration.
+
+// levelProxiedAgents is the feature level from which such an agent is reachable.
+const levelProxiedAgents = 16
+
+// proxiedUser returns the tenant's user that a dial string calls by a SIP address; empty if there is none.
+func (p *picture) proxiedUser(contact string) string {
+	user, domain := esl.AddressedUser(contact)
+	if domain != p.domain || p.state.Level() < levelProxiedAgents {
+		return ""
+	}
+	return user
+}
