@@ -21,6 +21,12 @@ const (
 	hangUpLater = "hangup:inline"
 )
 
+// outlastsLoopback reports whether a route is known to reach its phones or its queue without a script, a call
+// limit or feature keys. The limit's count and the keys are on the loopback, and would leave with it.
+func outlastsLoopback(route esl.Route) bool {
+	return !route.BindsKeys && (route.Rings || route.End == esl.RouteService)
+}
+
 // leaveWhenUnbilled lets the loopback, whose dialled half is near, leave once it connects a phone of a domain.
 // A dial string cannot carry the hooks, because FreeSWITCH rejects an expression in its values.
 func (d *loopbackDial) leaveWhenUnbilled(near leg, domain esl.Word) {
@@ -44,7 +50,8 @@ func mayLeave(near leg, domain esl.Word) esl.Word {
 	obstacles := batch{
 		target.get("sip_gateway_name"), target.get("loopback_leg"), // the call is billed
 		target.get(holds), near.peer().get(holds), // a consultation's instructions name the loopback
-		far.get(afterBridge), // the dialplan continues, as with a survey
+		far.get("limit_backend"), // it counts for a limit that the route has not shown
+		far.get(afterBridge),     // the dialplan continues, as with a survey
 	}
 	isFree := matches(obstacles.text(), esl.Phrase("^(_undef_)+(%s)?$", esl.Data(hangUpLater)))
 	isPhone := matches(esl.Phrase("@%s@%s@", target.get("dialed_domain"), target.get("presence_id")), esl.Phrase("%40%s%40", domain))

@@ -54,7 +54,7 @@ func (r *request) consult() error {
 	if err != nil {
 		return err
 	}
-	command, err := r.consultCommand(k, &phone, dump, to.word)
+	command, err := r.consultCommand(k, &phone, dump, to)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (r *request) consult() error {
 	}, command)
 }
 
-func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump esl.Event, to esl.Word) (esl.Command, error) {
+func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump esl.Event, to target) (esl.Command, error) {
 	v := r.dialVariables()
 	v.Set("origination_caller_id_name", esl.Data(phone.Device))
 	v.Set("origination_caller_id_number", esl.Data(phone.Device))
@@ -81,11 +81,11 @@ func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump 
 	if err != nil {
 		return esl.Command{}, err
 	}
-	dial := r.dial(to, granted, v)
+	dial := r.dial(to.word, granted, v)
 	if !r.tenant.names.SteersBridges() { // nodes of release 0.13 must follow the call
 		return attXferCommand(phone, dial)
 	}
-	r.limitEffects(&dial, dump, k.crosses)
+	r.limitEffects(&dial, dump, r.readRoute(phone.ID, phone.Device, k.crosses, to))
 	k.recorders = recordedBy(dump)
 	reserve, err := r.reserveStandby(dump)
 	if err != nil {

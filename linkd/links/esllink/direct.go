@@ -22,14 +22,19 @@ var forwardings = []string{
 // mailboxPrefix precedes a user's number in FusionPBX's extension for its mailbox.
 const mailboxPrefix = "*99"
 
-// directRoute returns the target's route. It ends with RouteUnsafe if the redirection needs a loopback.
-func (r *request) directRoute(d redirection, p parties, to target) (esl.Route, error) {
+// readRoute returns the route of a call from a channel with a number. It is unsafe, and has no steps, for a call
+// that needs a loopback throughout. Between tenants, that loopback can be their boundary.
+func (r *request) readRoute(channel, number string, crosses bool, to target) esl.Route {
+	if !r.tenant.names.TransfersDirectly() || crosses || number == to.number {
+		return esl.Route{End: esl.RouteUnsafe}
+	}
+	return esl.RouteOf(to.dialplan, to.number, r.variablesOf(channel))
+}
+
+// directRoute returns the route that the caller can run itself. It ends with RouteUnsafe if there is none.
+func (r *request) directRoute(route esl.Route, p parties, to target) (esl.Route, error) {
 	loopback := esl.Route{End: esl.RouteUnsafe}
 	names := r.tenant.names
-	if !names.TransfersDirectly() || d.crosses || p.caller["Caller-Caller-ID-Number"] == to.number {
-		return loopback, nil
-	}
-	route := esl.RouteOf(to.dialplan, to.number, r.variablesOf(d.caller))
 	switch {
 	case route.BindsKeys && names.DN(to.number) == "": // only a DN keeps its keys
 		return loopback, nil
@@ -154,7 +159,8 @@ func (r *request) prepareDirect(d redirection, p parties, to target, route esl.R
 	values["domain_uuid"] = esl.Name(p.granted["domain_uuid"])
 	maps.DeleteFunc(values, func(name string, value esl.Word) bool { return !value.Valid() || slices.Contains(p.variables, name) })
 	if route.Rings {
-		values[fallback] = unbindKeys().then(r.byLoopback(d, p, to)...).text()
+		forwarded := esl.Route{End: esl.RouteUnknown} // the phone chooses the number
+		values[fallback] = unbindKeys().then(r.byLoopback(d, p, to, forwarded)...).text()
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		commands = commands.then(legOf(d.caller).store(name, esl.Literal(values[name])))
@@ -162,21 +168,22 @@ func (r *request) prepareDirect(d redirection, p parties, to target, route esl.R
 	return commands
 }
 
-// direct has the caller run the target's extension.
+// direct has the caller run the target's extension. A route that rings always has the return path, because a
+// script may serve the call without the mailbox that the files show.
 func (r *request) direct(d redirection, to target, route esl.Route) inline {
 	steps := inline{esl.Phrase(forgetDials + " call_timeout " + redirectedTo + " " + dialHook)}
 	if d.external { // the extension may bind keys for its calling side
 		steps = steps.then(esl.Phrase("set:execute_on_pre_bridge_digits=clear_digit_action all"))
 	}
-	if route.Rings {
-		steps = steps.then(afterNextDial(fallBackIfForwarded()))
-	}
 	place := esl.Phrase("%s XML %s", to.word, esl.Name(r.own.Context))
-	if route.End == esl.RouteService || route.End == esl.RouteAnswered {
+	switch {
+	case route.Rings:
+		steps = steps.then(afterNextDial(fallBackIfForwarded()))
+	case route.End == esl.RouteService, route.End == esl.RouteAnswered:
 		return steps.then(esl.Phrase("transfer:%s", place))
 	}
 	return steps.then(
-		esl.Phrase("multiunset:bridge_hangup_cause "+mailboxAction), // for hangUpIfServed
+		esl.Phrase("multiunset:bridge_hangup_cause "+mailboxAction+" "+messageLength), // for hangUpIfServed
 		esl.Phrase("multiset:hangup_after_bridge=true continue_on_fail=true"),
 		esl.Phrase("set_profile_var:rdnis=${destination_number}"),
 		esl.Phrase("set_profile_var:destination_number=%s", to.word), // for the CDR
@@ -204,7 +211,9 @@ func hangUpIfServed() (steps batch) {
 	for _, comparison := range []esl.Word{
 		esl.Phrase("${current_application} == callcenter"),
 		esl.Phrase("${current_application} == voicemail"),
-		esl.Phrase("%s == save", self().get(mailboxAction)), // a script runs other applications
+		esl.Phrase("%ss != _undef_s", self().get(messageLength)), // cond would compare a bare number with the text's length
+		// The sample configuration's mailbox never answers its loopback, so hangup_after_bridge does not apply.
+		esl.Phrase("${url_encode(%s)} == ${url_encode(loopback/voicemail-a)}", self().get("bridge_channel")),
 		esl.Phrase("${hangup_after_bridge}-${bridge_hangup_cause} == false-NORMAL_CLEARING"),
 	} {
 		steps = steps.then(selfIf(comparison).hangUp())

@@ -55,7 +55,7 @@ func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 		answers answers
 		want    string // precedes the number
 	}{
-		"phone with a mailbox":    {fsm.MaxLevel, "102", nil, "transfer:"},
+		"phone with a mailbox":    {fsm.MaxLevel, "102", nil, "execute_extension:"},
 		"phone without one":       {fsm.MaxLevel, "103", nil, "execute_extension:"},
 		"queue":                   {fsm.MaxLevel, "600", nil, "transfer:"},
 		"mailbox":                 {fsm.MaxLevel, "*99102", nil, "transfer:"},
@@ -85,8 +85,45 @@ func TestTransferUsesALoopbackOnlyWhereItsRouteNeedsOne(t *testing.T) {
 			if !strings.Contains(steps, x.want+x.to) {
 				t.Errorf("%s: no %s%s in %s", name, x.want, x.to, steps)
 			}
-			if strings.Contains(steps, bowOutHook) != (x.want == "loopback/" && x.level >= 15) {
-				t.Errorf("%s: only a loopback of level 15 may leave: %s", name, steps)
+			if strings.Contains(steps, bowOutHook) != (name == "extension that hangs up" || name == "group") {
+				t.Errorf("%s: only the loopback of a route that was read may leave: %s", name, steps)
+			}
+		})
+	}
+}
+
+func TestLoopbackStaysWithItsLimitAndKeys(t *testing.T) {
+	for application, leaves := range map[string]bool{"log": true, "limit": false, "bind_meta_app": false, "bind_digit_action": false, "lua": false} {
+		atMark(t, "direct/to-phone", "talking", func(d *desk) {
+			d.c.InTurn(func() {
+				d.answers[locateContext] = `<context><extension><condition><action application="` + application + `"/>` +
+					`<action application="bridge" data="user/102"/></condition></extension></context>`
+			})
+			if sent := d.ask(fsmpb.Service_CONSULTATION_CALL, "102"); strings.Contains(sent, bowOutHook) != leaves {
+				t.Errorf("after %s: %s", application, sent)
+			}
+		})
+	}
+}
+
+func TestCallerReturnsUnlessAMailboxHasItsMessage(t *testing.T) {
+	atMark(t, "direct/to-phone", "talking", func(d *desk) {
+		_, rest, _ := strings.Cut(d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, "102"), "execute_extension:102")
+		if strings.Contains(rest, mailboxAction) || !strings.Contains(rest, messageLength+")}s != _undef_s") || !strings.Contains(rest, "transfer:101 ") {
+			t.Errorf("after the extension: %s", rest)
+		}
+	})
+}
+
+func TestLoopbackHasThePhonesGatewayUntilTheAnswer(t *testing.T) {
+	for _, service := range []fsmpb.Service{fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_CONSULTATION_CALL} {
+		atMark(t, "direct/to-phone", "talking", func(d *desk) {
+			d.c.InTurn(func() { d.answers["user_data 101@acme.test var default_gateway"] = "carrier" })
+			d.addToDump("5559001", "variable_default_gateway: other")
+			sent := d.ask(service, "5559002")
+			_, unset, _ := strings.Cut(sent, "execute_on_answer_rights=")
+			if !strings.Contains(sent, "default_gateway=carrier") || !strings.Contains(unset, " default_gateway") || strings.Contains(sent, "direction,default_gateway") {
+				t.Errorf("%s: %s", service, sent)
 			}
 		})
 	}

@@ -12,11 +12,15 @@ import (
 // A dialplan may hang up on a channel that reaches no party. So a loopback runs it in the caller's place. The
 // loopback also has the phone's rights, which therefore never get onto the caller's channel.
 
-// outboundNumber is the caller ID that a phone presents to carriers.
-const outboundNumber = "outbound_caller_id_number"
+// The caller ID that a phone presents to carriers.
+const outboundNumber, outboundName = "outbound_caller_id_number", "outbound_caller_id_name"
 
-// rights are the variables of a phone by which dialplans restrict and bill its calls.
-var rights = []string{"toll_allow", "accountcode", outboundNumber, "domain_uuid"}
+// outsideAccess are the rights that end at the answer. The outside routes of the sample configuration or of
+// FusionPBX read them.
+const outsideAccess = "toll_allow default_gateway default_areacode emergency_caller_id_number emergency_caller_id_name"
+
+// rights are the variables of a phone by which dialplans restrict, route and bill its calls.
+var rights = append(strings.Fields(outsideAccess), "accountcode", outboundNumber, outboundName, "domain_uuid")
 
 // rightsOf returns a dump's rights by name. A phone that a group has dialled by its contact address has none
 // on its channel, so those of a called phone come from the directory.
@@ -71,8 +75,8 @@ func (r *request) dial(to esl.Word, granted map[string]string, v *esl.Variables)
 		return d
 	}
 	v.Set("ignore_early_media", esl.Phrase("false"))
-	v.Set("execute_on_originate_rights", esl.Phrase("multiunset toll_allow accountcode"))
-	v.Set("execute_on_answer_rights", esl.Phrase("multiunset toll_allow"))
+	v.Set("execute_on_originate_rights", esl.Phrase("multiunset "+outsideAccess+" accountcode"))
+	v.Set("execute_on_answer_rights", esl.Phrase("multiunset "+outsideAccess))
 	v.Set("execute_on_answer_account", esl.Phrase("multiunset accountcode"))
 	// Without early media, the answer precedes the end of the dial.
 	v.Set("execute_on_pre_originate_account", esl.Phrase("unset execute_on_answer_account"))
@@ -99,11 +103,10 @@ func (d *loopbackDial) billEnterpriseDial(near leg, code string) {
 	d.after = d.after.then(near.otherHalf().setHook(bridgeHook+"_account", batch{restore}))
 }
 
-// limitEffects applies bowout.go to a dial for a phone's dump. A loopback stays in a call between tenants,
-// where it can be their boundary.
-func (r *request) limitEffects(d *loopbackDial, phone esl.Event, crosses bool) {
+// limitEffects applies bowout.go to a dial for a phone's dump.
+func (r *request) limitEffects(d *loopbackDial, phone esl.Event, route esl.Route) {
 	d.guardHeldPeer(phone)
-	if r.tenant.names.TransfersDirectly() && !crosses {
+	if outlastsLoopback(route) {
 		d.leaveWhenUnbilled(legOf(r.jobID()), esl.Name(r.own.Domain))
 	}
 }
@@ -144,13 +147,13 @@ func variableNames(dump string) (names []string) {
 }
 
 // pass gives the loopback those of its dialler's variables that describe the call, and the X- headers. They are
-// exported for this one dial, so no value enters a command.
-func (d *loopbackDial) pass(names []string) {
+// exported for this one dial, so no value enters a command. The granted rights take precedence.
+func (d *loopbackDial) pass(names []string, granted map[string]string) {
 	const saved = "holdline_exports"
 	var passed []esl.Word
 	for _, name := range names {
 		describesCall := strings.HasPrefix(name, "sip_h_X-") || !isChannelState(name)
-		if describesCall && len(passed) < maxPassed {
+		if describesCall && granted[name] == "" && len(passed) < maxPassed {
 			passed = append(passed, esl.Name(name))
 		}
 	}

@@ -10,6 +10,10 @@ import (
 // FusionPBX's mailbox is a script, which takes its arguments from these variables.
 const mailboxAction, mailboxID = "voicemail_action", "voicemail_id"
 
+// messageLength is set by that script once it has recorded a message. mailboxAction proves no mailbox: the
+// dialplan sets it for every user, and the script returns at once if the mailbox is off.
+const messageLength = "voicemail_message_seconds"
+
 // mailboxSteps selects the start of that script, without the many other scripts of a call.
 var mailboxSteps = esl.Interest{Name: "CHANNEL_EXECUTE", Header: variable + mailboxAction, Values: []string{"save"}}
 

@@ -46,6 +46,7 @@ func TestSteeredRequestsSendTheirBatchesAndSettle(t *testing.T) {
 		{"lines-conference", "consulting", "conference", fsmpb.Service_CONFERENCE_CALL},
 		{"blind-wrong", "talking", "done", fsmpb.Service_SINGLE_STEP_TRANSFER},
 		{"deflect", "ringing", "done", fsmpb.Service_DEFLECT_CALL},
+		{"../direct/attended-leaves", "talking", "consulting", fsmpb.Service_CONSULTATION_CALL},
 		{"../direct/to-phone", "talking", "done", fsmpb.Service_SINGLE_STEP_TRANSFER},
 	} {
 		atMark(t, "steered/"+x.recording, x.from, func(d *desk) {
@@ -92,7 +93,7 @@ func TestOnlyTheLoopbackGetsThePhonesRights(t *testing.T) {
 			sent := unfold(d.start(d.order("101", &fsmpb.Request{Service: service, Destination: "0044"})), "")
 			_, dial, _ := strings.Cut(sent, "bridge:{")
 			dial, _, _ = strings.Cut(dial, "}loopback/0044/acme.test/XML")
-			for _, want := range []string{"toll_allow=local:abroad", "accountcode=Büro R&D/2", "=multiunset toll_allow;", "=unbind_meta_app"} {
+			for _, want := range []string{"toll_allow=local:abroad", "accountcode=Büro R&D/2", "=multiunset " + outsideAccess + ";", "=unbind_meta_app"} {
 				if !strings.Contains(dial, want) || strings.Count(sent, want) != 1 {
 					t.Errorf("%s: want %q once, in the dial string:\n%s", service, want, sent)
 				}

@@ -113,7 +113,9 @@ func (r *request) partiesOf(d redirection) (parties, error) {
 	if err != nil {
 		return p, err
 	}
-	p.granted[outboundNumber] = p.caller[variable+outboundNumber] // the target sees the caller
+	for _, name := range []string{outboundNumber, outboundName} { // the target sees the caller
+		p.granted[name] = p.caller[variable+name]
+	}
 	return p, nil
 }
 
@@ -135,7 +137,8 @@ func (r *request) redirect(d redirection, to target) (move, error) {
 	if err != nil {
 		return move{}, err
 	}
-	route, err := r.directRoute(d, p, to)
+	listed := r.readRoute(d.caller, p.caller["Caller-Caller-ID-Number"], d.crosses, to)
+	route, err := r.directRoute(listed, p, to)
 	if err != nil {
 		return move{}, err
 	}
@@ -147,7 +150,7 @@ func (r *request) redirect(d redirection, to target) (move, error) {
 	}
 	var prepare batch
 	if route.End == esl.RouteUnsafe {
-		steps = steps.then(r.byLoopback(d, p, to)...)
+		steps = steps.then(r.byLoopback(d, p, to, listed)...)
 	} else {
 		prepare = r.prepareDirect(d, p, to, route)
 		steps = steps.then(r.direct(d, to, route)...)
@@ -164,16 +167,16 @@ func (r *request) redirect(d redirection, to target) (move, error) {
 }
 
 // byLoopback has the caller dial the target through a loopback.
-func (r *request) byLoopback(d redirection, p parties, to target) inline {
+func (r *request) byLoopback(d redirection, p parties, to target, route esl.Route) inline {
 	v := r.dialVariables()
 	for _, name := range slices.Sorted(maps.Keys(d.data)) {
 		v.Set(name, d.data[name])
 	}
 	v.Set(redirects, esl.ID(d.caller))
 	dial := r.dial(to.word, p.granted, v)
-	r.limitEffects(&dial, p.owner, d.crosses)
+	r.limitEffects(&dial, p.owner, route)
 	if !d.crosses { // its variables may be the other tenant's
-		dial.pass(p.variables)
+		dial.pass(p.variables, p.granted)
 	}
 	// The destination's own timeout applies.
 	steps := inline{esl.Phrase("multiset:hangup_after_bridge=true loopback_no_pre_answer=true call_timeout=3600")}
