@@ -55,7 +55,8 @@ TIME     ?= 1m
 FAULTS ?= 10000
 SEED   ?= 1
 
-# The orders in which release-check upgrades the nodes, as a regular expression.
+# The orders in which release-check upgrades the nodes, as a regular expression. The order "held" also
+# goes back to the release.
 ORDERS ?= .
 
 # Where build puts the programs; dist has them built for each of ARCHS.

@@ -18,6 +18,7 @@ func TestRollingUpgrade(t *testing.T) {
 	if release == "" {
 		t.Skip("needs a linkd of the last release: make release-check")
 	}
+	t.Run("held and undone", func(t *testing.T) { undoHeldUpgrade(t, release) })
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		var name []string
 		for _, i := range order {
