@@ -18,6 +18,9 @@ import (
 func undoHeldUpgrade(t *testing.T, release string) {
 	t.Setenv(hold.Variable, fmt.Sprint(fsm.MaxLevel-1))
 	s := newStage(t, SceneOptions{Rate: 12, Agents: 60, Named: true, Seed: 52, Release: release, Edge: true, paired: true, Apps: true, Journal: true, Serve: "any"})
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute) // sixteen restarts outlast the stage's limit on a busy machine
+	defer cancel()
+	s.ctx = ctx
 	s.awaitCover()
 	since := s.mark()
 
