@@ -124,3 +124,17 @@ func dialPorts(ports map[string]*instant.Pipes) func(context.Context, string) (n
 		return ports[address].Dial("192.0.2.100"), nil
 	}
 }
+
+func TestPhoneContextsAreSetOnlyAfterALogin(t *testing.T) {
+	t.Setenv(config.PasswordVariable(switchName), "secret")
+	for _, probes := range []bool{false, true} {
+		h := newHost(t)
+		synctest.Test(t, func(t *testing.T) {
+			h.dial = dialPorts(map[string]*instant.Pipes{"192.0.2.50:5038": simulateAsteriskPort(t, 2)})
+			h.must(Options{Seed: Seed{Asterisk: "192.0.2.50", Probe: &probes}})
+		})
+		if got := h.load("holdline/linkd.hcl").Switches[0].Asterisk().PhoneContexts; got != probes {
+			t.Errorf("with --probe=%t, phone_contexts is %t", probes, got)
+		}
+	}
+}
