@@ -24,13 +24,16 @@ const (
 // workedUntilMS returns the wall time of a switch's last event before a failure. On an idle switch, the
 // keepalives show that the link has worked for longer.
 func (t *Lists) workedUntilMS(sw string, noticedMS int64) int64 {
+	s := t.Switches.At(sw)
+	if s.Protocol == "broadworks" { // it queues each user's events, so one user's prove nothing of another's
+		return max(noticedMS-t.unnoticedMS(sw), 1)
+	}
 	var eventMS int64
 	for _, l := range state.OfSwitch(t.Links.Values(), sw) {
 		if l.LastEventMs <= t.nowMS()+state.Second { // a later time is from a clock that was ahead
 			eventMS = max(eventMS, l.LastEventMs)
 		}
 	}
-	s := t.Switches.At(sw)
 	active := t.Links.At(s.Link)
 	lagMS := durationOf(s.Settings, "monitor_lag", 0)
 	isReported := active.GetUp() && active.Reason == monitorsLost
@@ -53,7 +56,7 @@ func (t *Lists) unnoticedMS(sw string) int64 {
 	if keepaliveMS == 0 {
 		return withoutKeepaliveMS
 	}
-	misses, err := strconv.ParseInt(valueOf(settings, "keepalive_misses"), 10, 8)
+	misses, err := strconv.ParseInt(state.ValueOf(settings, "keepalive_misses"), 10, 8)
 	if err != nil {
 		misses = defaultMisses
 	}
@@ -62,7 +65,7 @@ func (t *Lists) unnoticedMS(sw string) int64 {
 
 // durationOf reads a setting in ms, and rounds a fraction of a second up.
 func durationOf(settings []*fsmpb.Option, name string, defaultMS int64) int64 {
-	text := valueOf(settings, name)
+	text := state.ValueOf(settings, name)
 	if seconds, _, hasFraction := strings.Cut(text, "."); hasFraction {
 		text = seconds + "s1s"
 	}
@@ -70,13 +73,4 @@ func durationOf(settings []*fsmpb.Option, name string, defaultMS int64) int64 {
 		return ms
 	}
 	return defaultMS
-}
-
-func valueOf(settings []*fsmpb.Option, name string) string {
-	for _, o := range settings {
-		if o.Name == name {
-			return o.Value
-		}
-	}
-	return ""
 }

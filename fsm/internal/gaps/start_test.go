@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
 )
 
 func TestOnlyAStandbysReportDatesAGapAtAnOldEvent(t *testing.T) {
@@ -19,4 +20,12 @@ func TestOnlyAStandbysReportDatesAGapAtAnOldEvent(t *testing.T) {
 		r.reconnect()
 		r.want(want)
 	}
+}
+
+func TestOneBroadWorksUsersEventDoesNotDateAGap(t *testing.T) {
+	r := newSite(t, fsm.MaxLevel)
+	switches := fsmtest.LayersOf(r.M).Store.Writers().Switches
+	switches.Edit(fsmtest.Data(r.M).Switches.At("pbx"), func(s *fsmpb.Switch) { s.Protocol = "broadworks" })
+	r.Down().Pass(3000)
+	r.want("-60.. no_link 0")
 }

@@ -96,3 +96,13 @@ func (s *Data) RecordsOnlyShown(sw string) bool {
 	protocol := s.Switches.At(sw).GetProtocol()
 	return s.Level >= LevelShownRecords && (protocol == "asterisk" || protocol == "freeswitch")
 }
+
+// ValueOf returns a setting of a switch or link; it is empty if the setting is absent.
+func ValueOf(settings []*fsmpb.Option, name string) string {
+	for _, o := range settings {
+		if o.GetName() == name {
+			return o.Value
+		}
+	}
+	return ""
+}

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -16,7 +15,7 @@ func (s *Data) OnTrial(sw string) bool { return s.Switches.At(sw).GetTrial() != 
 // ConfiguredTrial returns Switch.Trial after a change of the switch's settings. A new budget discards the refusals.
 func ConfiguredTrial(sw *fsmpb.Switch) *fsmpb.Trial {
 	switch {
-	case settingOf(sw, "trial") != "true":
+	case ValueOf(sw.GetSettings(), "trial") != "true":
 		return nil
 	case !SpeaksCSTA(sw):
 		return new(fsmpb.Trial)
@@ -35,17 +34,9 @@ func RestartedTrial(was *fsmpb.Trial, stated uint32) *fsmpb.Trial {
 
 // trialLimit takes a missing or invalid setting for the lowest one.
 func trialLimit(sw *fsmpb.Switch, name string) uint32 {
-	n, err := strconv.ParseUint(settingOf(sw, name), 10, 16)
+	n, err := strconv.ParseUint(ValueOf(sw.GetSettings(), name), 10, 16)
 	if err != nil {
 		return 1
 	}
 	return max(uint32(n), 1)
-}
-
-func settingOf(sw *fsmpb.Switch, name string) string {
-	i := slices.IndexFunc(sw.GetSettings(), func(o *fsmpb.Option) bool { return o.GetName() == name })
-	if i < 0 {
-		return ""
-	}
-	return sw.Settings[i].Value
 }
