@@ -17,6 +17,9 @@ const (
 	// Under load the feed holds records as they are for a few hundred milliseconds, and
 	// then encoded: to read those took a node a tenth of its time.
 	rateLook = 100 * time.Millisecond
+	// More records than mostPerLook come from a Raft snapshot. They are no traffic, and decoding them
+	// would take seconds from a node that is catching up.
+	mostPerLook = 1 << 15
 )
 
 // rates are how busy each switch was: what a plot shows.
@@ -63,6 +66,9 @@ func (s *Service) CountRates(ctx context.Context) {
 
 // count goes on to the end of the feed.
 func (c *counted) count(feed *fsm.Feed) {
+	if feed.Behind(c.at) > mostPerLook {
+		c.at = feed.Last()
+	}
 	if c.at.Before(feed.Floor()) {
 		c.at = feed.Floor()
 	}

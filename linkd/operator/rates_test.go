@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -79,4 +80,22 @@ func TestCountRates(t *testing.T) {
 			t.Errorf("got %v, want one event within ten seconds", pbx)
 		}
 	})
+}
+
+func TestRestoredFeedIsNoTraffic(t *testing.T) {
+	m := machine(t, nil, "a")
+	attach := &fsmpb.Command{Kind: &fsmpb.Command_AttachSession{AttachSession: &fsmpb.AttachSession{Session: 1, Node: "n1", Nonce: "x"}}}
+	data, err := proto.Marshal(&fsmpb.Entry{TimeMs: 1, Level: 1, Commands: slices.Repeat([]*fsmpb.Command{attach}, mostPerLook+1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := m.Apply(100, 1, data); err != nil {
+		t.Fatal(err)
+	}
+	feed := m.View().Feed()
+	c := countFrom(fsm.Position{})
+	c.count(feed)
+	if len(c.events) > 0 || c.at != feed.Last() {
+		t.Errorf("counted %v up to %s, want nothing up to %s", c.events, c.at, feed.Last())
+	}
 }

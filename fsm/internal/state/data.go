@@ -234,5 +234,22 @@ func CompareDerived(a, b *Data) error {
 	if totals(a) != totals(b) {
 		return fmt.Errorf("totals differ: %s; %s", totals(a), totals(b))
 	}
-	return nil
+	return compareFeeds(&a.Feed, &b.Feed)
+}
+
+// compareFeeds compares what readers select records by, in two feeds of one length.
+func compareFeeds(a, b *Feed) (err error) {
+	var stored []*storedRecord
+	a.after(a.floor, func(i FeedItem) bool {
+		stored = append(stored, i.k)
+		return true
+	})
+	b.after(b.floor, func(i FeedItem) bool {
+		if stored[0].recordTraits != i.k.recordTraits {
+			err = fmt.Errorf("record %s of the feed differs", i.At())
+		}
+		stored = stored[1:]
+		return err == nil
+	})
+	return err
 }

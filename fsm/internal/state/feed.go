@@ -134,7 +134,21 @@ func (f *Feed) held(i int) []storedRecord {
 	return f.chunks[i].stored
 }
 
-func (f *Feed) append(r *fsmpb.Record) {
+func (f *Feed) append(r *fsmpb.Record) { f.add(store(r, f.encode(r)), r) }
+
+// load appends a record of a Raft snapshot. r may be only its outline.
+func (f *Feed) load(r *fsmpb.Record, encoded []byte) error {
+	if p := PositionOf(r.Position); !f.last.Before(p) {
+		return fmt.Errorf("the snapshot is damaged: record %s follows %s", p, f.last)
+	}
+	kept := f.reserve(len(encoded))
+	copy(kept, encoded)
+	f.add(store(r, kept), nil)
+	return nil
+}
+
+// add appends a record. r is nil if it is only encoded.
+func (f *Feed) add(k storedRecord, r *fsmpb.Record) {
 	n := len(f.chunks)
 	if n == 0 || f.filled == feedChunk {
 		f.own()
@@ -144,7 +158,7 @@ func (f *Feed) append(r *fsmpb.Record) {
 		}
 	}
 	// Views know how far the chunk was filled: what comes after that is invisible to them.
-	k, last := store(r, f.encode(r)), f.chunks[n-1]
+	last := f.chunks[n-1]
 	last.stored[f.filled], last.decoded[f.filled] = k, r
 	f.filled++
 	f.count++
@@ -182,13 +196,18 @@ func (f *Feed) replace(r *fsmpb.Record) {
 const feedRoom = 32 << 10
 
 func (f *Feed) encode(r *fsmpb.Record) []byte {
-	n := r.SizeVT()
+	b := f.reserve(r.SizeVT())
+	_, _ = r.MarshalToSizedBufferVT(b) // cannot fail for these messages
+	return b
+}
+
+// reserve returns room for an encoding of n bytes.
+func (f *Feed) reserve(n int) []byte {
 	if len(f.room) < n {
 		f.room = make([]byte, max(n, feedRoom))
 	}
 	b := f.room[:n:n]
 	f.room = f.room[n:]
-	_, _ = r.MarshalToSizedBufferVT(b) // cannot fail for these messages
 	return b
 }
 

@@ -10,9 +10,13 @@ import (
 // storedRecord is a record's encoding, which the state hash and Raft snapshots need, and what readers
 // select it by.
 type storedRecord struct {
+	encoded []byte
+	recordTraits
+}
+
+type recordTraits struct {
 	at       Position
 	sw       string
-	encoded  []byte
 	hash     uint64
 	replyTo  uint64     // session
 	subjects [4]Subject // the first ones
@@ -21,15 +25,16 @@ type storedRecord struct {
 	broadcast, modelOnly, unsynced bool
 }
 
+// store must read only fields that an outliner supplies.
 func store(r *fsmpb.Record, encoded []byte) storedRecord {
-	k := storedRecord{
-		at: PositionOf(r.Position), sw: r.Switch, encoded: encoded, hash: hashOf(kindRecord, encoded),
+	k := recordTraits{
+		at: PositionOf(r.Position), sw: r.Switch, hash: hashOf(kindRecord, encoded),
 		replyTo: r.GetReply().GetSession(), modelOnly: r.ModelOnly, unsynced: r.GetUnsynced() != nil,
 	}
 	subjects, broadcast := appendSubjects(make([]Subject, 0, 8), r)
 	copy(k.subjects[:], subjects)
 	k.count, k.broadcast = uint32(len(subjects)), broadcast
-	return k
+	return storedRecord{encoded, k}
 }
 
 // FeedItem is a record that may not be decoded yet.

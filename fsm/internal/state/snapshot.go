@@ -130,21 +130,8 @@ func ReadSnapshot(in io.Reader) (*Store, error) {
 	if err := s.loadHeader(&h); err != nil {
 		return nil, err
 	}
-	for n := uint64(0); ; n++ {
-		sum := r.sum.Sum64()
-		var i fsmpb.Item
-		if err := r.read(&i); err != nil {
-			return nil, fmt.Errorf("read item %d: %w", n, err)
-		}
-		if t := i.GetTrailer(); t != nil {
-			if t.Items != n || t.Sum != sum {
-				return nil, fmt.Errorf("the snapshot is damaged: its trailer records %d items with checksum %016x, but %d with checksum %016x were read", t.Items, t.Sum, n, sum)
-			}
-			break
-		}
-		if err := s.load(&i); err != nil {
-			return nil, fmt.Errorf("item %d: %w", n, err)
-		}
+	if err := s.loadItems(r); err != nil {
+		return nil, err
 	}
 	if _, err := r.r.ReadByte(); err != io.EOF {
 		return nil, errors.New("the snapshot is damaged: data follows the trailer")
@@ -152,6 +139,45 @@ func ReadSnapshot(in io.Reader) (*Store, error) {
 	s.Feed.seq = h.FeedSeq
 	st.Hash() // the next hash then covers only later changes
 	return st, nil
+}
+
+// loadItems reads up to the trailer, and checks that.
+func (s *Data) loadItems(r *snapshotReader) error {
+	outlines := newOutliner()
+	for n := uint64(0); ; n++ {
+		sum := r.sum.Sum64()
+		item, err := r.next()
+		if err != nil {
+			return fmt.Errorf("read item %d: %w", n, err)
+		}
+		t, err := s.loadItem(item, outlines)
+		switch {
+		case err != nil:
+			return fmt.Errorf("item %d: %w", n, err)
+		case t == nil:
+		case t.Items != n || t.Sum != sum:
+			return fmt.Errorf("the snapshot is damaged: its trailer records %d items with checksum %016x, but %d with checksum %016x were read", t.Items, t.Sum, n, sum)
+		default:
+			return nil
+		}
+	}
+}
+
+// loadItem loads an encoded Item, or returns it if it is the trailer.
+func (s *Data) loadItem(item []byte, outlines *outliner) (*fsmpb.Trailer, error) {
+	if f, size := firstField(item); size == len(item) && f.number == fields[kindRecord] {
+		if r := outlines.read(f.bytes); r != nil {
+			return nil, s.Feed.load(r, f.bytes)
+		}
+	}
+	var i fsmpb.Item
+	if err := decode(item, &i); err != nil {
+		return nil, err
+	}
+	if t := i.GetTrailer(); t != nil {
+		return t, nil
+	}
+	return nil, s.load(&i)
 }
 
 func (s *Data) loadHeader(h *fsmpb.Header) error {
@@ -178,14 +204,14 @@ type snapshotReader struct {
 	buf []byte
 }
 
-// read reads one message. Its bytes count for the sum.
-func (r *snapshotReader) read(m proto.Message) error {
+// next returns the next message, which is valid until the next call. Its bytes count for the sum.
+func (r *snapshotReader) next() ([]byte, error) {
 	size, err := binary.ReadUvarint(r.r)
 	if err != nil {
-		return incomplete(err)
+		return nil, incomplete(err)
 	}
 	if size > maxItem {
-		return fmt.Errorf("the snapshot is damaged: an object of %d bytes exceeds the limit of %d", size, maxItem)
+		return nil, fmt.Errorf("the snapshot is damaged: an object of %d bytes exceeds the limit of %d", size, maxItem)
 	}
 	r.buf = binary.AppendUvarint(r.buf[:0], size)
 	head := len(r.buf)
@@ -196,11 +222,23 @@ func (r *snapshotReader) read(m proto.Message) error {
 		at := len(r.buf)
 		r.buf = append(r.buf, make([]byte, n)...)
 		if _, err := io.ReadFull(&body, r.buf[at:]); err != nil {
-			return incomplete(err)
+			return nil, incomplete(err)
 		}
 	}
 	r.sum.Write(r.buf)
-	if err := proto.Unmarshal(r.buf[head:], m); err != nil {
+	return r.buf[head:], nil
+}
+
+func (r *snapshotReader) read(m proto.Message) error {
+	encoded, err := r.next()
+	if err != nil {
+		return err
+	}
+	return decode(encoded, m)
+}
+
+func decode(encoded []byte, m proto.Message) error {
+	if err := proto.Unmarshal(encoded, m); err != nil {
 		return fmt.Errorf("the snapshot is damaged: %w", err)
 	}
 	return nil
@@ -222,11 +260,7 @@ func (s *Data) load(i *fsmpb.Item) error {
 	}
 	m := r.Get(f).Message().Interface()
 	if rec, ok := m.(*fsmpb.Record); ok {
-		if p := PositionOf(rec.Position); !s.Feed.last.Before(p) {
-			return fmt.Errorf("the snapshot is damaged: record %s follows %s", p, s.Feed.last)
-		}
-		s.Feed.append(rec)
-		return nil
+		return s.Feed.load(rec, AppendEncoded(nil, rec))
 	}
 	for _, t := range s.tables() {
 		if t.load(m) {
