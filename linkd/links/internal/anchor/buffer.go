@@ -36,6 +36,7 @@ type Buffer struct {
 	backlogged []*stream
 	// lacking is a wanted device that had no monitor on this connection at the last call of Covers.
 	lacking string
+	running *runningMonitors // may be nil
 
 	stamps     stamps
 	ids        *callIDs

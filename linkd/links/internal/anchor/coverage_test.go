@@ -25,6 +25,8 @@ func TestCoverageCountsTheActiveLinksMonitors(t *testing.T) {
 				if test.anchored {
 					s.rounds(anchor.MinAgreement)
 				}
+				earlier, _ := activeState(t, "1003")
+				s.Coverage(earlier) // its monitors must not be remembered
 				v, _ := activeState(t, test.active...)
 				if covered, gaps := s.Coverage(v); covered != test.covered || gaps != test.gaps {
 					t.Errorf("Coverage is %d with %d gaps, want %d with %d", covered, gaps, test.covered, test.gaps)
