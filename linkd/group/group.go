@@ -136,7 +136,8 @@ func (g *Group) Start(ctx context.Context, t raft.Transport) error {
 	g.running.Go(func() { g.proposer.Run(ctx) })
 	g.running.Go(func() { g.watchLeader(ctx) })
 	g.running.Go(func() { g.lead(ctx) })
-	g.running.Go(func() { takeSnapshots(ctx, g.replica, g.leaderAge, g.snapshot) })
+	snapshot := func() { g.snapshot(ctx) }
+	g.running.Go(func() { takeSnapshots(ctx, g.replica, g.leaderAge, snapshot) })
 	return nil
 }
 

@@ -52,9 +52,12 @@ func snapshotDue(r applier) bool {
 }
 
 // A large snapshot takes seconds of CPU time. After a failover, returning clients need that time first.
+// But a postponed snapshot lengthens the next restart, so a node that keeps up waits only for briefGrace.
 const (
 	largeSnapshot = 32 << 20
 	failoverGrace = time.Minute
+	briefGrace    = 10 * time.Second
+	keepingUp     = 100 * time.Millisecond // of lag
 	// overdueCommands ends the wait, so that repeated failovers cannot prevent snapshots.
 	overdueCommands = 4 * snapshotCommands
 )
@@ -62,10 +65,20 @@ const (
 // leaderAge is the time since the last change of leader.
 func (g *Group) leaderAge() time.Duration { return time.Since(g.role.get().since) }
 
-func (g *Group) snapshot() {
-	g.raft.Snapshot() // Raft logs a failure
+// snapshot returns when a Raft snapshot is written. Until then it would still seem due.
+func (g *Group) snapshot(ctx context.Context) {
+	written := make(chan error, 1) // Raft logs a failure
+	go func() { written <- g.raft.Snapshot().Error() }()
+	select {
+	case <-written:
+	case <-ctx.Done():
+	}
 }
 
 func yieldsToFailover(r applier, leaderAge time.Duration) bool {
-	return leaderAge < failoverGrace && r.SnapshotBytes() >= largeSnapshot && r.Unsaved() < overdueCommands
+	grace := failoverGrace
+	if lag, _ := r.ApplyLoad(); lag < keepingUp {
+		grace = briefGrace
+	}
+	return leaderAge < grace && r.SnapshotBytes() >= largeSnapshot && r.Unsaved() < overdueCommands
 }

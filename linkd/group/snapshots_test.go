@@ -62,19 +62,22 @@ func TestSnapshotWaitsUntilTheLogHasOutgrownTheLast(t *testing.T) {
 
 func TestLargeSnapshotYieldsToAFailover(t *testing.T) {
 	for name, c := range map[string]struct {
-		size      uint64
-		unsaved   int64
-		leaderAge time.Duration
-		want      bool
+		size           uint64
+		unsaved        int64
+		leaderAge, lag time.Duration
+		want           bool
 	}{
-		"large":   {size: largeSnapshot, unsaved: snapshotCommands, want: true},
-		"small":   {size: largeSnapshot - 1, unsaved: snapshotCommands},
-		"later":   {size: largeSnapshot, unsaved: snapshotCommands, leaderAge: failoverGrace},
-		"overdue": {size: largeSnapshot, unsaved: overdueCommands},
+		"large":      {size: largeSnapshot, unsaved: snapshotCommands, want: true},
+		"small":      {size: largeSnapshot - 1, unsaved: snapshotCommands},
+		"later":      {size: largeSnapshot, unsaved: snapshotCommands, leaderAge: failoverGrace, lag: keepingUp},
+		"lagging":    {size: largeSnapshot, unsaved: snapshotCommands, leaderAge: briefGrace, lag: keepingUp, want: true},
+		"keeping up": {size: largeSnapshot, unsaved: snapshotCommands, leaderAge: briefGrace},
+		"overdue":    {size: largeSnapshot, unsaved: overdueCommands},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := fakeApplier{snapshotBytes: c.size}
 			r.unsaved.Store(c.unsaved)
+			r.lag.Store(int64(c.lag))
 			var taken atomic.Bool
 			go takeSnapshots(t.Context(), &r, func() time.Duration { return c.leaderAge }, func() { taken.Store(true) })
 			time.Sleep(3 * snapshotCheck)
