@@ -56,6 +56,8 @@ type Result struct {
 	Requests    map[string]measure.MS `json:"requests_ms"`
 	Backlog     measure.Summary       `json:"backlog"`
 	Reattach    measure.Summary       `json:"reattachment"`
+	Cover       measure.Summary       `json:"cover"`         // from a restart until that node covers every device
+	Worst       measure.Summary       `json:"worst_latency"` // from each crash until then
 	Resync      measure.MS            `json:"resync_ms"`
 	Join        measure.MS            `json:"join_ms"`
 	Checked     uint64                `json:"events_checked"`
@@ -73,7 +75,7 @@ func Tables(all []Result) []*report.Table {
 	ms := func(v measure.MS) string { return n(float64(v)) }
 	load := &report.Table{Title: "Steady load", Head: []string{"run", "switches", "agents", "live calls", "events/s", "leader cores", "follower cores", "CPU µs/event", "entries/s", "GB/day", "MiB", "p50 ms", "p99 ms"}}
 	requests := &report.Table{Title: "Operator requests, ms", Head: []string{"run", "status", "calls", "devices", "metrics"}}
-	crashes := &report.Table{Title: "Failover, ms", Head: []string{"run", "kills", "backlog p50", "p95", "max", "reattachment p50", "max", "resync", "wiped node"}}
+	crashes := &report.Table{Title: "Failover, ms", Head: []string{"run", "kills", "backlog p50", "p95", "max", "reattachment p50", "max", "cover p50", "max", "worst latency", "resync", "wiped node"}}
 	faults := &report.Table{Title: "Checks", Head: []string{"run", "events", "faults"}}
 	by := make(map[string]Result)
 	for _, r := range all {
@@ -82,7 +84,8 @@ func Tables(all []Result) []*report.Table {
 			n(r.CPUPerEvent), n(r.Entries), n(r.Written), fmt.Sprint(r.peak()), ms(r.Latency.P50), ms(r.Latency.P99))
 		requests.Row(r.Name, ms(r.Requests["status"]), ms(r.Requests["calls"]), ms(r.Requests["devices"]), ms(r.Requests["metrics"]))
 		if r.Kills > 0 {
-			crashes.Row(r.Name, fmt.Sprint(r.Kills), ms(r.Backlog.P50), ms(r.Backlog.P95), ms(r.Backlog.Max), ms(r.Reattach.P50), ms(r.Reattach.Max), ms(r.Resync), ms(r.Join))
+			crashes.Row(r.Name, fmt.Sprint(r.Kills), ms(r.Backlog.P50), ms(r.Backlog.P95), ms(r.Backlog.Max), ms(r.Reattach.P50), ms(r.Reattach.Max),
+				ms(r.Cover.P50), ms(r.Cover.Max), ms(r.Worst.Max), ms(r.Resync), ms(r.Join))
 		}
 		found := "none"
 		if r.Faults != (Faults{}) {

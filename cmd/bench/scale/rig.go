@@ -182,7 +182,7 @@ func (r *rig) leading(ctx context.Context, verified bool) (leader *holdline.Node
 	return nil, nil, "no node leads"
 }
 
-// settled is leading, once every node also has all monitors on its own links.
+// settled is leading, once every node also has all monitors on its own links, and each standby covers them.
 func (r *rig) settled(ctx context.Context, verified bool) (leader *holdline.Node, err error) {
 	err = r.await(ctx, func() (missing string) {
 		var s *apipb.StatusResponse
@@ -198,14 +198,18 @@ func (r *rig) settled(ctx context.Context, verified bool) (leader *holdline.Node
 			if err != nil {
 				return "node " + n.ID + " does not respond"
 			}
-			var has uint64
+			var has, covered uint64
 			for _, l := range links.Msg.Links {
 				if l.Node == n.ID {
 					has += uint64(l.Monitors)
+					covered += l.Covered
 				}
 			}
 			if has < want {
 				return fmt.Sprintf("node %s has %d of %d monitors", n.ID, has, want)
+			}
+			if n != leader && covered < want {
+				return fmt.Sprintf("node %s covers %d of %d devices", n.ID, covered, want)
 			}
 		}
 		return ""

@@ -68,15 +68,9 @@ func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 	if err := r.operate(ctx, leader, &res); err != nil {
 		return res, err
 	}
-	var backlog, reattach measure.Times
-	for i := range size.Kills {
-		b, a, err := r.crash(ctx, i == size.Kills-1, &res)
-		if err != nil {
-			return res, fmt.Errorf("crash %d: %w", i+1, err)
-		}
-		backlog, reattach = append(backlog, b), append(reattach, a)
+	if err := r.crashes(ctx, &res); err != nil {
+		return res, err
 	}
-	res.Backlog, res.Reattach = backlog.Summary(), reattach.Summary()
 	if size.Wipe && !size.Brief {
 		if err := r.wipe(ctx, &res); err != nil {
 			return res, fmt.Errorf("wipe a node: %w", err)
@@ -165,78 +159,6 @@ func (r *rig) operate(ctx context.Context, leader *holdline.Node, res *Result) e
 		res.Requests[name] = times.Summary().P50
 	}
 	return nil
-}
-
-// behind names a T-Server that has not received all of its backlog; it is empty if there is none.
-func behind(observers []*tServer) (who string) {
-	for _, t := range observers {
-		t.locked(func() {
-			if !t.outage.over {
-				who = "a T-Server on node " + t.node.Load().ID + " has a backlog"
-			}
-		})
-	}
-	return who
-}
-
-// crash kills the leader and starts it again. The next crash does not wait for the resync, which is timed
-// only after the last one.
-func (r *rig) crash(ctx context.Context, isLast bool, res *Result) (backlog, reattach time.Duration, err error) {
-	leader, err := r.settled(ctx, false)
-	if err != nil {
-		return 0, 0, err
-	}
-	observers := slices.DeleteFunc(slices.Clone(r.tServers), func(t *tServer) bool { return t.node.Load() == leader })
-	crash := time.Now()
-	for _, t := range observers {
-		t.locked(func() { t.outage = outage{crash: crash.Sub(r.began)} })
-	}
-	leader.Kill()
-	gone := time.Since(crash)
-	if err := sleep(ctx, time.Second); err != nil { // polling would take CPU from the failover
-		return 0, 0, err
-	}
-	last, err := r.reattached(ctx)
-	if err == nil {
-		err = r.desksOpen(ctx)
-	}
-	back := time.Since(crash)
-	if err == nil { // on an edge nobody reattaches, so the backlog can take longest
-		err = r.await(ctx, func() string { return behind(observers) })
-	}
-	if err != nil {
-		return 0, 0, err
-	}
-	for _, t := range observers {
-		t.locked(func() { backlog = max(backlog, t.outage.delivered-t.outage.crash) })
-	}
-	r.Say("%s: all clients were back after %.1f s, and the backlog was delivered after %.1f s", r.size.Name, back.Seconds(), backlog.Seconds())
-	reattach = max(0, last.Sub(crash)) // 0 if no T-Server was disconnected
-	if isLast && r.size.Brief {
-		return backlog, reattach, nil
-	}
-	if isLast {
-		if err := r.await(ctx, func() string { _, _, missing := r.leading(ctx, true); return missing }); err != nil {
-			return 0, 0, err
-		}
-		res.Resync = measure.Milliseconds(time.Since(crash))
-	}
-	restart := time.Now()
-	if err := leader.Start(); err != nil {
-		return 0, 0, err
-	}
-	next, err := r.settled(ctx, false)
-	if err != nil {
-		return 0, 0, err
-	}
-	steps, _ := next.Steps(ctx)
-	var trace []string
-	for _, s := range steps {
-		trace = append(trace, fmt.Sprintf("%s %d", s.Name, s.At.Sub(crash).Milliseconds()))
-	}
-	r.Say("%s: process gone %d ms, backlog %d ms, reattachment %d ms, restart %d ms %q", r.size.Name,
-		gone.Milliseconds(), backlog.Milliseconds(), reattach.Milliseconds(), time.Since(restart).Milliseconds(), trace)
-	return backlog, reattach, sleep(ctx, standbyAge)
 }
 
 // wipe replaces the disk of the follower that has no T-Servers.

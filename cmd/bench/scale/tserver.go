@@ -38,7 +38,8 @@ type tServer struct {
 // outage follows a crash. Its backlog is all that the switch sent before delivery resumed.
 type outage struct {
 	crash, resumed, delivered time.Duration
-	over                      bool // a later event has followed the backlog
+	over                      bool          // a later event has followed the backlog
+	worst                     time.Duration // the highest latency since the crash
 }
 
 // inFlight is how long after SIGKILL an event might still get through the dying process.
@@ -144,6 +145,7 @@ func (t *tServer) event(body []byte, at time.Time) {
 		t.times = append(t.times, now-m.Sent)
 	}
 	o := &t.outage
+	o.worst = max(o.worst, now-m.Sent)
 	if o.crash != 0 && o.resumed == 0 && m.Sent > o.crash+inFlight {
 		o.resumed = now
 	}
