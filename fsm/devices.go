@@ -65,6 +65,22 @@ func (s *State) Unwatched(sw string) iter.Seq[*Device] { return dataOf(s).Unwatc
 //go:noinline
 func (s *State) Unverified(sw string) iter.Seq[*Device] { return dataOf(s).Unverified(sw) }
 
+// Verified reports whether a device, which may be nil, is not due for a snapshot.
+//
+//go:noinline
+func (s *State) Verified(d *Device) bool { return d != nil && dataOf(s).Verified(d) }
+
+// CallVerified reports whether all parties of a call are known.
+//
+//go:noinline
+func (s *State) CallVerified(c *Call) bool { return dataOf(s).CallVerified(c) }
+
+// Unaudited yields a switch's devices that have stayed verified across a takeover, and have had no
+// snapshot since.
+//
+//go:noinline
+func (s *State) Unaudited(sw string) iter.Seq[*Device] { return dataOf(s).Unaudited(sw) }
+
 // UnverifiedCount is the number of devices that wait for a snapshot, on all switches.
 func (s *State) UnverifiedCount() (n int) { return dataOf(s).UnverifiedCount() }
 

@@ -1300,8 +1300,12 @@ type GapList struct {
 	SinceMs int64                  `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // the wall time at which the list began
 	// From a change of leader or link until the end of its resync: the gap that a loss would open. Its
 	// from_ms is 0 while the previous leader's link is still the active one.
-	Change        *Outage `protobuf:"bytes,5,opt,name=change,proto3" json:"change,omitempty"`
-	Awaited       uint32  `protobuf:"varint,6,opt,name=awaited,proto3" json:"awaited,omitempty"` // the resync's remaining steps when the wait for it was last extended
+	Change  *Outage `protobuf:"bytes,5,opt,name=change,proto3" json:"change,omitempty"`
+	Awaited uint32  `protobuf:"varint,6,opt,name=awaited,proto3" json:"awaited,omitempty"` // the resync's remaining steps when the wait for it was last extended
+	// The first change whose resync was replaced by the latest audit. Its to_ms is when every device had
+	// had a snapshot.
+	Audited       *Outage `protobuf:"bytes,7,opt,name=audited,proto3" json:"audited,omitempty"`
+	Trusted       bool    `protobuf:"varint,8,opt,name=trusted,proto3" json:"trusted,omitempty"` // devices without a gap have stayed verified across this epoch's claim
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1376,6 +1380,20 @@ func (x *GapList) GetAwaited() uint32 {
 		return x.Awaited
 	}
 	return 0
+}
+
+func (x *GapList) GetAudited() *Outage {
+	if x != nil {
+		return x.Audited
+	}
+	return nil
+}
+
+func (x *GapList) GetTrusted() bool {
+	if x != nil {
+		return x.Trusted
+	}
+	return false
 }
 
 // Span is the part of a numbered list that is kept: the items above floor, up to last.
@@ -2635,14 +2653,16 @@ const file_journal_proto_rawDesc = "" +
 	"first_term\x18\x06 \x01(\x04R\tfirstTerm\x12\x1b\n" +
 	"\tlast_term\x18\a \x01(\x04R\blastTerm\x12\"\n" +
 	"\rseen_until_ms\x18\b \x01(\x03R\vseenUntilMs\x12 \n" +
-	"\vprovisional\x18\t \x01(\bR\vprovisional\"\xcc\x01\n" +
+	"\vprovisional\x18\t \x01(\bR\vprovisional\"\x99\x02\n" +
 	"\aGapList\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12+\n" +
 	"\x04gaps\x18\x02 \x03(\v2\x17.holdline.fsm.v1.OutageR\x04gaps\x12\x16\n" +
 	"\x06opened\x18\x03 \x01(\x04R\x06opened\x12\x19\n" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12/\n" +
 	"\x06change\x18\x05 \x01(\v2\x17.holdline.fsm.v1.OutageR\x06change\x12\x18\n" +
-	"\aawaited\x18\x06 \x01(\rR\aawaited\"F\n" +
+	"\aawaited\x18\x06 \x01(\rR\aawaited\x121\n" +
+	"\aaudited\x18\a \x01(\v2\x17.holdline.fsm.v1.OutageR\aaudited\x12\x18\n" +
+	"\atrusted\x18\b \x01(\bR\atrusted\"F\n" +
 	"\x04Span\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x14\n" +
@@ -2797,22 +2817,23 @@ var file_journal_proto_depIdxs = []int32{
 	10, // 17: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
 	10, // 18: holdline.fsm.v1.GapList.gaps:type_name -> holdline.fsm.v1.Outage
 	10, // 19: holdline.fsm.v1.GapList.change:type_name -> holdline.fsm.v1.Outage
-	4,  // 20: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
-	15, // 21: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	29, // 22: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
-	18, // 23: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	19, // 24: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
-	3,  // 25: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
-	23, // 26: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
-	19, // 27: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
-	20, // 28: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
-	21, // 29: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
-	30, // 30: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	10, // 20: holdline.fsm.v1.GapList.audited:type_name -> holdline.fsm.v1.Outage
+	4,  // 21: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	15, // 22: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	29, // 23: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	18, // 24: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	19, // 25: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
+	3,  // 26: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
+	23, // 27: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	19, // 28: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
+	20, // 29: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
+	21, // 30: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
+	30, // 31: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }

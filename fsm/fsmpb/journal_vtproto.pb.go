@@ -1004,6 +1004,26 @@ func (m *GapList) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Trusted {
+		i--
+		if m.Trusted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
+	}
+	if m.Audited != nil {
+		size, err := m.Audited.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x3a
+	}
 	if m.Awaited != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Awaited))
 		i--
@@ -2442,6 +2462,13 @@ func (m *GapList) SizeVT() (n int) {
 	}
 	if m.Awaited != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Awaited))
+	}
+	if m.Audited != nil {
+		l = m.Audited.SizeVT()
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Trusted {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n

@@ -90,9 +90,7 @@ func callInfo(v *fsm.State, c *fsm.Call) *apipb.CallInfo {
 		Id: c.Id, Switch: c.Switch, Linkage: c.Linkage, Calling: party(c.Calling), Called: party(c.Called), BeganMs: fsm.BeganWallMS(c), ChangedMs: v.WallMS(c.ChangedMs),
 		LinkedTo: c.LinkedTo, Late: c.Late, Version: c.Version, Correlator: c.GetData().GetCorrelator(), UserData: c.GetData().GetUserData(),
 	}
-	if sw, ok := v.Switch(c.Switch); ok {
-		i.Verified = c.Epoch == sw.Epoch
-	}
+	i.Verified = v.CallVerified(c)
 	for _, n := range c.Names {
 		i.Names = append(i.Names, &apipb.CallName{Link: n.Link, Call: n.Call})
 	}

@@ -108,7 +108,7 @@ func deviceInfo(v *fsm.State, d *fsm.Device) *apipb.DeviceInfo {
 		i.SignedOn = append(i.SignedOn, &apipb.SignOnInfo{By: o.By, Site: o.Site, EndsMs: v.WallMS(o.DueMs)})
 	}
 	if sw, ok := v.Switch(d.Switch); ok && sw.Epoch != 0 {
-		i.Monitored, i.Verified = v.Reported(d), d.VerifiedEpoch == sw.Epoch
+		i.Monitored, i.Verified = v.Reported(d), v.Verified(d)
 		if d.Refused && d.RefusedEpoch == sw.Epoch {
 			i.Refused = "the switch refuses to monitor it"
 		}

@@ -68,6 +68,8 @@ type Observers struct {
 	Gaps interface {
 		// Lost reports that events of a device, or with "" of all, may be missing.
 		Lost(sw, device string)
+		// Distrust reports a lasting difference between the model and a snapshot.
+		Distrust(sw string)
 	}
 	Alarms interface {
 		// StuckCallCleared reports a call that ended because the switch no longer had it.

@@ -12,13 +12,8 @@ import (
 // events than found lost ones, and applying it would duplicate them. So a difference is only a doubt
 // at first, and the snapshot is repeated. It is repaired once it has lasted without an event.
 
-const (
-	// recheckMS is how long a response is assumed to overtake an event at most.
-	recheckMS = 5 * state.Second
-	// recheckEpoch is the VerifiedEpoch of a device that is due for a snapshot although its events have
-	// no gap. Like an earlier epoch, it is neither the present one nor zero.
-	recheckEpoch = 1<<64 - 1
-)
+// recheckMS is how long a response is assumed to overtake an event at most.
+const recheckMS = 5 * state.Second
 
 // Recheck requests a snapshot of a device without giving up trust in its events.
 func (t *Devices) Recheck(key string) {
@@ -31,7 +26,15 @@ func (t *Devices) Recheck(key string) {
 func MarkForRecheck(d *fsmpb.Device) {
 	trusted := d.VerifiedEpoch != 0
 	if MarkForResync(d); trusted {
-		d.VerifiedEpoch = recheckEpoch
+		d.VerifiedEpoch = state.RecheckEpoch
+	}
+}
+
+// KeepDue ensures that a device that is due for a snapshot stays so if the takeover becomes trusted.
+func (t *Devices) KeepDue(sw, id string) {
+	d, ok := t.DeviceByID(sw, id)
+	if t.Level >= state.LevelTakeoverAudits && ok && t.StillVerified(d) && !t.Verified(d) {
+		t.Edit(d, func(d *fsmpb.Device) { d.VerifiedEpoch = state.RecheckEpoch })
 	}
 }
 
@@ -45,6 +48,7 @@ func (r *resync) persists(object string, epoch, ordinal uint64) bool {
 		}
 	}
 	if r.TimeMS-doubt.SinceMs >= recheckMS {
+		r.calls.notify.Gaps.Distrust(r.Switch)
 		return true
 	}
 	r.doubts = append(r.doubts, doubt)

@@ -160,7 +160,11 @@ func (r *resync) resyncOtherParties(c *fsmpb.Call) {
 		return
 	}
 	for _, x := range c.Connections {
-		if d, ok := r.DeviceByID(c.Switch, x.Device); ok && x.Device != r.device && r.Verified(d) {
+		if x.Device == r.device {
+			continue
+		}
+		r.devices.KeepDue(c.Switch, x.Device)
+		if d, ok := r.DeviceByID(c.Switch, x.Device); ok && r.Verified(d) {
 			r.devices.Edit(d, func(d *fsmpb.Device) { d.VerifiedEpoch, d.Tries = 0, 0 })
 		}
 	}
@@ -334,6 +338,7 @@ func (r *resync) isFirstSnapshot() bool {
 // conclude marks the device as verified, or leaves it for another try.
 func (r *resync) conclude() {
 	d := state.CopyDevice(r.current())
+	inAudit := r.AwaitsAudit(d)
 	if r.conflict {
 		d.Tries++
 		if d.Tries < r.Settings.SnapshotTries {
@@ -368,7 +373,7 @@ func (r *resync) conclude() {
 			r.calls.Edit(c, func(c *fsmpb.Call) { c.Epoch = r.Epoch })
 		}
 	}
-	if !r.resyncPending("") {
+	if !r.resyncPending("") && (!inAudit || r.AllCompared(r.Switch)) {
 		r.endUnmatched()
 		r.calls.expireLingered(r.Switch)
 	}
@@ -376,10 +381,10 @@ func (r *resync) conclude() {
 	r.calls.notify.Monitors.AnswerPending(d, false)
 }
 
-// allVerified reports whether each watched party of a call has been resynced in this epoch.
+// allVerified reports whether each watched party of a call is verified.
 func (r *resync) allVerified(c *fsmpb.Call) bool {
 	return !slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool {
 		d, ok := r.DeviceByID(c.Switch, x.Device)
-		return ok && r.Watched(c.Switch, d.Id) && d.VerifiedEpoch != r.Epoch
+		return ok && r.Watched(c.Switch, d.Id) && !r.Verified(d)
 	})
 }

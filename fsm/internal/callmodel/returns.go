@@ -22,6 +22,7 @@ func (t *Devices) NoteReturn(sw, id string) {
 	returned := &fsmpb.ServiceReturn{Epoch: s.Epoch, Ordinal: t.Links.At(s.Link).GetLastOrdinal(), CheckedMs: d.Returned.GetCheckedMs()}
 	d = t.Edit(d, func(d *fsmpb.Device) { d.Returned = returned })
 	t.scheduleReturnCheck(d)
+	t.KeepDue(sw, id)
 }
 
 // scheduleReturnCheck requests a snapshot, at once or after returnPause. It leaves a device that is due

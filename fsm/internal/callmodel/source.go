@@ -81,7 +81,7 @@ func (src *Source) RequestSnapshots(devices ...string) {
 	for _, id := range devices {
 		if d, ok := src.DeviceByID(src.Switch, id); ok {
 			src.devices.Edit(d, func(d *fsmpb.Device) {
-				if d.VerifiedEpoch == src.Epoch {
+				if src.Verified(d) {
 					d.Tries = 0
 				}
 				d.VerifiedEpoch, d.DeferredEpoch, d.DeferredOrdinal = 0, src.Epoch, src.Ordinal

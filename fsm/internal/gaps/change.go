@@ -53,6 +53,7 @@ func (t *Lists) LinkClaimed(sw string) {
 			l.close(t.nowMS())
 			return
 		}
+		l.Trusted = false
 		t.beginChange(l, causeNewLink)
 		if t.Demand(sw).Count == 0 { // no monitor could show that the link has all events
 			l.confirm()
@@ -117,6 +118,7 @@ func (t *Lists) interrupt(switches iter.Seq[*fsmpb.Switch], cause string) {
 			continue
 		}
 		t.edit(s.Name, func(l list) {
+			l.Trusted = false
 			t.beginChange(l, cause)
 			t.openChange(l)
 			l.last().Cause = cause

@@ -16,8 +16,8 @@ const (
 	maxText = 200
 )
 
-// list is a copy of a stored list. Its last gap and its Change may be changed in place; views share the other
-// gaps. A gap's start never moves while it is open, because an archive identifies it by that.
+// list is a copy of a stored list. Its last gap, Change and Audited may be changed in place; views share the
+// other gaps. A gap's start never moves while it is open, because an archive identifies it by that.
 type list struct{ *fsmpb.GapList }
 
 func copyOf(l *fsmpb.GapList) list {
@@ -27,6 +27,7 @@ func copyOf(l *fsmpb.GapList) list {
 	}
 	return list{&fsmpb.GapList{
 		Switch: l.Switch, Gaps: gaps, Opened: l.Opened, SinceMs: l.SinceMs, Change: proto.CloneOf(l.Change), Awaited: l.Awaited,
+		Audited: proto.CloneOf(l.Audited), Trusted: l.Trusted,
 	}}
 }
 

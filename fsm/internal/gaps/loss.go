@@ -74,6 +74,8 @@ func (t *Lists) faultOf(first loss, f *fsmpb.Fact) *fsmpb.Outage {
 
 // openFor has a list end with an open gap that is not provisional.
 func (t *Lists) openFor(l list, fault *fsmpb.Outage) {
+	l.Trusted = false
+	suspected := t.suspectedChange(l, fault)
 	switch {
 	case l.Change.GetFromMs() != 0:
 		if fault.Cause == causeServer {
@@ -84,9 +86,13 @@ func (t *Lists) openFor(l list, fault *fsmpb.Outage) {
 	case t.continues(l.last(), fault):
 		l.last().ToMs = 0
 	default:
-		l.open(fault, t.nowMS())
+		l.open(cmp.Or(suspected, fault), t.nowMS())
 	}
 	l.confirm()
+	if suspected != nil { // other gaps may have begun since the takeover
+		suspected.Devices = 1
+		t.fillSince(l, l.Audited.FromMs, suspected)
+	}
 	if fault.Cause == causeServer { // other gaps may have ended since its loss
 		t.fillSince(l, fault.SeenUntilMs+t.Now().SteppedMS, &fsmpb.Outage{Cause: causeServer, Detail: fault.Detail, Devices: t.allDevices(l)})
 	}

@@ -40,6 +40,7 @@ func (t *Lists) switchReady(sw string) {
 }
 
 func (t *Lists) checkResync(sw string) {
+	t.checkAudit(sw)
 	if !t.HasDeadline(fsmpb.DeadlineKind_GAP_RESYNC, sw) || !t.receivesEvents(sw) {
 		return
 	}

@@ -36,12 +36,16 @@ func (t *Links) Inherit(src *callmodel.Source, h *fsmpb.Inheritance) {
 				src.VoidUnobservedIDs(d)
 			}
 		}
-		for _, m := range t.PendingMonitors(src.Switch) {
-			if d, ok := t.DeviceByID(src.Switch, m.Device); ok {
-				t.monitors.AnswerPending(d, false)
-			}
-		}
+		t.answerPendingMonitors(src.Switch)
 	}
 	src.KeepCallIDs(h.GetCalls())
 	t.relay.KeepCallIDs(slices.Concat(h.GetCalls(), h.GetRelayedCalls()))
+}
+
+func (t *Links) answerPendingMonitors(sw string) {
+	for _, m := range t.PendingMonitors(sw) {
+		if d, ok := t.DeviceByID(sw, m.Device); ok {
+			t.monitors.AnswerPending(d, false)
+		}
+	}
 }

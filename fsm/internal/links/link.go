@@ -58,6 +58,10 @@ type GapLists interface {
 	LinkLost(sw, reason string)
 	// NoLink reports that no link has replaced the lost one.
 	NoLink(sw string)
+	// IsLossless reports whether a takeover is under way that has lost no event.
+	IsLossless(sw string) bool
+	// Trust keeps the devices verified across such a takeover.
+	Trust(sw string)
 }
 
 // New returns the link layer.
@@ -225,6 +229,7 @@ func (t *Links) Ready(c *fsmpb.SwitchReady) state.Result {
 	s = proto.CloneOf(s)
 	s.Ready = true
 	t.setStatus(s, clientStatus(s.LinkStatus), "")
+	t.trustTakeover(s)
 	return state.Result{ID: c.Epoch}
 }
 

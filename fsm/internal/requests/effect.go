@@ -145,6 +145,19 @@ func (t *Intents) unverify(i *fsmpb.Intent) {
 	}
 }
 
+// KeepDevicesDue precedes the trust in a takeover. Pending requests still need their snapshots, because
+// their responses may have been lost with the previous link.
+func (t *Intents) KeepDevicesDue(sw string) {
+	for _, i := range t.OfSwitch(sw) {
+		for _, id := range t.effects.devices(i) {
+			t.devices.KeepDue(sw, id)
+		}
+		for _, x := range t.Calls.At(i.Request.GetFirst().GetCall()).GetConnections() { // see resolveExternalParty
+			t.devices.KeepDue(sw, x.Device)
+		}
+	}
+}
+
 // devices lists the devices at which an intent's effect would show.
 func (t effects) devices(i *fsmpb.Intent) []string {
 	r := i.Request
@@ -162,7 +175,7 @@ func (t effects) devices(i *fsmpb.Intent) []string {
 	return ids
 }
 
-// verified reports whether all of an intent's devices have been resynced in this epoch.
+// verified reports whether all of an intent's devices are verified.
 func (t effects) verified(i *fsmpb.Intent) bool {
 	return !slices.ContainsFunc(t.devices(i), func(id string) bool {
 		d, ok := t.DeviceByID(i.Switch, id)

@@ -148,7 +148,7 @@ func (t *Intents) checkConn(sw string, x *fsmpb.Conn, noCall, noConn string) str
 		return noCall
 	case c.NoControl:
 		return "requestIncompatibleWithConnection"
-	case !state.ValidName(x.Device), state.ConnOf(c, x.Device) == nil && c.Epoch == t.EpochOf(sw) && len(c.Connections) > 0:
+	case !state.ValidName(x.Device), state.ConnOf(c, x.Device) == nil && t.CallVerified(c) && len(c.Connections) > 0:
 		return noConn
 	}
 	return ""

@@ -144,11 +144,6 @@ func (s *Data) Reported(d *fsmpb.Device) bool {
 	return d.MonitoredEpoch != 0 && d.MonitoredEpoch == MonitorEpoch(s.Switches.At(d.Switch))
 }
 
-// Verified reports whether a snapshot settled the device in this epoch.
-func (s *Data) Verified(d *fsmpb.Device) bool {
-	return d.VerifiedEpoch != 0 && d.VerifiedEpoch == s.EpochOf(d.Switch)
-}
-
 // Watched reports whether a device is Wanted or Reported: the switch sends its events, or will
 // again.
 func (s *Data) Watched(sw, device string) bool {
@@ -160,10 +155,4 @@ func (s *Data) Watched(sw, device string) bool {
 func (s *Data) External(sw, device string) bool {
 	_, known := s.DeviceByID(sw, device)
 	return !known
-}
-
-// StillVerified reports whether a CSTA device's events have had no gap since a snapshot verified it, in
-// this epoch or an earlier one.
-func (s *Data) StillVerified(d *fsmpb.Device) bool {
-	return s.Level >= LevelContinuity && d.GetVerifiedEpoch() != 0 && s.Reported(d) && SpeaksCSTA(s.Switches.At(d.Switch))
 }

@@ -375,6 +375,9 @@ const (
 
 	// LevelStuckCallGaps: a difference that stuck-call detection finds on a CSTA switch must last, and is then a gap.
 	LevelStuckCallGaps = 16
+
+	// LevelTakeoverAudits: a CSTA switch's devices stay verified after a takeover without a gap.
+	LevelTakeoverAudits = 16
 )
 
 const (

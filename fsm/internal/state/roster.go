@@ -171,14 +171,6 @@ func (s *Data) Unwatched(sw string) iter.Seq[*fsmpb.Device] {
 	}
 }
 
-// Unverified yields the watched devices of a switch that wait for a snapshot.
-func (s *Data) Unverified(sw string) iter.Seq[*fsmpb.Device] {
-	return func(yield func(*fsmpb.Device) bool) {
-		now := s.Switches.At(sw)
-		s.membersExcept(groupKey(sw, listUp, MonitorEpoch(now)), groupKey(sw, listUp, MonitorEpoch(now), now.GetEpoch()), yield)
-	}
-}
-
 // Refused yields the devices of a switch that clients monitor, and that the switch
 // refused to monitor in its present epoch.
 func (s *Data) Refused(sw string) iter.Seq[*fsmpb.Device] {
@@ -215,10 +207,9 @@ type Census struct{ Devices, Monitored, Unverified, Calls int }
 func (s *Data) Census(sw string) Census {
 	now := s.Switches.At(sw)
 	count := func(l groupKind, first, second uint64) int { return s.tallies.At(groupKey(sw, l, first, second)).Count }
-	monitored := count(tallyMonitors, MonitorEpoch(now), 0)
 	return Census{
 		Devices: count(tallyDevices, 0, 0), Calls: count(tallyCalls, 0, 0),
-		Monitored: monitored, Unverified: monitored - count(listUp, MonitorEpoch(now), now.GetEpoch()),
+		Monitored: count(tallyMonitors, MonitorEpoch(now), 0), Unverified: s.countUnverified(sw),
 	}
 }
 

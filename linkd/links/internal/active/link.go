@@ -82,6 +82,7 @@ type Link struct {
 	monitors     monitors
 	readiness    readiness
 	snapshots    snapshots
+	audit        audit
 	stuckCalls   stuckCalls
 }
 
@@ -95,6 +96,7 @@ func (t *Term) NewLink(c Connection) *Link {
 	l.monitors = monitors{link: l, jobs: make(jobs)}
 	l.readiness = readiness{link: l}
 	l.snapshots = snapshots{link: l, jobs: make(jobs)}
+	l.audit = audit{link: l}
 	l.stuckCalls = stuckCalls{link: l}
 	return l
 }
@@ -176,6 +178,7 @@ func (l *Link) step(ctx context.Context, v *fsm.State) {
 	l.monitors.step(ctx, v)
 	l.readiness.step(ctx, v)
 	l.snapshots.step(v)
+	l.audit.step(v)
 	l.stuckCalls.step(ctx, v)
 }
 

@@ -89,7 +89,7 @@ func (r *requests) awaitsName(v *fsm.State, c *fsmpb.Conn) bool {
 	call, ok := v.Call(c.GetCall())
 	return ok && fsm.Unnamed(v, call, c.GetDevice()) && slices.ContainsFunc(call.Connections, func(x *fsm.Connection) bool {
 		d, ok := v.Device(r.link.sw, x.Device)
-		return ok && v.Reported(d) && d.VerifiedEpoch != r.link.epoch
+		return ok && v.Reported(d) && !v.Verified(d)
 	})
 }
 

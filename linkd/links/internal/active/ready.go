@@ -24,7 +24,7 @@ const (
 	announced
 	// resyncing has reported the switch ready, and waits for the remaining snapshots.
 	resyncing
-	// verified has compared every device with the switch.
+	// verified has no device that is due for a snapshot. An audit may follow.
 	verified
 )
 

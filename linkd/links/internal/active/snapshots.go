@@ -61,7 +61,7 @@ func (s *snapshots) step(v *fsm.State) {
 		}
 		id := list.devices[0]
 		d, ok := v.Device(l.sw, id)
-		if !ok || d.VerifiedEpoch == l.epoch || !v.Reported(d) || !s.mayTake(v, d) {
+		if !ok || v.Verified(d) || !v.Reported(d) || !s.mayTake(v, d) {
 			list.next()
 			continue
 		}

@@ -49,7 +49,7 @@ func (s *stuckCalls) step(ctx context.Context, v *fsm.State) {
 	still := make(map[quietParty]time.Time)
 	for _, p := range l.node.quiet.of(v, l.sw, logTime) {
 		d, _ := v.Device(l.sw, p.device)
-		if d.GetVerifiedEpoch() != l.epoch {
+		if !v.Verified(d) {
 			continue // it is not monitored, or its snapshot is pending
 		}
 		c, _ := v.Call(p.call)

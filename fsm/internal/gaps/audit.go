@@ -1,0 +1,67 @@
+package gaps
+
+import (
+	"cmp"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// A takeover's proof rests on assumptions about the switch. While it is trusted, the devices stay verified,
+// and the leader audits them slowly. A loss or a lasting difference ends the trust, which makes the remaining
+// devices unverified. Events that the audit finds missing may have been lost as early as the takeover.
+
+// IsLossless reports whether a change is under way that has lost no event.
+func (t *Lists) IsLossless(sw string) bool {
+	l := list{t.GapLists.At(sw)}
+	return l.GetChange().GetFromMs() != 0 && (!l.isOpen() || l.last().Provisional)
+}
+
+// Trust begins the audit of a change for which IsLossless holds, or continues an unfinished one.
+func (t *Lists) Trust(sw string) {
+	if t.AllCompared(sw) {
+		return
+	}
+	t.edit(sw, func(l list) {
+		l.Trusted = true
+		if !l.isAuditing() {
+			l.Audited = proto.CloneOf(l.Change)
+		}
+		if l.Change.FirstTerm != 0 {
+			l.Audited.FirstTerm = cmp.Or(l.Audited.FirstTerm, l.Change.FirstTerm)
+			l.Audited.LastTerm = t.Term
+		}
+	})
+}
+
+// Distrust turns a switch's audit into a resync.
+func (t *Lists) Distrust(sw string) {
+	if t.GapLists.At(sw).GetTrusted() {
+		t.edit(sw, func(l list) { l.Trusted = false })
+	}
+}
+
+func (l list) isAuditing() bool { return l.GetAudited() != nil && l.Audited.ToMs == 0 }
+
+// checkAudit notes the end of an audit, or of the resync that has replaced it.
+func (t *Lists) checkAudit(sw string) {
+	l := list{t.GapLists.At(sw)}
+	if l.isAuditing() && t.Switches.At(sw).Ready && t.AllCompared(sw) {
+		t.edit(sw, func(l list) { l.Audited.ToMs = t.nowMS() })
+	}
+}
+
+// suspectedChange returns the gap of the audited takeover, if that may have caused a fault; otherwise nil.
+func (t *Lists) suspectedChange(l list, fault *fsmpb.Outage) *fsmpb.Outage {
+	if l.Audited == nil || fault.Cause != causeEvents {
+		return nil
+	}
+	if !l.isAuditing() && t.nowMS()-l.Audited.ToMs > sameIncidentMS {
+		return nil
+	}
+	g := proto.CloneOf(l.Audited)
+	g.ToMs, g.SeenUntilMs = 0, fault.SeenUntilMs
+	g.Detail = "found by the audit after the takeover"
+	g.FromMs = min(g.FromMs, fault.FromMs)
+	return g
+}

@@ -1,0 +1,97 @@
+package gaps_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// takeOver has a new leader claim a hot standby on the same link. The switch is not ready yet.
+func (r site) takeOver(change func(*fsmpb.Inheritance)) {
+	sw, _ := r.M.View().Switch("pbx")
+	h := &fsmpb.Inheritance{MonitorEpoch: fsm.MonitorEpoch(sw), NameEpoch: fsm.NameEpoch(sw)}
+	if change != nil {
+		change(h)
+	}
+	r.stop(1000)
+	claim := &fsmpb.ClaimLink{Switch: "pbx", Link: r.Link, Node: "n2", Term: r.Term}
+	r.Epoch = r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: claim}})[0].ID
+	r.Ordinal = 0
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: h}})
+}
+
+// wantDue compares the devices that are due for a snapshot.
+func (r site) wantDue(want string) {
+	r.Helper()
+	v := r.M.View()
+	var got []string
+	for d := range v.Devices("pbx") {
+		if !v.Verified(d) {
+			got = append(got, d.Id)
+		}
+	}
+	fsmtest.Diff(r.T, "unverified devices", strings.Join(got, " "), want)
+	fsmtest.CheckRestored(r.T, r.M)
+}
+
+func TestTakeoverResyncsOnlyTheDevicesThatNeedIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		change  func(*fsmpb.Inheritance)
+		backlog []fsmpb.EventType // of B
+		due     string
+	}{
+		"proved":            {},
+		"unknown call ID":   {change: func(h *fsmpb.Inheritance) { h.NameEpoch = 0 }, due: "A"},
+		"one device's gap":  {change: func(h *fsmpb.Inheritance) { h.Except = []string{"B"} }, due: "A B"},
+		"return to service": {backlog: []fsmpb.EventType{fsmpb.EventType_OUT_OF_SERVICE, fsmpb.EventType_BACK_IN_SERVICE}, due: "B"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newSite(t, fsm.MaxLevel, withJournal()...)
+			r.takeOver(c.change)
+			for _, event := range c.backlog {
+				r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Feature{Feature: &fsmpb.FeatureEvent{Type: event, Device: "B", Via: "B"}}})
+			}
+			r.ready()
+			r.wantDue(c.due)
+		})
+	}
+}
+
+func TestTakeoverAtLevel15ResyncsAllDevices(t *testing.T) {
+	r := newSite(t, state.LevelTakeoverAudits-1)
+	r.takeOver(nil)
+	r.ready()
+	r.wantDue("A B")
+}
+
+func TestAuditsFirstLastingDifferenceIsAGapSinceTheTakeover(t *testing.T) {
+	r := newSite(t, fsm.MaxLevel, withJournal()...)
+	for range 2 { // the second takeover interrupts the audit of the first
+		r.takeOver(nil)
+		r.ready()
+		r.Pass(100_000)
+	}
+	r.Snapshot("A", r.Ordinal)
+	r.wantDue("")
+	r.want("")
+	r.Pass(5000).Snapshot("A", r.Ordinal)
+	r.wantDue("A B")
+	r.resync()
+	r.WantCalls("")
+	r.want("0..207 failover 1 in 2-3")
+}
+
+func TestLossAfterTheAuditIsNotTheTakeovers(t *testing.T) {
+	r := newSite(t, fsm.MaxLevel, withJournal()...)
+	r.takeOver(nil)
+	r.ready()
+	r.Snapshot("A", r.Ordinal, "x:connected").Snapshot("B", r.Ordinal).Pass(99_000)
+	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "A", Audit: true}}})
+	r.Snapshot("A", r.Ordinal).Pass(5000).Snapshot("A", r.Ordinal)
+	r.resync()
+	r.want("45..105 missed_events 1")
+}
