@@ -75,6 +75,29 @@ func isSubsequence(part, whole []string) bool {
 	return len(part) == 0
 }
 
+var (
+	sameFields = regexp.MustCompile("^Prints (.*), as \\[`status`\\]")
+	quotedName = regexp.MustCompile("`([a-z_]+)`")
+)
+
+// sharedObjects maps a section to the prefix of an object's fields, and to the section and prefix that document them.
+var sharedObjects = map[string]struct{ prefix, home, homePrefix string }{
+	"members":       {"members[].", "status", "members[]."},
+	"links":         {"links[].", "status", "links[]."},
+	"gaps":          {"client_losses[].", "alarms", "alarms[]."},
+	"calls history": {"calls[].names[].", "calls", "calls[].names[]."},
+	"client list":   {"clients[].tokens[].", "token create", ""},
+}
+
+func isDocumentedElsewhere(documented map[string]map[string]bool, section, name string) bool {
+	shared, ok := sharedObjects[section]
+	if !ok {
+		return false
+	}
+	field, ok := strings.CutPrefix(name, shared.prefix)
+	return ok && documented[shared.home][shared.homePrefix+field]
+}
+
 // docs/reference/cli-json.md lists exactly the fields that the golden files have.
 func TestJSONContract(t *testing.T) {
 	page, err := os.ReadFile(docs + "reference/cli-json.md")
@@ -91,6 +114,11 @@ func TestJSONContract(t *testing.T) {
 		}
 		if m := field.FindStringSubmatch(line); m != nil {
 			documented[section][m[1]] = true
+		}
+		if m := sameFields.FindStringSubmatch(line); m != nil {
+			for _, name := range quotedName.FindAllStringSubmatch(m[1], -1) {
+				documented[section][name[1]] = true
+			}
 		}
 	}
 	for section, files := range map[string][]string{
@@ -141,9 +169,7 @@ func TestJSONContract(t *testing.T) {
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(found)) {
-			// members and links repeat the lists of status, whose fields are documented there.
-			repeated := strings.HasPrefix(name, section+"[].") && documented["status"][name]
-			if !documented[section][name] && !repeated {
+			if !documented[section][name] && !isDocumentedElsewhere(documented, section, name) {
 				t.Errorf("docs/reference/cli-json.md doesn't explain %s of %q", name, section)
 			}
 		}

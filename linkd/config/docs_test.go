@@ -46,47 +46,73 @@ func allBlocks() map[string][]setting.Field {
 
 const tableHead = "| Name | Values | Default | Description |\n|---|---|---|---|\n"
 
-var tableRows = regexp.MustCompile(`(?m)(?:^\|.*\n)+`)
+// generated matches a block's table, or the list of the settings that it shares and a table of any others.
+// It captures the block that describes the shared ones.
+var generated = regexp.MustCompile("(?m)^As in \\[`([a-z_ ]+)`\\].*\n(?:\n(?:\\|.*\n)+)?|(?:^\\|.*\n)+")
 
 // namedForms are the forms of values that the page defines once.
 var namedForms = map[string]string{"name": "name", "text": "text", "dn": "DN", "prefix": "network", "numbers": "numbers"}
 
+// A row is the part of a setting's documentation that its tags decide. def is empty if they give no default.
+type row struct{ name, values, def string }
+
+func rowsOf(settings []setting.Field) []row {
+	var rows []row
+	for _, f := range settings {
+		r := row{name: "`" + f.Name + "`", values: cmp.Or(namedForms[f.Tag.Get("form")], f.Allowed())}
+		if f.IsList() {
+			r.values = "list: " + r.values
+		}
+		if tag, ok := f.Tag.Lookup("default"); ok {
+			r.def = "`" + tag + "`"
+		} else if f.Value.Kind() == reflect.Bool {
+			r.def = "`false`"
+		}
+		if f.Label {
+			r.name = "label"
+		}
+		if f.Required || f.Label {
+			r.def = "required"
+		}
+		rows = append(rows, r)
+	}
+	return rows
+}
+
 // table generates a block's table from the settings' tags. It keeps the old one's descriptions, and
 // its defaults for settings that are stored unset and get their value where they are used.
-func table(t *testing.T, path string, settings []setting.Field, old string) string {
+// A setting without a description is only named if the block base has it with the same values and default.
+func table(t *testing.T, blocks map[string][]setting.Field, path, base, old string) string {
 	described, defaults := make(map[string]string), make(map[string]string)
 	for line := range strings.SplitSeq(old, "\n") {
 		if cells := strings.SplitN(strings.Trim(line, "| "), " | ", 4); len(cells) == 4 {
 			defaults[cells[0]], described[cells[0]] = cells[2], cells[3]
 		}
 	}
-	text := tableHead
-	for _, f := range settings {
-		name := "`" + f.Name + "`"
-		values, def := cmp.Or(namedForms[f.Tag.Get("form")], f.Allowed()), cmp.Or(defaults[name], "none")
-		if def == "required" { // only the tag decides that
-			def = "none"
+	var shared, own []string
+	for _, r := range rowsOf(blocks[path]) {
+		if described[r.name] == "" && slices.Contains(rowsOf(blocks[base]), r) {
+			shared = append(shared, r.name)
+			continue
 		}
-		if f.IsList() {
-			values = "list: " + values
+		if described[r.name] == "" {
+			t.Errorf("%s: %s in %s has no description: run make docs, then fill in its row", page, r.name, path)
 		}
-		if tag, ok := f.Tag.Lookup("default"); ok {
-			def = "`" + tag + "`"
-		} else if f.Value.Kind() == reflect.Bool {
-			def = "`false`"
+		if defaults[r.name] == "required" { // only the tag decides that
+			delete(defaults, r.name)
 		}
-		if f.Label {
-			name = "label"
-		}
-		if f.Required || f.Label {
-			def = "required"
-		}
-		if described[name] == "" {
-			t.Errorf("%s: %s in %s has no description: run make docs, then fill in its row", page, name, path)
-		}
-		text += "| " + strings.Join([]string{name, values, def, described[name]}, " | ") + " |\n"
+		cells := []string{r.name, r.values, cmp.Or(r.def, defaults[r.name], "none"), described[r.name]}
+		own = append(own, "| "+strings.Join(cells, " | ")+" |\n")
 	}
-	return text
+	var parts []string
+	if len(shared) > 0 {
+		anchor := strings.ReplaceAll(base, " ", "-")
+		parts = append(parts, "As in [`"+base+"`](#"+anchor+"): "+strings.Join(shared, ", ")+".\n")
+	}
+	if len(own) > 0 {
+		parts = append(parts, tableHead+strings.Join(own, ""))
+	}
+	return strings.Join(parts, "\n")
 }
 
 // The reference has a section for every block, and each setting's values and default are the code's.
@@ -112,13 +138,14 @@ func TestSettingsReference(t *testing.T) {
 			continue
 		}
 		path := strings.Trim(title, "`")
-		settings, ok := blocks[path]
-		old := tableRows.FindString(section)
-		if !ok || old == "" {
+		_, ok := blocks[path]
+		m := generated.FindStringSubmatch(section)
+		if !ok || m == nil {
 			t.Errorf("%s: section %s needs a block of that name and a table", page, title)
 			continue
 		}
-		sections[i] = strings.Replace(section, old, table(t, path, settings, old), 1)
+		old, base := m[0], m[1]
+		sections[i] = strings.Replace(section, old, table(t, blocks, path, base, old), 1)
 	}
 	switch fresh := strings.Join(sections, "\n## "); {
 	case fresh == string(src):
