@@ -137,17 +137,17 @@ func backlog(v *fsm.State, name string) uint64 {
 	return events
 }
 
-// entryOverhead is about what a journal entry needs in memory beside its event, in bytes.
-const entryOverhead = 256
+// EntryOverhead is the bytes that BacklogMemory counts for a journal entry beside its event.
+const EntryOverhead = 256
 
 // BacklogMemory estimates the bytes of memory that the queues and their switches' journals occupy.
 func BacklogMemory(v *fsm.State) (total uint64) {
 	counted := make(map[string]bool)
 	for _, w := range slices.AppendSeq(slices.Collect(v.Webhooks()), v.Archives()) {
-		total += w.Kept.GetBytes() + w.Kept.GetEvents()*entryOverhead
+		total += w.Kept.GetBytes() + w.Kept.GetEvents()*EntryOverhead
 		if j, ok := v.Journal(w.Switch); ok && !counted[w.Switch] {
 			counted[w.Switch] = true
-			total += j.Events.Bytes + (j.Events.Last-j.Events.Floor)*entryOverhead
+			total += j.Events.Bytes + (j.Events.Last-j.Events.Floor)*EntryOverhead
 		}
 	}
 	return total
