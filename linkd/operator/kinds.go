@@ -90,6 +90,7 @@ const (
 	contextDiffers
 	dnMissing
 	agentMissing
+	MemoryShort
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -167,6 +168,7 @@ var kinds = [...]struct{ name, cause string }{
 	linkEventless:        {"link_eventless", "lossOfSignal"},
 	moveWaiting:          {"move_waiting", "delayedInformation"},
 	AssumptionBroken:     {"assumption_broken", "timingProblem"},
+	MemoryShort:          {"memory_short", "resourceAtOrNearingCapacity"},
 	recordsShort:         {"records_short", "resourceAtOrNearingCapacity"},
 	archiveBehind:        {"archive_behind", "delayedInformation"},
 	archiveMissing:       {"archive_missing", "informationMissing"},

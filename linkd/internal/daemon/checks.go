@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
 	"github.com/holdline/holdline/linkd/internal/diagnose"
+	"github.com/holdline/holdline/linkd/internal/process"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/node"
 )
@@ -31,11 +32,19 @@ func newChecks(env *environment, deps checksDeps) *diagnose.Checks {
 	return &diagnose.Checks{
 		Config: env.Config, Reloaded: env.currentConfig, File: diagnose.File{Name: env.Reload.File, Read: env.Reload.Read},
 		Node: deps.node, Store: deps.data.store, DiskFault: deps.data.fault, Disk: deps.disk, Names: deps.resolver, Alarms: deps.alarms, Webhooks: deps.webhooks,
-		Monitors: new(diagnose.MonitorResponses), Waiting: deps.readiness.waiting, Served: s.View,
+		Monitors: new(diagnose.MonitorResponses), Waiting: deps.readiness.waiting, Served: s.View, Memory: env.memoryLimits,
 		Links:     func() []links.LinkInfo { return s.links().Status() },
 		Listeners: func() []*clients.Listener { return s.plane().runningServers() },
 		Overload:  func() clients.Overload { return s.plane().pressure.Overload() },
 
 		LinkCertificate: func(link string) (*x509.Certificate, error) { return s.links().Certificate(link) },
 	}
+}
+
+// memoryLimits are those of the process. A simulated node has none of its own.
+func (e *environment) memoryLimits() process.MemoryLimits {
+	if e.simulated() {
+		return process.MemoryLimits{}
+	}
+	return process.ReadMemoryLimits()
 }

@@ -1,5 +1,5 @@
 // Package diagnose finds the conditions on one node that need an operator: membership, listeners,
-// monitors, disk, certificates and configuration drift. linkctl status and the alarms collect these
+// monitors, disk, memory, certificates and configuration drift. linkctl status and the alarms collect these
 // findings from every node, and package operator adds those about the whole cluster. The package
 // also logs call parties that a resync corrected.
 //

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
+	"github.com/holdline/holdline/linkd/internal/process"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/operator"
@@ -39,6 +40,7 @@ type Checks struct {
 	Links     func() []links.LinkInfo
 	Listeners func() []*clients.Listener
 	Overload  func() clients.Overload
+	Memory    func() process.MemoryLimits
 
 	LinkCertificate func(link string) (*x509.Certificate, error) // may be nil
 
@@ -57,7 +59,7 @@ func (d *Checks) running() *config.Config {
 
 // Findings runs every check.
 func (d *Checks) Findings() (out []*apipb.Finding) {
-	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.overloadFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskFindings, d.certificates, d.linkCertificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
+	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.overloadFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskFindings, d.memoryFindings, d.certificates, d.linkCertificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
 		out = append(out, source()...)
 	}
 	return out
