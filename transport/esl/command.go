@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // ErrUnsafe reports a text that the server could take for syntax.
@@ -26,12 +27,15 @@ func (w Word) Valid() bool { return w.valid }
 
 // No word starts with a hyphen, which marks an option.
 var (
-	isNumber = regexp.MustCompile(`^[0-9*#+]{1,64}$`).MatchString
-	isDigits = regexp.MustCompile(`^[0-9*#A-Dw]{1,128}$`).MatchString
-	isName   = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+._@-]{0,254}$`).MatchString
-	isID     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9+._@:=-]{0,254}$`).MatchString
-	isList   = regexp.MustCompile(`^[\pL0-9+][\pL0-9+._@,:/#*& -]{0,254}$`).MatchString
+	isNumber      = regexp.MustCompile(`^[0-9*#+]{1,64}$`).MatchString
+	isDigits      = regexp.MustCompile(`^[0-9*#A-Dw]{1,128}$`).MatchString
+	isName        = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+._@-]{0,254}$`).MatchString
+	isID          = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9+._@:=-]{0,254}$`).MatchString
+	hasListSyntax = regexp.MustCompile(`^[\pL0-9+][\pL0-9+._@,:/#*& -]*$`).MatchString
 )
+
+// isList counts the characters itself, because a counted repetition of \pL compiles to 5 MB.
+func isList(s string) bool { return utf8.RuneCountInString(s) <= 255 && hasListSyntax(s) }
 
 // Number is a number to dial: digits, *, # and +.
 func Number(s string) Word { return Word{s, isNumber(s)} }
