@@ -35,7 +35,7 @@ type Ring struct {
 
 	mu      sync.Mutex
 	packed  []segment // oldest first
-	size    int       // octets of these
+	size    int       // bytes allocated for these
 	open    segment   // is written; readers get a copy
 	packing []byte    // memory for it
 }
@@ -91,8 +91,8 @@ func (r *Ring) pack() {
 		r.open.octets, r.packing = nil, nil
 	}
 	r.packed = append(r.packed, done)
-	for r.size += len(done.octets); r.size > r.most; {
-		r.size -= len(r.packed[0].octets)
+	for r.size += cap(done.octets); r.size > r.most; {
+		r.size -= cap(r.packed[0].octets)
 		r.packed[0], r.packed = segment{}, r.packed[1:]
 	}
 }

@@ -163,3 +163,18 @@ func BenchmarkHeard(b *testing.B) {
 		s.Heard(time.Now(), head, event)
 	}
 }
+
+func TestRingLimitCoversAllocatedBytes(t *testing.T) {
+	r := New(1 << 20)
+	s := r.Link(lines, "pbx", "a")
+	for i := range 200_000 {
+		s.Heard(time.Unix(0, 0), fmt.Appendf(nil, "<callID>%040d</callID>", i*7919))
+	}
+	allocated := 0
+	for _, p := range r.packed {
+		allocated += cap(p.octets)
+	}
+	if allocated > r.most || allocated < r.most*9/10 {
+		t.Errorf("a full ring of %d bytes has allocated %d", r.most, allocated)
+	}
+}
