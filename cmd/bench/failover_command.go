@@ -31,7 +31,7 @@ func failoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "failover",
 		Usage: "measure the gap in event delivery when the leader fails",
-		Description: "The scenarios silent, distant and site need Linux network namespaces; without them they are skipped with a note.\n\n" +
+		Description: "The scenarios silent, distant, site and those of blips need Linux network namespaces; without them they are skipped with a note.\n\n" +
 			"Examples:\n" +
 			"  bench failover                                                   everything, as `make bench-failover` does\n" +
 			"  bench failover --kills 5 --subjects holdline --scenarios crash   a quick look\n" +
@@ -40,6 +40,7 @@ func failoverCommand() *cli.Command {
 			&cli.StringFlag{Name: "subjects", Value: strings.Join(failover.Subjects, ","), Usage: "comma-separated `NAMES` of the systems to measure"},
 			&cli.StringFlag{Name: "scenarios", Value: strings.Join(all, ","), Usage: "comma-separated `NAMES` of the failure scenarios"},
 			&cli.IntFlag{Name: "kills", Value: 30, Usage: "failovers per system and scenario"},
+			&cli.StringFlag{Name: "blips", Value: failover.BlipLengths, Usage: "comma-separated `LENGTHS` of the blips, up to 30s each, which are taken in turn"},
 			&cli.Float64Flag{Name: "rate", Value: 1000, Usage: "events or writes per second, 100 to 10000"},
 			&cli.IntFlag{Name: "devices", Value: 200, Usage: "devices that a T-Server monitors, 1 to 10000; most have a call at any time"},
 			&cli.DurationFlag{Name: "restart", Value: 100 * time.Millisecond, Usage: "pause of the strict T-Server after a round in which no link was normal"},
@@ -78,6 +79,9 @@ func runFailover(c *cli.Context) error {
 	}
 	for _, s := range chosen {
 		o.Scenarios = append(o.Scenarios, failover.Scenario(s))
+	}
+	if o.Blips, err = blipLengths(c.String("blips")); err != nil {
+		return err
 	}
 	if o.Kills < 1 || o.Rate < 100 || o.Rate > 10000 || o.Devices < 1 || o.Devices > 10000 {
 		return fmt.Errorf("%w: a number is out of range: see bench failover --help", errUsage)
@@ -120,6 +124,17 @@ func runFailover(c *cli.Context) error {
 	return w.publish("failover.json", r, r.Machine, r.Tables())
 }
 
+func blipLengths(list string) (lengths []time.Duration, _ error) {
+	for word := range strings.SplitSeq(list, ",") {
+		length, err := time.ParseDuration(word)
+		if err != nil || length <= 0 || length > 30*time.Second {
+			return nil, fmt.Errorf("%w: --blips: %q is not a length of up to 30s, such as 700ms", errUsage, word)
+		}
+		lengths = append(lengths, length)
+	}
+	return lengths, nil
+}
+
 // places are hosts on loopback, or with cables for those that fall silent; the
 // latter are made once.
 func places(ctx context.Context) func(failover.Scenario) ([]*hosts.Host, string, error) {
@@ -128,11 +143,11 @@ func places(ctx context.Context) func(failover.Scenario) ([]*hosts.Host, string,
 		gateway := hosts.Gateway
 		if !s.Cabled() {
 			return hosts.Loopback(3), "127.0.0.1", nil
-		} else if s != failover.Silent {
+		} else if s.Routed() {
 			gateway = hosts.WANGateway
 		}
-		if cabled == nil && s != failover.Silent {
-			wan, err := hosts.Sites(context.WithoutCancel(ctx), s.Hosts(), failover.RoundTrip)
+		if cabled == nil && s.Routed() {
+			wan, err := hosts.Sites(context.WithoutCancel(ctx), s.Hosts(), s.RoundTrip())
 			if err != nil {
 				return nil, "", err
 			}
@@ -158,7 +173,7 @@ func inside(c *cli.Context, w *work, s failover.Scenario) ([]failover.Row, error
 	if c.Bool("relay") {
 		args = append(args, "--relay")
 	}
-	for _, name := range []string{"subjects", "timing", "timing-silent", "standby"} {
+	for _, name := range []string{"subjects", "timing", "timing-silent", "standby", "blips"} {
 		args = append(args, "--"+name, c.String(name))
 	}
 	for _, name := range []string{"kills", "devices", "requests-per-second", "resync-rate"} {

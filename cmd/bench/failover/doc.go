@@ -6,4 +6,6 @@
 // leadership over as an operator would have it do, its process is frozen, its
 // host falls silent. It never counts an event that the switch wrote, or a write
 // that was begun, before the leader was gone.
+//
+// It also disconnects a host of Holdline for a moment, and checks that no event is lost.
 package failover

@@ -26,16 +26,32 @@ const (
 	Silent  Scenario = "silent"  // its host's cable is pulled
 	Distant Scenario = "distant" // the same, with RoundTrip between the hosts
 	Site    Scenario = "site"    // Distant, and the active link is lost with the leader
+
+	Blip         Scenario = "blip"          // Silent, but the host returns after a moment: the longest gap
+	BlipDistant  Scenario = "blip-distant"  // the same, with RoundTrip between the hosts
+	BlipFollower Scenario = "blip-follower" // Blip, of a follower's host
 )
 
-// RoundTrip is that between two hosts in the scenarios Distant and Site.
+// RoundTrip is that between two hosts in the scenarios Distant, Site and BlipDistant.
 const RoundTrip = 30 * time.Millisecond
 
 // Cabled reports whether the scenario needs network namespaces.
-func (s Scenario) Cabled() bool { return s == Silent || s == Distant || s == Site }
+func (s Scenario) Cabled() bool { return s == Silent || s.Routed() }
+
+// Routed reports whether the scenario's packets pass through a hosts.WAN. A blip needs that, because a pulled
+// cable also empties the host's ARP cache, which makes every blip last a second.
+func (s Scenario) Routed() bool { return s == Distant || s == Site || s.isBlip() }
+
+// RoundTrip is the delay that a Routed scenario adds between two hosts.
+func (s Scenario) RoundTrip() time.Duration {
+	if s == Blip || s == BlipFollower {
+		return 0
+	}
+	return RoundTrip
+}
 
 // Scenarios are all of them.
-var Scenarios = []Scenario{Crash, Planned, Frozen, Silent, Distant, Site}
+var Scenarios = []Scenario{Crash, Planned, Frozen, Silent, Distant, Site, Blip, BlipDistant, BlipFollower}
 
 // Subjects are what can be measured.
 var Subjects = []string{"holdline", "raft", "etcd"}
@@ -50,6 +66,7 @@ type Options struct {
 	Rate        float64 // events or writes a second meanwhile
 	Devices     int     // that each T-Server monitors
 	Restart     time.Duration
+	Blips       []time.Duration // lengths, which the blips take in turn
 	// Timing is Holdline's profile, SilentTiming the one for the scenario Silent, if it differs.
 	Timing, SilentTiming string
 	Standby              string // of followers; empty: linkd's default
@@ -90,6 +107,8 @@ const (
 type rows struct {
 	order []string
 	times map[string]measure.Times
+	// recent has the figures since the last call of last.
+	recent string
 }
 
 func (r *rows) add(what string, d time.Duration) {
@@ -100,15 +119,14 @@ func (r *rows) add(what string, d time.Duration) {
 		r.order = append(r.order, what)
 	}
 	r.times[what] = append(r.times[what], d)
+	if !strings.HasPrefix(what, " ") {
+		r.recent += fmt.Sprintf(" %.0f", measure.Milliseconds(d))
+	}
 }
 
-// last is what was added last of each figure that isn't a step on the way.
+// last returns the figures that were added since its previous call, without the steps on the way.
 func (r *rows) last() (line string) {
-	for _, what := range r.order {
-		if ts := r.times[what]; !strings.HasPrefix(what, " ") {
-			line += fmt.Sprintf(" %.0f", measure.Milliseconds(ts[len(ts)-1]))
-		}
-	}
+	line, r.recent = r.recent, ""
 	return line
 }
 
@@ -146,6 +164,9 @@ const (
 func Run(ctx context.Context, o Options) (out []Row, err error) {
 	for _, s := range o.Scenarios {
 		for _, subject := range o.Subjects {
+			if s.isBlip() && subject != "holdline" {
+				continue
+			}
 			rows, err := o.measure(ctx, subject, s)
 			if err != nil {
 				return out, fmt.Errorf("%s, %s: %w", subject, s, err)
@@ -193,6 +214,7 @@ func (o Options) measure(ctx context.Context, subject string, s Scenario) (_ []R
 			o.Say("  %2d: FAILED: %v; restarting", n+1, err)
 			st.Close()
 			st = nil
+			r.recent = ""
 			continue
 		}
 		o.Say("  %2d:%s ms", n+1, r.last())

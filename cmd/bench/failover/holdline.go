@@ -26,6 +26,7 @@ type holdlineStage struct {
 	strict   *tserver.Strict
 	a, b     *tserver.Heard
 	ofEdge   *tserver.Heard // nil: there is no edge
+	blips    int            // so far
 
 	stop    context.CancelFunc
 	running sync.WaitGroup
@@ -56,7 +57,7 @@ func startHoldline(ctx context.Context, o Options, s Scenario, dir string, place
 	h.cluster, err = holdline.Start(ctx, holdline.Options{
 		Linkd: o.Linkd, Dir: dir, Hosts: places, Link: h.sw.Address(), Stations: o.Devices, Timing: timing,
 		Standby: o.Standby, Relay: o.Relay, RequestsPerSecond: o.RequestsPerSecond, ResyncRate: o.ResyncRate,
-		SiteLinks: siteLinks, Edge: s == Site,
+		SiteLinks: siteLinks, Edge: s.Hosts() > voters,
 	})
 	if err != nil {
 		return nil, err
@@ -139,6 +140,9 @@ func (h *holdlineStage) strike(ctx context.Context, s Scenario, r *rows) error {
 	h.strict.Forget()
 	if s == Planned {
 		return h.handOver(ctx, leader, r)
+	}
+	if s.isBlip() {
+		return h.blip(ctx, leader, r)
 	}
 	struck := time.Now()
 	if err := h.takeAway(leader, s); err != nil {

@@ -24,8 +24,11 @@ type Report struct {
 var titles = map[Scenario]string{
 	Crash: "The leader's process is killed", Planned: "Planned switchover: the longest gap",
 	Frozen: "The leader's process is frozen", Silent: "The leader's host falls silent",
-	Distant: "The leader's host falls silent, with a 30 ms round trip between the hosts",
-	Site:    "The leader's site falls silent with the active link, with a 30 ms round trip between the sites",
+	Distant:      "The leader's host falls silent, with a 30 ms round trip between the hosts",
+	Site:         "The leader's site falls silent with the active link, with a 30 ms round trip between the sites",
+	Blip:         "The leader's host is disconnected for a moment: the longest gap",
+	BlipDistant:  "The leader's host is disconnected for a moment, with a 30 ms round trip between the hosts: the longest gap",
+	BlipFollower: "A follower's host is disconnected for a moment: the longest gap",
 }
 
 // wanted are the times that are wanted, p95.
@@ -80,7 +83,7 @@ func (r *Report) Tables() []*report.Table {
 		}
 		if len(t.Rows) > 0 {
 			t.Notes = []string{fmt.Sprintf("Timing profile of Holdline: %s.", r.Timing[string(s)])}
-			if s == Frozen || s.Cabled() {
+			if s == Frozen || s.Cabled() && !s.isBlip() {
 				t.Notes = append(t.Notes, "The strict T-Server is notified at once that its link is dead; its own keepalive time is additional.")
 			}
 			out = append(out, t)

@@ -21,7 +21,7 @@ const (
 
 // Hosts is the number of hosts that a scenario needs.
 func (s Scenario) Hosts() int {
-	if s == Site {
+	if s == Site || s.isBlip() {
 		return voters + 1
 	}
 	return voters

@@ -17,7 +17,8 @@ type Heard struct {
 	last    time.Time      // when it came
 	events  uint64
 	repeats uint64
-	gap     span // the longest since Watch
+	missed  uint32 // events that were skipped since Watch
+	gap     span   // the longest since Watch
 	watched time.Time
 	after   time.Duration // the switch's time; what was sent after it is waited for
 	first   chan time.Time
@@ -36,6 +37,7 @@ func (h *Heard) Event(id wire.ID, at time.Time) {
 		h.repeats++
 		return
 	}
+	h.missed += id.N() - h.latest[id.Slot()] - 1
 	h.latest[id.Slot()] = id.N()
 	h.events++
 	if from := later(h.last, h.watched); !h.watched.IsZero() && at.Sub(from) > h.gap.to.Sub(h.gap.from) {
@@ -73,6 +75,14 @@ func (h *Heard) Watch() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.watched, h.gap = time.Now(), span{}
+	h.missed = 0
+}
+
+// Missed is the number of events that a later one of their device has overtaken or replaced since Watch.
+func (h *Heard) Missed() uint32 {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.missed
 }
 
 // Gap is the longest time without a new event since Watch.
