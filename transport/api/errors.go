@@ -38,6 +38,9 @@ var (
 	ErrFailed = errors.New("failed")
 )
 
+// pingUnanswered is net/http's error for a connection that it has given up. The error has no type.
+const pingUnanswered = "http2: client connection lost"
+
 // Attempt is one endpoint's part in a failure.
 type Attempt struct {
 	Endpoint string // host:port
@@ -77,6 +80,8 @@ func (a Attempt) Reason() string {
 			return call.Err.Error()
 		}
 		return op.Err.Error()
+	case strings.Contains(a.Err.Error(), pingUnanswered):
+		return "it stopped responding: linkd may be frozen, or its host or network down"
 	case errors.As(a.Err, &ce) && strings.HasPrefix(ce.Message(), "http2: "):
 		return a.closed() + " (" + ce.Message() + ")"
 	case errors.As(a.Err, &ce):
