@@ -104,6 +104,7 @@ var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interva
 func keepOpen(raw net.Conn) {
 	if tcp, ok := raw.(*net.TCPConn); ok {
 		tcp.SetKeepAliveConfig(keepAlive) // best effort
+		retransmitEvenly(tcp)
 	}
 }
 
