@@ -50,6 +50,14 @@ func (h *health) overdue(now time.Time) time.Duration {
 	return 0
 }
 
+// forgetSuspensions drops the delays of over a length that ended before a contact with the leader. The host
+// was then suspended and not starved, and the contact shows that the node reads again.
+func (h *health) forgetSuspensions(length time.Duration, contact time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.delays = slices.DeleteFunc(h.delays, func(d delay) bool { return d.length > length && d.end.Before(contact) })
+}
+
 // lost is the sum of the remembered delays, and of one in progress.
 func (h *health) lost(now time.Time) time.Duration {
 	h.mu.Lock()

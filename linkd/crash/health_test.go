@@ -13,10 +13,12 @@ import (
 func TestStarvedNodeWaitsLongerForTheLeader(t *testing.T) {
 	const patience = time.Second
 	for name, c := range map[string]struct{ lost, ago, want time.Duration }{
-		"healthy":          {0, 0, patience},
-		"starved":          {patience / 2, 0, patience * 3 / 2},
-		"starved for long": {time.Minute, 0, (1 + maxExtension) * patience},
-		"recovered":        {patience, 2 * delayMemory * patience, patience},
+		"healthy":                           {0, 0, patience},
+		"starved":                           {patience / 2, 0, patience * 3 / 2},
+		"starved for long":                  {time.Minute, 0, (1 + maxExtension) * patience},
+		"starved before the last contact":   {patience, patience, 2 * patience},
+		"suspended before the last contact": {time.Minute, patience, patience},
+		"recovered":                         {patience, 2 * delayMemory * patience, patience},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -31,6 +31,7 @@ func (w *Watch) takePulse(ctx context.Context) {
 		// A timer's goroutine may skip the run queue. One that yields waits there as a network read does.
 		runtime.Gosched()
 		w.health.ran(time.Now(), time.Now().Add(-delayMemory*w.o.Patience))
+		w.health.forgetSuspensions(delayMemory*w.o.Patience, w.o.Raft.LastContact())
 		s.mu.Lock()
 		s.measure(time.Now())
 		s.mu.Unlock()
