@@ -124,6 +124,9 @@ func (w *Watch) Absent(node string) bool {
 
 // timeLeft is how much longer the leader may be silent. It is negative once that time is over.
 func (w *Watch) timeLeft() time.Duration {
+	if r := w.resigned(); r != nil {
+		return time.Until(r.learned)
+	}
 	contact := w.o.Raft.LastContact()
 	left := w.o.Patience - time.Since(contact)
 	if s := w.suspicionFor(contact); s != nil && w.unanswered(s) {

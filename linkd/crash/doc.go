@@ -19,6 +19,7 @@
 // Files: watch.go finds evidence, witness.go counts it, elect.go acts on it;
 // silence.go is about leaders that live or may live, and aren't heard; absence.go examines
 // their hosts; stall.go is what such a leader has to say; health.go makes a starved node wait longer.
+// resign.go and overtake.go keep the late messages of a returning leader from delaying the election.
 //
 // It never speaks to switches or clients, and it changes neither who may vote
 // nor how votes are counted: an election that it starts is won or lost as any

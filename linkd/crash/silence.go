@@ -21,6 +21,8 @@ type Unheard struct {
 	Term   uint64 // in which it leads
 	Silent bool   // the node hasn't heard it either
 	Report Report // what counts when the next leader is chosen
+	// Resigned is true if the leader has reported that it has stepped down.
+	Resigned bool `json:",omitempty"`
 }
 
 // listen has a silent leader replaced once a majority of the voters has heard
@@ -32,7 +34,12 @@ func (w *Watch) listen(ctx context.Context) {
 		return
 	}
 	for ctx.Err() == nil {
-		clock.Sleep(ctx, w.nextLook())
+		select {
+		case <-time.After(w.nextLook()):
+		case <-w.lookNow:
+		case <-ctx.Done():
+			return
+		}
 		w.suspectHost()
 		if u, ok := w.unheard(); ok && w.votes() {
 			w.inquire(ctx, u)
@@ -44,7 +51,7 @@ func (w *Watch) listen(ctx context.Context) {
 func (w *Watch) nextLook() time.Duration {
 	often, seldom := w.o.Patience/128, w.o.Patience/8
 	silence := time.Since(w.o.Raft.LastContact())
-	if w.o.Hosts != nil && silence < w.suspectAfter() {
+	if w.o.Hosts != nil && silence < w.suspectAfter() && w.resigned() == nil {
 		return w.suspectAfter() - silence
 	}
 	wait := w.suspectAfter()
@@ -67,6 +74,9 @@ func (w *Watch) nextLook() time.Duration {
 func (w *Watch) unheard() (Unheard, bool) {
 	_, id := w.o.Raft.LeaderWithID()
 	u := Unheard{Leader: string(id), Term: w.o.Raft.CurrentTerm()}
+	if r := w.resigned(); r != nil {
+		u.Resigned = r.term == u.Term
+	}
 	silent := w.o.Raft.State() == raft.Follower && w.silent()
 	return u, silent && u.Leader != "" && u.Leader != w.o.Port.NodeID()
 }
@@ -150,6 +160,9 @@ func (w *Watch) answer(_ context.Context, _ string, data []byte) ([]byte, error)
 	if err := json.Unmarshal(data, &asked); err != nil {
 		return nil, fmt.Errorf("decode a leader timeout query: %w", err)
 	}
+	if asked.Resigned {
+		w.noteResignation(asked.Leader, asked.Term)
+	}
 	own, silent := w.unheard()
 	own.Silent = silent && own.Leader == asked.Leader
 	own.Report = w.report(Process{Node: asked.Leader})
@@ -159,5 +172,11 @@ func (w *Watch) answer(_ context.Context, _ string, data []byte) ([]byte, error)
 		own.Silent, own.Report.Successor = w.extension() == 0 || w.silent(), w.stood.Load() < asked.Term
 	}
 	own.Silent = own.Silent && own.Term == asked.Term
+	if own.Silent {
+		w.agreed.Store(&asked)
+	}
 	return json.Marshal(own)
 }
+
+// Unplanned reports whether this node has started the election of a term because the leader was silent.
+func (w *Watch) Unplanned(term uint64) bool { return w.stood.Load()+1 == term }

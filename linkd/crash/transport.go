@@ -21,6 +21,7 @@ type Transport struct {
 	given atomic.Bool
 
 	beforePreVote atomic.Pointer[func()]
+	onVoteRequest atomic.Pointer[func(*raft.RequestVoteRequest)]
 	mayVote       func() bool // nil: always
 }
 
@@ -50,12 +51,23 @@ func (t *Transport) Run(ctx context.Context) {
 			}
 			select {
 			case t.rpcs <- rpc:
+				t.reportVoteRequest(rpc)
 			case <-ctx.Done():
 				return
 			}
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// OnVoteRequest has f called with each vote request that is passed to Raft. f must not wait.
+func (t *Transport) OnVoteRequest(f func(*raft.RequestVoteRequest)) { t.onVoteRequest.Store(&f) }
+
+func (t *Transport) reportVoteRequest(rpc raft.RPC) {
+	q, isVote := rpc.Command.(*raft.RequestVoteRequest)
+	if f := t.onVoteRequest.Load(); isVote && f != nil {
+		(*f)(q)
 	}
 }
 

@@ -113,6 +113,12 @@ type Watch struct {
 	health health
 	// suspicion is the latest one; nil: there has been none.
 	suspicion atomic.Pointer[suspicion]
+	// resignation is the latest one; nil: there has been none.
+	resignation atomic.Pointer[resignation]
+	// agreed is the last silence that this node has confirmed to another, until that one's vote request.
+	agreed atomic.Pointer[Unheard]
+	// lookNow wakes listen. It has one slot.
+	lookNow chan struct{}
 
 	mu      sync.Mutex
 	stats   Stats
@@ -136,6 +142,7 @@ func New(o Options) *Watch {
 		o.Postponed = func() bool { return false }
 	}
 	w := &Watch{o: o, log: o.Logger, suspect: make(map[Process]bool), wake: make(chan struct{}, 1), cases: make(map[death]*inquest)}
+	w.lookNow = make(chan struct{}, 1)
 	w.dead, _ = lru.New[Process, struct{}](maxEnded) // fails for sizes below 1 only
 	return w
 }
@@ -149,6 +156,7 @@ func (w *Watch) Run(ctx context.Context) {
 	w.o.Port.Handle(method, w.hear)
 	w.o.Port.Handle(silence, w.answer)
 	w.o.Port.Handle(stands, w.standing)
+	w.o.Port.Handle(resigns, w.receiveResignation)
 	w.o.Port.OnRaftStreamEnd(func(p raftnet.Peer) { w.streamEnded(Process{p.NodeID, p.BootID}) })
 	w.spawn(w.listen)
 	w.spawn(w.takePulse)

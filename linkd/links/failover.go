@@ -137,6 +137,7 @@ func (t *tenure) observe(ctx context.Context) phase.Observation {
 		o.Previous = t.previous.observe(v)
 		o.NeedsOverlap = t.c.proof.NeedsOverlap()
 		o.Doubted = t.c.health.Status(health.Brief).Probe != health.Answered
+		o.Proven = o.Previous.Interrupted && !o.Previous.Unheard && t.c.proof.Continues(v)
 		o.Young = t.young()
 	case phase.AwaitingOffer, phase.Overlapping, phase.Settling:
 		t.mailbox.Run()

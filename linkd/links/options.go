@@ -115,6 +115,8 @@ type Options struct {
 	Votes func(node string) bool
 	// Unheard reports whether the last leader has been silent for as long as its followers allow. May be nil.
 	Unheard func(node string) bool
+	// Unplanned reports whether this node was elected for a term because the leader was silent. May be nil.
+	Unplanned func(term uint64) bool
 	// Nearest moves leadership to the node that is nearest to the switches, and PreferredSite,
 	// which comes first, to a node of that site.
 	Nearest       bool
@@ -128,6 +130,9 @@ type Options struct {
 func (o Options) withDefaults() Options {
 	if o.Late == nil {
 		o.Late = func() time.Duration { return 0 }
+	}
+	if o.Unplanned == nil {
+		o.Unplanned = func(uint64) bool { return false }
 	}
 	if o.Votes == nil {
 		o.Votes = func(string) bool { return true }

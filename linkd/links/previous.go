@@ -48,11 +48,12 @@ func (p *previousLink) observe(v *fsm.State) phase.Previous {
 		return phase.Previous{}
 	}
 	o := phase.Previous{
-		Reading:  p.reading(v),
-		Unheard:  p.m.o.Unheard(p.claimed.Node),
-		Silent:   p.vital == crash.Silent,
-		ProbedAt: p.probedAt,
-		Outdated: p.term > p.claimed.Term+1,
+		Reading:     p.reading(v),
+		Unheard:     p.m.o.Unheard(p.claimed.Node),
+		Interrupted: p.term > p.claimed.Term && p.m.o.Unplanned(p.term),
+		Silent:      p.vital == crash.Silent,
+		ProbedAt:    p.probedAt,
+		Outdated:    p.term > p.claimed.Term+1,
 	}
 	if p.local() {
 		o.ProbedAt = time.Now()

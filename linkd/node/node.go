@@ -226,6 +226,7 @@ func (n *Node) Start(ctx context.Context) error {
 	})
 	n.crash.Store(watch)
 	n.transport.BeforePreVote(func() { watch.Hesitate(ctx) })
+	n.transport.OnVoteRequest(watch.VoteRequested)
 	n.running.Go(func() { watch.Run(ctx) })
 	n.running.Go(func() { n.follow(ctx, watch) })
 	n.port.Handle("propose", func(ctx context.Context, _ string, data []byte) ([]byte, error) { return n.Log().Hand(ctx, data) })
@@ -281,14 +282,19 @@ func (n *Node) Stop() error {
 	return errors.Join(err, n.transport.Close())
 }
 
-// follow reports each new leader to crash detection.
+// follow reports each change of the leader to crash detection.
 func (n *Node) follow(ctx context.Context, watch *crash.Watch) {
 	for leader := ""; ctx.Err() == nil; {
 		changed := n.Role().Changed()
-		if now := n.Role().Leader(); now != "" && now != leader {
-			leader = now
-			watch.Follows(leader)
+		now := n.Role().Leader()
+		switch {
+		case now == leader:
+		case now != "":
+			watch.Follows(now)
+		case leader == n.o.ID:
+			watch.SteppedDown()
 		}
+		leader = now
 		select {
 		case <-changed:
 		case <-ctx.Done():

@@ -21,6 +21,12 @@ func (n *Node) Unheard(id string) bool {
 	return id != n.o.ID && n.port.Silence(id) >= n.o.Timing.Heartbeat*9/10
 }
 
+// Unplanned reports whether this node has stood for a term because the leader was silent.
+func (n *Node) Unplanned(term uint64) bool {
+	watch := n.crash.Load()
+	return watch != nil && watch.Unplanned(term)
+}
+
 // Excluded reports whether the leader, and so the majority, goes on without a silent node. It is
 // false if that cannot be established at once.
 func (n *Node) Excluded(ctx context.Context, id string) bool {

@@ -125,6 +125,7 @@ var kinds = map[Kind]kind{
 
 	HostPause:    {inject: pauseHost, gap: toleratedPause + planned, apart: true},
 	ProcessStall: {inject: stallProcess, gap: timedOut, apart: true},
+	Blip:         {inject: blip, gap: timedOut, apart: true},
 	PacketLoss:   {inject: losePackets, gap: detected, harmless: true, apart: true},
 
 	LinkStopsEvents: {inject: stopEvents, gap: detected, harmless: true, apart: true},

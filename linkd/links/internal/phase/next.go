@@ -58,6 +58,8 @@ func (s State) confirming(o Observation, now time.Time) Step {
 		return s.stay(now.Add(confirmPoll))
 	case o.Previous.Unheard || !o.NeedsOverlap:
 		return s.assess(Abrupt, now)
+	case o.Previous.Interrupted && o.Proven: // its events may still wait for a retransmission
+		return s.assess(Abrupt, now)
 	case o.Young:
 		return s.enterUntil(AwaitingOffer, now, now.Add(youngOfferWait), WatchPrevious)
 	}

@@ -33,7 +33,9 @@ func TestWaysToTheClaim(t *testing.T) {
 		"softswitch that has stopped responding": {func(o *Observation, _ time.Duration) {
 			o.NeedsOverlap, o.Doubted = false, true
 		}, "Confirming", Abrupt, 2000 * ms},
-		"dead host": {func(o *Observation, _ time.Duration) { o.Previous.Unheard = true }, "Confirming", Abrupt, 0},
+		"dead host":            {func(o *Observation, _ time.Duration) { o.Previous.Unheard = true }, "Confirming", Abrupt, 0},
+		"blip":                 {func(o *Observation, _ time.Duration) { o.Previous.Interrupted, o.Proven = true, true }, "Confirming", Abrupt, 0},
+		"blip without a proof": {func(o *Observation, _ time.Duration) { o.Previous.Interrupted = true }, planned, Overlapped, 300 * ms},
 		"lost site of a softswitch": {func(o *Observation, _ time.Duration) {
 			o.Previous.Unheard, o.NeedsOverlap, o.Doubted = true, false, true
 		}, "Confirming", Abrupt, 2000 * ms},
@@ -77,6 +79,7 @@ func observations() []Observation {
 		func(o *Observation) { o.Previous.Reading = MayBeRead },
 		func(o *Observation) { o.Previous.Reading = Offered },
 		func(o *Observation) { o.Previous.Unheard = true },
+		func(o *Observation) { o.Previous.Interrupted, o.Proven = true, true },
 		func(o *Observation) { o.Previous.Silent = true },
 		func(o *Observation) { o.Previous.Outdated = true },
 		func(o *Observation) { o.Previous.ProbedAt = start.Add(time.Hour) },

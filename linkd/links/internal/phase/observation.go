@@ -15,6 +15,8 @@ type Observation struct {
 	Previous Previous
 	// NeedsOverlap is true if the proof gains from waiting while the previous link is read.
 	NeedsOverlap bool
+	// Proven is true if a claim would leave no gap. It is read only if an interrupted link's node is heard again.
+	Proven bool
 	// Doubted is true while a probe of this connection has no response.
 	Doubted bool
 	// Young is true for a hot standby that may lack events which the previous link has yet to commit.
@@ -54,6 +56,8 @@ type Previous struct {
 	Reading Reading
 	// Unheard is true if its node has missed its Raft heartbeats.
 	Unheard bool
+	// Interrupted is true if its node has lost leadership through silence, even if it is heard again.
+	Interrupted bool
 	// Silent is true if its node did not respond to the last probe, which began at ProbedAt.
 	Silent   bool
 	ProbedAt time.Time

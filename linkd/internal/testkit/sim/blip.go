@@ -1,0 +1,25 @@
+package sim
+
+import (
+	"context"
+	"time"
+)
+
+// Blip drops all packets of a host. Unlike after Isolation, each connection with lost data then waits for
+// TCP's next retransmission, while new connections work at once.
+const Blip Kind = "blip"
+
+func blip(ctx context.Context, m *machine, _ int) {
+	n, routes := m.w.net, m.allRoutes()
+	defer n.cut(routes...)()
+	<-ctx.Done()
+	n.each(routes, func(c *conn) {
+		if len(c.in) == 0 {
+			return
+		}
+		first := &c.in[0]
+		for timeout := retransmit + 2*n.delays[c.inbound()]; first.due.Before(time.Now()); timeout *= 2 {
+			first.due = first.due.Add(timeout)
+		}
+	})
+}
