@@ -20,7 +20,7 @@ const (
 	standbyPriority = 2
 )
 
-// firstWeight is the weight of the channels at the first server of the list; those
+// firstWeight is the weight of the leading channels at the first server of the list; those
 // at the next ones have the next weights. The priority alone decides where events
 // go; the weight says at which server a channel is, which nothing else in the
 // server's list does, and only there it can be ended.
@@ -57,8 +57,12 @@ type channels struct {
 }
 
 func (c *channels) open(ctx context.Context, priority int) (*xsi.EventChannel, error) {
+	weight := firstWeight + c.o.Self
+	if priority == standbyPriority {
+		weight = standbyWeight(c.o.state().Node(), c.o.Self)
+	}
 	return c.client.Open(ctx, xsi.Channel{
-		ChannelSetID: c.o.SetID, Priority: priority, Weight: firstWeight + c.o.Self, Expires: c.expires(), ApplicationID: c.o.ApplicationID,
+		ChannelSetID: c.o.SetID, Priority: priority, Weight: weight, Expires: c.expires(), ApplicationID: c.o.ApplicationID,
 	}, xsi.ChannelOptions{Heartbeat: c.o.Heartbeat, Trouble: func(err error) { c.log.Warn("event channel error", "error", err) }})
 }
 
@@ -258,6 +262,7 @@ func (c *channels) fence(own *xsi.EventChannel) {
 		return
 	}
 	c.compare(all) // from now on a set without them is another one; nothing is subscribed yet
+	c.deleteOrphans(all)
 	for _, other := range all {
 		at := other.Weight - firstWeight
 		if other.Priority != leadPriority || other.ChannelID == own.ID() || at < 0 || at >= len(c.o.Servers) {

@@ -1,6 +1,8 @@
 package contract
 
 import (
+	"context"
+
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -91,6 +93,7 @@ func StateOf(s driver.State) State {
 		Trial:     partOf[Trial](s, none),
 		Tenant:    partOf[Tenant](s, none),
 		Calls:     partOf[Calls](s, none),
+		Nodes:     partOf[Nodes](s, none),
 	}
 }
 
@@ -121,6 +124,7 @@ type adaptedState struct {
 	Tenant
 	Trial
 	Calls
+	Nodes
 }
 
 func (s *adaptedState) Level() uint32 { return driver.Level(s.State) }
@@ -166,3 +170,6 @@ func (absent) Offered(string) bool                      { return false }
 func (absent) Guests() map[string]string                { return nil }
 func (absent) OtherServers() map[string]driver.Notebook { return nil }
 func (absent) ReachableServers() []string               { return nil }
+func (absent) Node() string                             { return "" }
+func (absent) UnheardNodes() []string                   { return nil }
+func (absent) Responds(context.Context, string) bool    { return true }

@@ -1,6 +1,8 @@
 package contract
 
 import (
+	"context"
+
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
@@ -15,6 +17,7 @@ type State interface {
 	Tenant
 	Trial
 	Calls
+	Nodes
 	OtherServers
 	ReachableServers
 	// Level and Routes are driver.Level and driver.Routes.
@@ -44,6 +47,16 @@ type Calls interface {
 	KeepsOffers() bool
 	Offered(callID string) bool
 	Guests() map[string]string
+}
+
+// Nodes lets the active link release what lost nodes still hold at the switch.
+type Nodes interface {
+	// Node returns this node's ID.
+	Node() string
+	// UnheardNodes lists the nodes that have sent nothing lately. A new leader may just not have contacted them.
+	UnheardNodes() []string
+	// Responds probes a node, and waits briefly for the result.
+	Responds(ctx context.Context, node string) bool
 }
 
 // OtherServers gives a separate server the notes of the others, by link.

@@ -1,6 +1,8 @@
 package contracttest
 
 import (
+	"context"
+
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -45,3 +47,7 @@ func (State) Cluster() (*fsm.State, string)            { return nil, "" }
 func (State) IsSeparateServer() bool                   { return false }
 func (State) OtherServers() map[string]driver.Notebook { return nil }
 func (State) ReachableServers() []string               { return nil }
+
+func (State) Node() string                          { return "" }
+func (State) UnheardNodes() []string                { return nil }
+func (State) Responds(context.Context, string) bool { return true }
