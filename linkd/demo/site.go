@@ -42,7 +42,9 @@ func (d *Demo) loseSite(ctx context.Context, index int) {
 		return
 	}
 	breakLink("refuse")
-	breakLink(d.silentFault())
+	for _, kind := range d.silentFaults() {
+		breakLink(kind)
+	}
 	d.set(func() { d.last.What, d.last.Object = "site", n.Site })
 	d.measure(ctx, began, func(s *apipb.StatusResponse) bool {
 		sw := s.Switches[0]
@@ -77,10 +79,13 @@ func (d *Demo) powerOn(ctx context.Context, hosts []*drill.Process) {
 	d.back(ctx, hosts...)
 }
 
-// silentFault is the simulator's fault for a dead link. Its Asterisk can only close connections.
-func (d *Demo) silentFault() string {
-	if d.scene.Sides().Protocol == drill.Asterisk {
-		return "drop"
+// silentFaults are the simulator's faults for a dead link.
+func (d *Demo) silentFaults() []string {
+	switch d.scene.Sides().Protocol {
+	case drill.Asterisk: // it can only close connections
+		return []string{"drop"}
+	case drill.BroadWorks: // the Application Server loses the XSP too, and stops using its channels
+		return []string{"blackhole", "detach"}
 	}
-	return "blackhole"
+	return []string{"blackhole"}
 }
