@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/cmd/bench/hosts"
 	"github.com/holdline/holdline/cmd/bench/measure"
 	"go.uber.org/goleak"
 )
@@ -136,7 +137,7 @@ func TestReportSaysWhatIsWanted(t *testing.T) {
 }
 
 func TestAnUnknownSubjectIsRefused(t *testing.T) {
-	if _, err := (Options{}).start(t.Context(), "consul", Crash, "", nil, ""); err == nil {
+	if _, err := (Options{}).start(t.Context(), "consul", Crash, "", hosts.Loopback(voters), ""); err == nil {
 		t.Error("it was started")
 	}
 	err := bounded(t.Context(), time.Nanosecond, func(ctx context.Context) error {
