@@ -1,7 +1,7 @@
 package operator
 
 import (
-	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -84,8 +84,12 @@ func TestCountRates(t *testing.T) {
 
 func TestRestoredFeedIsNoTraffic(t *testing.T) {
 	m := machine(t, nil, "a")
-	attach := &fsmpb.Command{Kind: &fsmpb.Command_AttachSession{AttachSession: &fsmpb.AttachSession{Session: 1, Node: "n1", Nonce: "x"}}}
-	data, err := proto.Marshal(&fsmpb.Entry{TimeMs: 1, Level: 1, Commands: slices.Repeat([]*fsmpb.Command{attach}, mostPerLook+1)})
+	commands := make([]*fsmpb.Command, mostPerLook+1)
+	for i := range commands {
+		attach := &fsmpb.AttachSession{Session: 1, Node: "n1", Nonce: strconv.Itoa(i)}
+		commands[i] = &fsmpb.Command{Kind: &fsmpb.Command_AttachSession{AttachSession: attach}}
+	}
+	data, err := proto.Marshal(&fsmpb.Entry{TimeMs: 1, Level: 1, Commands: commands})
 	if err != nil {
 		t.Fatal(err)
 	}
