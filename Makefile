@@ -247,7 +247,7 @@ bench: bin/linkd bin/bench ## events/s and their times, beside raft, etcd and NA
 bench-softswitch: ## the Asterisk driver's time per call, resync and device snapshot: seconds
 	go test ./linkd/links/amilink -run '^$$' -bench . -benchmem
 
-bench-failover: bin/linkd bin/bench ## how long nothing comes when the leader is gone: 20 minutes
+bench-failover: bin/linkd bin/bench ## how long nothing comes when the leader is gone: 30 minutes
 	bin/bench failover $(BENCH)
 
 bench-scale: bin/linkd bin/bench ## 48,000 agents: CPU, memory and failover by size: an hour
