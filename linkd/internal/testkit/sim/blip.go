@@ -6,14 +6,15 @@ import (
 )
 
 // Blip drops all packets of a host. Unlike after Isolation, each connection with lost data then waits for
-// TCP's next retransmission, while new connections work at once.
+// TCP's next retransmission, while new connections work at once. A client's own connection is exempt,
+// because its wait would hide the cluster's pause.
 const Blip Kind = "blip"
 
 func blip(ctx context.Context, m *machine, _ int) {
-	n, routes := m.w.net, m.allRoutes()
-	defer n.cut(routes...)()
+	n := m.w.net
+	defer n.cut(m.allRoutes()...)()
 	<-ctx.Done()
-	n.each(routes, func(c *conn) {
+	n.each(both(m.ip, append(m.peers(), switchIP)...), func(c *conn) {
 		if len(c.in) == 0 {
 			return
 		}
