@@ -290,6 +290,55 @@ func (JournalEvent_Type) EnumDescriptor() ([]byte, []int) {
 	return file_journal_proto_rawDescGZIP(), []int{4, 0}
 }
 
+type GapList_Trust int32
+
+const (
+	GapList_UNDECIDED GapList_Trust = 0 // a claim has made all devices unverified
+	GapList_TRUSTED   GapList_Trust = 1 // those without a gap have stayed verified across it
+	GapList_REFUTED   GapList_Trust = 2 // no takeover is trusted until every device has had a snapshot
+)
+
+// Enum value maps for GapList_Trust.
+var (
+	GapList_Trust_name = map[int32]string{
+		0: "UNDECIDED",
+		1: "TRUSTED",
+		2: "REFUTED",
+	}
+	GapList_Trust_value = map[string]int32{
+		"UNDECIDED": 0,
+		"TRUSTED":   1,
+		"REFUTED":   2,
+	}
+)
+
+func (x GapList_Trust) Enum() *GapList_Trust {
+	p := new(GapList_Trust)
+	*p = x
+	return p
+}
+
+func (x GapList_Trust) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (GapList_Trust) Descriptor() protoreflect.EnumDescriptor {
+	return file_journal_proto_enumTypes[4].Descriptor()
+}
+
+func (GapList_Trust) Type() protoreflect.EnumType {
+	return &file_journal_proto_enumTypes[4]
+}
+
+func (x GapList_Trust) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use GapList_Trust.Descriptor instead.
+func (GapList_Trust) EnumDescriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{7, 0}
+}
+
 // CallRecord summarises the feed's records of one call. Its times, like a JournalEvent's, are wall
 // times from level 13 on, and log times below.
 type CallRecord struct {
@@ -1304,8 +1353,8 @@ type GapList struct {
 	Awaited uint32  `protobuf:"varint,6,opt,name=awaited,proto3" json:"awaited,omitempty"` // the resync's remaining steps when the wait for it was last extended
 	// The first change whose resync was replaced by the latest audit. Its to_ms is when every device had
 	// had a snapshot.
-	Audited       *Outage `protobuf:"bytes,7,opt,name=audited,proto3" json:"audited,omitempty"`
-	Trusted       bool    `protobuf:"varint,8,opt,name=trusted,proto3" json:"trusted,omitempty"` // devices without a gap have stayed verified across this epoch's claim
+	Audited       *Outage       `protobuf:"bytes,7,opt,name=audited,proto3" json:"audited,omitempty"`
+	Trust         GapList_Trust `protobuf:"varint,8,opt,name=trust,proto3,enum=holdline.fsm.v1.GapList_Trust" json:"trust,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1389,11 +1438,11 @@ func (x *GapList) GetAudited() *Outage {
 	return nil
 }
 
-func (x *GapList) GetTrusted() bool {
+func (x *GapList) GetTrust() GapList_Trust {
 	if x != nil {
-		return x.Trusted
+		return x.Trust
 	}
-	return false
+	return GapList_UNDECIDED
 }
 
 // Span is the part of a numbered list that is kept: the items above floor, up to last.
@@ -2653,7 +2702,7 @@ const file_journal_proto_rawDesc = "" +
 	"first_term\x18\x06 \x01(\x04R\tfirstTerm\x12\x1b\n" +
 	"\tlast_term\x18\a \x01(\x04R\blastTerm\x12\"\n" +
 	"\rseen_until_ms\x18\b \x01(\x03R\vseenUntilMs\x12 \n" +
-	"\vprovisional\x18\t \x01(\bR\vprovisional\"\x99\x02\n" +
+	"\vprovisional\x18\t \x01(\bR\vprovisional\"\xe7\x02\n" +
 	"\aGapList\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12+\n" +
 	"\x04gaps\x18\x02 \x03(\v2\x17.holdline.fsm.v1.OutageR\x04gaps\x12\x16\n" +
@@ -2661,8 +2710,12 @@ const file_journal_proto_rawDesc = "" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12/\n" +
 	"\x06change\x18\x05 \x01(\v2\x17.holdline.fsm.v1.OutageR\x06change\x12\x18\n" +
 	"\aawaited\x18\x06 \x01(\rR\aawaited\x121\n" +
-	"\aaudited\x18\a \x01(\v2\x17.holdline.fsm.v1.OutageR\aaudited\x12\x18\n" +
-	"\atrusted\x18\b \x01(\bR\atrusted\"F\n" +
+	"\aaudited\x18\a \x01(\v2\x17.holdline.fsm.v1.OutageR\aaudited\x124\n" +
+	"\x05trust\x18\b \x01(\x0e2\x1e.holdline.fsm.v1.GapList.TrustR\x05trust\"0\n" +
+	"\x05Trust\x12\r\n" +
+	"\tUNDECIDED\x10\x00\x12\v\n" +
+	"\aTRUSTED\x10\x01\x12\v\n" +
+	"\aREFUTED\x10\x02\"F\n" +
 	"\x04Span\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x14\n" +
@@ -2761,79 +2814,81 @@ func file_journal_proto_rawDescGZIP() []byte {
 	return file_journal_proto_rawDescData
 }
 
-var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
 var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_journal_proto_goTypes = []any{
 	(CallRecord_Direction)(0), // 0: holdline.fsm.v1.CallRecord.Direction
 	(CallRecord_Outcome)(0),   // 1: holdline.fsm.v1.CallRecord.Outcome
 	(Visit_Result)(0),         // 2: holdline.fsm.v1.Visit.Result
 	(JournalEvent_Type)(0),    // 3: holdline.fsm.v1.JournalEvent.Type
-	(*CallRecord)(nil),        // 4: holdline.fsm.v1.CallRecord
-	(*JoinedCall)(nil),        // 5: holdline.fsm.v1.JoinedCall
-	(*Visit)(nil),             // 6: holdline.fsm.v1.Visit
-	(*CallParty)(nil),         // 7: holdline.fsm.v1.CallParty
-	(*JournalEvent)(nil),      // 8: holdline.fsm.v1.JournalEvent
-	(*Journal)(nil),           // 9: holdline.fsm.v1.Journal
-	(*Outage)(nil),            // 10: holdline.fsm.v1.Outage
-	(*GapList)(nil),           // 11: holdline.fsm.v1.GapList
-	(*Span)(nil),              // 12: holdline.fsm.v1.Span
-	(*JournalEntry)(nil),      // 13: holdline.fsm.v1.JournalEntry
-	(*Before)(nil),            // 14: holdline.fsm.v1.Before
-	(*DeviceAgents)(nil),      // 15: holdline.fsm.v1.DeviceAgents
-	(*EndedCall)(nil),         // 16: holdline.fsm.v1.EndedCall
-	(*Subscriptions)(nil),     // 17: holdline.fsm.v1.Subscriptions
-	(*Subscription)(nil),      // 18: holdline.fsm.v1.Subscription
-	(*EventFilter)(nil),       // 19: holdline.fsm.v1.EventFilter
-	(*Backlog)(nil),           // 20: holdline.fsm.v1.Backlog
-	(*ArchiveProgress)(nil),   // 21: holdline.fsm.v1.ArchiveProgress
-	(*Webhook)(nil),           // 22: holdline.fsm.v1.Webhook
-	(*HeldLane)(nil),          // 23: holdline.fsm.v1.HeldLane
-	(*Voicemail)(nil),         // 24: holdline.fsm.v1.Voicemail
-	(*KeyedOutcome)(nil),      // 25: holdline.fsm.v1.KeyedOutcome
-	(*CallData)(nil),          // 26: holdline.fsm.v1.CallData
-	(*SipDialog)(nil),         // 27: holdline.fsm.v1.SipDialog
-	(ConnectionState)(0),      // 28: holdline.fsm.v1.ConnectionState
-	(*Agent)(nil),             // 29: holdline.fsm.v1.Agent
-	(OutcomeResult)(0),        // 30: holdline.fsm.v1.OutcomeResult
+	(GapList_Trust)(0),        // 4: holdline.fsm.v1.GapList.Trust
+	(*CallRecord)(nil),        // 5: holdline.fsm.v1.CallRecord
+	(*JoinedCall)(nil),        // 6: holdline.fsm.v1.JoinedCall
+	(*Visit)(nil),             // 7: holdline.fsm.v1.Visit
+	(*CallParty)(nil),         // 8: holdline.fsm.v1.CallParty
+	(*JournalEvent)(nil),      // 9: holdline.fsm.v1.JournalEvent
+	(*Journal)(nil),           // 10: holdline.fsm.v1.Journal
+	(*Outage)(nil),            // 11: holdline.fsm.v1.Outage
+	(*GapList)(nil),           // 12: holdline.fsm.v1.GapList
+	(*Span)(nil),              // 13: holdline.fsm.v1.Span
+	(*JournalEntry)(nil),      // 14: holdline.fsm.v1.JournalEntry
+	(*Before)(nil),            // 15: holdline.fsm.v1.Before
+	(*DeviceAgents)(nil),      // 16: holdline.fsm.v1.DeviceAgents
+	(*EndedCall)(nil),         // 17: holdline.fsm.v1.EndedCall
+	(*Subscriptions)(nil),     // 18: holdline.fsm.v1.Subscriptions
+	(*Subscription)(nil),      // 19: holdline.fsm.v1.Subscription
+	(*EventFilter)(nil),       // 20: holdline.fsm.v1.EventFilter
+	(*Backlog)(nil),           // 21: holdline.fsm.v1.Backlog
+	(*ArchiveProgress)(nil),   // 22: holdline.fsm.v1.ArchiveProgress
+	(*Webhook)(nil),           // 23: holdline.fsm.v1.Webhook
+	(*HeldLane)(nil),          // 24: holdline.fsm.v1.HeldLane
+	(*Voicemail)(nil),         // 25: holdline.fsm.v1.Voicemail
+	(*KeyedOutcome)(nil),      // 26: holdline.fsm.v1.KeyedOutcome
+	(*CallData)(nil),          // 27: holdline.fsm.v1.CallData
+	(*SipDialog)(nil),         // 28: holdline.fsm.v1.SipDialog
+	(ConnectionState)(0),      // 29: holdline.fsm.v1.ConnectionState
+	(*Agent)(nil),             // 30: holdline.fsm.v1.Agent
+	(OutcomeResult)(0),        // 31: holdline.fsm.v1.OutcomeResult
 }
 var file_journal_proto_depIdxs = []int32{
 	0,  // 0: holdline.fsm.v1.CallRecord.direction:type_name -> holdline.fsm.v1.CallRecord.Direction
-	7,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
+	8,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
 	1,  // 2: holdline.fsm.v1.CallRecord.outcome:type_name -> holdline.fsm.v1.CallRecord.Outcome
-	26, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
-	4,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
-	6,  // 5: holdline.fsm.v1.CallRecord.visits:type_name -> holdline.fsm.v1.Visit
-	27, // 6: holdline.fsm.v1.CallRecord.dialogs:type_name -> holdline.fsm.v1.SipDialog
-	27, // 7: holdline.fsm.v1.CallRecord.legs:type_name -> holdline.fsm.v1.SipDialog
-	4,  // 8: holdline.fsm.v1.JoinedCall.record:type_name -> holdline.fsm.v1.CallRecord
-	4,  // 9: holdline.fsm.v1.JoinedCall.segments:type_name -> holdline.fsm.v1.CallRecord
+	27, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
+	5,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
+	7,  // 5: holdline.fsm.v1.CallRecord.visits:type_name -> holdline.fsm.v1.Visit
+	28, // 6: holdline.fsm.v1.CallRecord.dialogs:type_name -> holdline.fsm.v1.SipDialog
+	28, // 7: holdline.fsm.v1.CallRecord.legs:type_name -> holdline.fsm.v1.SipDialog
+	5,  // 8: holdline.fsm.v1.JoinedCall.record:type_name -> holdline.fsm.v1.CallRecord
+	5,  // 9: holdline.fsm.v1.JoinedCall.segments:type_name -> holdline.fsm.v1.CallRecord
 	2,  // 10: holdline.fsm.v1.Visit.result:type_name -> holdline.fsm.v1.Visit.Result
-	28, // 11: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	29, // 11: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
 	3,  // 12: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
-	4,  // 13: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
-	29, // 14: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
-	12, // 15: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
-	12, // 16: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
-	10, // 17: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
-	10, // 18: holdline.fsm.v1.GapList.gaps:type_name -> holdline.fsm.v1.Outage
-	10, // 19: holdline.fsm.v1.GapList.change:type_name -> holdline.fsm.v1.Outage
-	10, // 20: holdline.fsm.v1.GapList.audited:type_name -> holdline.fsm.v1.Outage
-	4,  // 21: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
-	15, // 22: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	29, // 23: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
-	18, // 24: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	19, // 25: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
-	3,  // 26: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
-	23, // 27: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
-	19, // 28: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
-	20, // 29: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
-	21, // 30: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
-	30, // 31: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	32, // [32:32] is the sub-list for method output_type
-	32, // [32:32] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	5,  // 13: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
+	30, // 14: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
+	13, // 15: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
+	13, // 16: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
+	11, // 17: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
+	11, // 18: holdline.fsm.v1.GapList.gaps:type_name -> holdline.fsm.v1.Outage
+	11, // 19: holdline.fsm.v1.GapList.change:type_name -> holdline.fsm.v1.Outage
+	11, // 20: holdline.fsm.v1.GapList.audited:type_name -> holdline.fsm.v1.Outage
+	4,  // 21: holdline.fsm.v1.GapList.trust:type_name -> holdline.fsm.v1.GapList.Trust
+	5,  // 22: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	16, // 23: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	30, // 24: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	19, // 25: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	20, // 26: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
+	3,  // 27: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
+	24, // 28: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	20, // 29: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
+	21, // 30: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
+	22, // 31: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
+	31, // 32: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }
@@ -2852,7 +2907,7 @@ func file_journal_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_journal_proto_rawDesc), len(file_journal_proto_rawDesc)),
-			NumEnums:      4,
+			NumEnums:      5,
 			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,

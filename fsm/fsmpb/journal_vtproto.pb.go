@@ -1004,13 +1004,8 @@ func (m *GapList) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Trusted {
-		i--
-		if m.Trusted {
-			dAtA[i] = 1
-		} else {
-			dAtA[i] = 0
-		}
+	if m.Trust != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Trust))
 		i--
 		dAtA[i] = 0x40
 	}
@@ -2467,8 +2462,8 @@ func (m *GapList) SizeVT() (n int) {
 		l = m.Audited.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
-	if m.Trusted {
-		n += 2
+	if m.Trust != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Trust))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -27,7 +27,7 @@ var (
 	sessionsDesc = desc("sessions", "Client sessions, including disconnected ones.", "switch")
 	callsDesc    = desc("calls", "Active calls.", "switch")
 	statusDesc   = desc("switch_status", "1 for the switch's current system status.", "switch", "status")
-	doubtDesc    = desc("switch_unverified", "Devices that have not been resynced since the last failover.", "switch")
+	doubtDesc    = desc("switch_unverified", "Devices that await a resync.", "switch")
 	serverDesc   = desc("server_state", "1 for the current state of each of a switch's separate servers.", "switch", "link", "state")
 	onServerDesc = desc("server_calls", "Active calls on each of a switch's separate servers.", "switch", "link")
 	dnsDesc      = desc("site_dns", "DNs currently at the site.", "site")

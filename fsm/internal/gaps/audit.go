@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -14,6 +15,9 @@ import (
 // IsLossless reports whether a change is under way that has lost no event.
 func (t *Lists) IsLossless(sw string) bool {
 	l := list{t.GapLists.At(sw)}
+	if l.GetTrust() == fsmpb.GapList_REFUTED {
+		return false
+	}
 	return l.GetChange().GetFromMs() != 0 && (!l.isOpen() || l.last().Provisional)
 }
 
@@ -23,7 +27,7 @@ func (t *Lists) Trust(sw string) {
 		return
 	}
 	t.edit(sw, func(l list) {
-		l.Trusted = true
+		l.Trust = fsmpb.GapList_TRUSTED
 		if !l.isAuditing() {
 			l.Audited = proto.CloneOf(l.Change)
 		}
@@ -34,10 +38,11 @@ func (t *Lists) Trust(sw string) {
 	})
 }
 
-// Distrust turns a switch's audit into a resync.
+// Distrust turns a switch's audit into a resync, which a further takeover does not slow down again.
 func (t *Lists) Distrust(sw string) {
-	if t.GapLists.At(sw).GetTrusted() {
-		t.edit(sw, func(l list) { l.Trusted = false })
+	stored, ok := t.GapLists.Get(sw)
+	if ok && t.Level >= state.LevelTakeoverAudits && stored.Trust != fsmpb.GapList_REFUTED && !t.AllCompared(sw) {
+		t.edit(sw, func(l list) { l.Trust = fsmpb.GapList_REFUTED })
 	}
 }
 
@@ -45,15 +50,24 @@ func (l list) isAuditing() bool { return l.GetAudited() != nil && l.Audited.ToMs
 
 // checkAudit notes the end of an audit, or of the resync that has replaced it.
 func (t *Lists) checkAudit(sw string) {
-	l := list{t.GapLists.At(sw)}
-	if l.isAuditing() && t.Switches.At(sw).Ready && t.AllCompared(sw) {
-		t.edit(sw, func(l list) { l.Audited.ToMs = t.nowMS() })
+	stored := list{t.GapLists.At(sw)}
+	isPending := stored.isAuditing() || stored.GetTrust() == fsmpb.GapList_REFUTED
+	if !isPending || !t.Switches.At(sw).Ready || !t.AllCompared(sw) {
+		return
 	}
+	t.edit(sw, func(l list) {
+		if l.isAuditing() {
+			l.Audited.ToMs = t.nowMS()
+		}
+		if l.Trust == fsmpb.GapList_REFUTED {
+			l.Trust = fsmpb.GapList_UNDECIDED
+		}
+	})
 }
 
 // suspectedChange returns the gap of the audited takeover, if that may have caused a fault; otherwise nil.
 func (t *Lists) suspectedChange(l list, fault *fsmpb.Outage) *fsmpb.Outage {
-	if l.Audited == nil || fault.Cause != causeEvents {
+	if l.Audited == nil || fault.Cause != causeEvents || fault.Detail != "" { // a detail is a link's own explanation
 		return nil
 	}
 	if !l.isAuditing() && t.nowMS()-l.Audited.ToMs > sameIncidentMS {

@@ -95,3 +95,33 @@ func TestLossAfterTheAuditIsNotTheTakeovers(t *testing.T) {
 	r.resync()
 	r.want("45..105 missed_events 1")
 }
+
+func TestGapDuringAnAuditLastsWhileItsResyncProgresses(t *testing.T) {
+	r := newSite(t, fsm.MaxLevel, withJournal()...)
+	r.takeOver(nil)
+	r.ready()
+	r.Pass(99_000)
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "A", Reason: "unreadable event"}}})
+	r.Snapshot("B", r.Ordinal).Pass(31_000)
+	r.want("40.. missed_events 1")
+}
+
+func TestTakeoverIsNotTrustedDuringTheResyncAfterADifference(t *testing.T) {
+	r := newSite(t, fsm.MaxLevel, withJournal()...)
+	r.takeOver(nil)
+	r.ready()
+	for range 2 {
+		s := &fsmpb.DeviceSnapshot{Device: "B", Began: r.Ordinal, CallsKnown: true, DndKnown: true, Dnd: true}
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: s}})
+		r.Pass(5000)
+	}
+	r.wantDue("A")
+	r.takeOver(nil)
+	r.ready()
+	r.wantDue("A B")
+
+	r.Snapshot("A", r.Ordinal, "x:connected").Snapshot("B", r.Ordinal)
+	r.takeOver(nil)
+	r.ready()
+	r.wantDue("")
+}

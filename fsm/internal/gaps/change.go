@@ -53,7 +53,9 @@ func (t *Lists) LinkClaimed(sw string) {
 			l.close(t.nowMS())
 			return
 		}
-		l.Trusted = false
+		if l.Trust == fsmpb.GapList_TRUSTED {
+			l.Trust = fsmpb.GapList_UNDECIDED
+		}
 		t.beginChange(l, causeNewLink)
 		if t.Demand(sw).Count == 0 { // no monitor could show that the link has all events
 			l.confirm()
@@ -117,8 +119,8 @@ func (t *Lists) interrupt(switches iter.Seq[*fsmpb.Switch], cause string) {
 		if s.Epoch == 0 {
 			continue
 		}
+		t.Distrust(s.Name)
 		t.edit(s.Name, func(l list) {
-			l.Trusted = false
 			t.beginChange(l, cause)
 			t.openChange(l)
 			l.last().Cause = cause

@@ -36,6 +36,7 @@ func (t *Lists) ListLosses(f *fsmpb.Fact) {
 			devices = append(devices, t.losses[0].device)
 			t.losses = t.losses[1:]
 		}
+		t.Distrust(sw) // first, because the gap counts the unverified devices
 		t.edit(sw, func(l list) {
 			t.openFor(l, fault)
 			for _, id := range devices {
@@ -74,7 +75,6 @@ func (t *Lists) faultOf(first loss, f *fsmpb.Fact) *fsmpb.Outage {
 
 // openFor has a list end with an open gap that is not provisional.
 func (t *Lists) openFor(l list, fault *fsmpb.Outage) {
-	l.Trusted = false
 	suspected := t.suspectedChange(l, fault)
 	switch {
 	case l.Change.GetFromMs() != 0:

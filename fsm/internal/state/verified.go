@@ -30,7 +30,7 @@ func (s *Data) standingOf(sw string, verifiedEpoch uint64) standing {
 		return unverified
 	case verifiedEpoch == s.EpochOf(sw):
 		return compared
-	case s.GapLists.At(sw).GetTrusted():
+	case s.GapLists.At(sw).GetTrust() == fsmpb.GapList_TRUSTED:
 		return unaudited
 	}
 	return unverified
