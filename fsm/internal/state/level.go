@@ -378,9 +378,10 @@ const (
 
 	// LevelTakeoverAudits: a CSTA switch's devices stay verified after a takeover without a gap.
 	LevelTakeoverAudits = 16
-)
 
-const (
+	// LevelExitShowsHold: a Held or Retrieved that was lost in a gap precedes another party's exit that shows it.
+	LevelExitShowsHold = 16
+
 	// LevelEventlessLinks: a link is marked if it sends no events while another does.
 	LevelEventlessLinks = 16
 

@@ -84,8 +84,19 @@ func TestLaggingMonitorJoinsAnEndedCallUnderItsID(t *testing.T) {
 }
 
 func TestAnotherPartysExitHidesNoChangeInAGap(t *testing.T) {
-	r := newGapRig(t, inbound+"\n100: Held x/100 local=hold").reclaim(nil)
-	r.Copies("100: ConnectionCleared x/200 local=connected")
-	r.Snapshot("100", r.Ordinal, "x:connected calling=+1 called=100 parties=+1:connected,100:connected")
-	r.want("100: connectioncleared 1/200", "100: retrieved* 1/100", "100: messagesLost")
+	for lost, c := range map[string]struct{ before, now string }{
+		"retrieved": {inbound + "\n100: Held x/100 local=hold", "connected"},
+		"held":      {inbound, "hold"},
+	} {
+		t.Run(lost, func(t *testing.T) {
+			r := newGapRig(t, c.before).reclaim(nil)
+			r.Copies("100: ConnectionCleared x/200 local=" + c.now)
+			r.Snapshot("100", r.Ordinal, "x:"+c.now+" calling=+1 called=100 parties=+1:connected,100:"+c.now)
+			first, second := "100: "+lost+"* 1/100", "100: connectioncleared 1/200"
+			if r.M.View().Level() < state.LevelExitShowsHold {
+				first, second = second, first
+			}
+			r.want(first, second, "100: messagesLost")
+		})
+	}
 }

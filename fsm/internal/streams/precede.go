@@ -72,9 +72,9 @@ func (t *Relay) precede(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.CallEven
 		x.moveOwn(c, details, precondition(e.Type, p.State))
 		return true
 	}
-	// Another party's exit shows only that the device is in a call that the stream has not had since the gap.
-	informs := !callmodel.Clears(e.Type) || d.EventsLost && !state.PartIn(c, d.Id).GetAfterGap()
-	if own := ownState(p, e, to); informs && own != fsmpb.ConnectionState_NULL && !callmodel.LeftAndReturned(p.State, own) {
+	own := ownState(p, e, to)
+	informs := !callmodel.Clears(e.Type) || d.EventsLost && t.exitInforms(state.PartIn(c, d.Id), own)
+	if informs && own != fsmpb.ConnectionState_NULL && !callmodel.LeftAndReturned(p.State, own) {
 		x.moveOwn(c, details, own)
 	}
 	if p = state.PartIn(t.RelayedCalls.At(c.Id), d.Id); !state.Present(p) || !state.ValidName(subject) {
@@ -89,6 +89,19 @@ func (t *Relay) precede(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.CallEven
 		x.moveOther(c, details, subject, e.Subject.Device, was, precondition(e.Type, was))
 	}
 	return true
+}
+
+// exitInforms reports whether to believe the device's own state in another party's exit. It shows that the
+// device is in a call that the stream has not had since the gap, or has held or retrieved a known one.
+func (t *Relay) exitInforms(p *fsmpb.RelayedPart, own fsmpb.ConnectionState) bool {
+	if !p.GetAfterGap() {
+		return true
+	}
+	return t.Level >= state.LevelExitShowsHold && own != p.State && isAnswered(own) && isAnswered(p.State)
+}
+
+func isAnswered(s fsmpb.ConnectionState) bool {
+	return s == fsmpb.ConnectionState_CONNECTED || s == fsmpb.ConnectionState_HOLD
 }
 
 // precondition returns the state that a connection must have before an event; its present one if
@@ -108,7 +121,7 @@ func precondition(typ fsmpb.EventType, now fsmpb.ConnectionState) fsmpb.Connecti
 // isPast reports whether a connection has gone beyond an event of a call's set-up. reported says
 // that the stream has had an event of that type for the present state.
 func isPast(e *fsmpb.CallEvent, now fsmpb.ConnectionState, reported bool) bool {
-	answered := now == fsmpb.ConnectionState_CONNECTED || now == fsmpb.ConnectionState_HOLD
+	answered := isAnswered(now)
 	switch e.Type {
 	case fsmpb.EventType_QUEUED:
 		return reported && now == fsmpb.ConnectionState_QUEUED_STATE && e.Cause != "remainsInQueue"
