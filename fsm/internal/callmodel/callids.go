@@ -88,9 +88,7 @@ func findCallID(names []*fsmpb.CallName, link, name string) *fsmpb.CallName {
 
 // HasCurrentID reports whether a call has a valid ID on the fact's link.
 func (src *Source) HasCurrentID(c *fsmpb.Call) bool {
-	return slices.ContainsFunc(c.Names, func(n *fsmpb.CallName) bool {
-		return n.Link == src.Link.Name && n.Epoch == src.NameEpoch()
-	})
+	return state.HasID(c, src.Link.GetName(), src.NameEpoch())
 }
 
 // setCallID makes name the call's newest ID on the fact's link, takes it from any other call, and

@@ -63,7 +63,12 @@ func (s *Data) CallVerified(c *fsmpb.Call) bool {
 
 // HasActiveID reports whether a call's ID on its switch's active link is known.
 func HasActiveID(sw *fsmpb.Switch, c *fsmpb.Call) bool {
-	return slices.ContainsFunc(c.Names, func(n *fsmpb.CallName) bool { return n.Link == sw.Link && n.Epoch == NameEpoch(sw) })
+	return HasID(c, sw.GetLink(), NameEpoch(sw))
+}
+
+// HasID reports whether a call has an ID on a link, from a name epoch.
+func HasID(c *fsmpb.Call, link string, epoch uint64) bool {
+	return slices.ContainsFunc(c.Names, func(n *fsmpb.CallName) bool { return n.Link == link && n.Epoch == epoch })
 }
 
 // Unverified yields the monitored devices of a switch that are due for a snapshot.
