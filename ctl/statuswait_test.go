@@ -84,6 +84,7 @@ func TestStatusIsUnsettledAfterARestart(t *testing.T) {
 		{AwaitedClients: []string{"primary"}},
 		{Switches: []*apipb.SwitchStatus{{Status: "initializing"}}},
 		{Findings: []*apipb.Finding{{Name: "node_not_ready"}}},
+		{Findings: []*apipb.Finding{{Name: "two_clusters"}}},
 	} {
 		if (&statusView{StatusResponse: r}).settled() {
 			t.Errorf("%v is settled", r)
