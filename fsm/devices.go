@@ -128,6 +128,9 @@ type Census struct{ Devices, Monitored, Unverified, Calls int }
 // Census counts a switch's objects in constant time.
 func (s *State) Census(sw string) Census { return Census(dataOf(s).Census(sw)) }
 
+// WantedMonitors counts the wanted monitors of a switch that run or are being started.
+func (s *State) WantedMonitors(sw string) int { return dataOf(s).WantedMonitors(sw) }
+
 // Routable reports whether a device can take calls, as far as the cluster knows.
 func Routable(s *State, d *Device) bool { return requests.Routable(dataOf(s), d) }
 

@@ -45,6 +45,7 @@ func checkRoster(t *testing.T, s *fsm.State) {
 		if got := s.Census(sw.Name); got != want {
 			t.Fatalf("switch %s: census %+v, want %+v", sw.Name, got, want)
 		}
+		checkWantedMonitors(t, s, sw)
 		var tally fsm.Tally
 		for d := range s.MonitoredIn(sw.Name, fsm.MonitorEpoch(sw)) {
 			tally.Add(d.Id, d.MonitorData)
@@ -52,5 +53,19 @@ func checkRoster(t *testing.T, s *fsm.State) {
 		if got := s.MonitorsIn(sw.Name, fsm.MonitorEpoch(sw)); got != tally {
 			t.Fatalf("switch %s: tally %+v, want %+v", sw.Name, got, tally)
 		}
+	}
+}
+
+func checkWantedMonitors(t *testing.T, s *fsm.State, sw *fsm.Switch) {
+	t.Helper()
+	want := 0
+	for d := range s.Devices(sw.Name) {
+		expected := s.Reported(d) || !d.Refused && d.Silent == 0
+		if sw.LinkUp && s.Wanted(d) && expected {
+			want++
+		}
+	}
+	if got := s.WantedMonitors(sw.Name); got != want {
+		t.Fatalf("switch %s: %d wanted monitors, want %d", sw.Name, got, want)
 	}
 }

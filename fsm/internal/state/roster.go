@@ -200,6 +200,21 @@ func (s *Data) MonitorsIn(sw string, epoch uint64) Tally {
 // clients want other private data in its MonitorStart.
 func (s *Data) Demand(sw string) Tally { return s.tallies.At(groupKey(sw, tallyDemand, 0, 0)) }
 
+// WantedMonitors counts the wanted monitors of a switch that run or are being started. Those that the
+// switch has refused or ignored do not count.
+func (s *Data) WantedMonitors(sw string) int {
+	if !s.LinkUp(sw) {
+		return 0
+	}
+	n := s.tallies.At(groupKey(sw, listWanted, MonitorEpoch(s.Switches.At(sw)), 0)).Count
+	for d := range s.Unwatched(sw) {
+		if s.Wanted(d) && !d.Refused && d.Silent == 0 {
+			n++
+		}
+	}
+	return n
+}
+
 // Census is the size of one switch's state.
 type Census struct{ Devices, Monitored, Unverified, Calls int }
 

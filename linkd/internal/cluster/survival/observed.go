@@ -41,17 +41,17 @@ func Observed(v *fsm.State, r *apipb.StatusResponse) *Layout {
 	layout.Nodes = nodes
 	layout.Edges = observedEdges(v, r)
 	layout.Clients = observedClients(r)
-	for i := range layout.Switches {
-		layout.Switches[i].observe(r)
+	for i, sw := range layout.Switches {
+		layout.Switches[i].observe(r, v.WantedMonitors(sw.Name))
 	}
 	return layout
 }
 
-// observe adds the switch's devices and connections.
-func (sw *Switch) observe(r *apipb.StatusResponse) {
+// observe adds the switch's devices and connections. wanted counts the monitors that clients need.
+func (sw *Switch) observe(r *apipb.StatusResponse, wanted int) {
 	for _, status := range r.Switches {
 		if status.Name == sw.Name {
-			sw.Devices = int(status.Monitored)
+			sw.Devices = max(int(status.Monitored), wanted)
 		}
 	}
 	for _, l := range r.Links {
@@ -66,9 +66,11 @@ func (sw *Switch) observe(r *apipb.StatusResponse) {
 				sw.Servers = append(sw.Servers, c)
 			}
 		case l.Standby != "" && l.SilentMs == 0:
-			if !l.CoversAll {
-				c.Uncovered = max(sw.Devices-int(l.Covered), 0)
+			needed := sw.Devices
+			if l.CoversAll { // by that node's state, which can lack the newest devices
+				needed = wanted
 			}
+			c.Uncovered = max(needed-int(l.Covered), 0)
 			sw.Standbys = append(sw.Standbys, c)
 		}
 	}
