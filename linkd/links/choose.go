@@ -106,15 +106,24 @@ func (s *switchLeader) reportNoLink(ctx context.Context) {
 	s.requests.RefuseWaiting(ctx, v)
 }
 
-// candidates returns ranked. Among links with cold standby, it opens the next once the last has failed.
+// candidates returns ranked. Among links with cold standby, it opens the next that is due once the last has
+// failed.
 func (s *switchLeader) candidates() []*link {
 	all := s.ranked()
 	cold := slices.DeleteFunc(slices.Clone(all), func(l *link) bool { return !l.cold() })
 	if len(cold) == 0 {
 		return all
 	}
-	if i := slices.Index(cold, s.cold); i < 0 || cold[i].dialler.isFailing() {
-		s.openCold(cold[(i+1)%len(cold)])
+	switch i := slices.Index(cold, s.cold); {
+	case i < 0:
+		s.openCold(cold[0])
+	case cold[i].dialler.yieldsTurn():
+		for _, l := range slices.Concat(cold[i+1:], cold[:i]) {
+			if !l.dialler.isPausing() {
+				s.openCold(l)
+				break
+			}
+		}
 	}
 	return all
 }

@@ -27,8 +27,8 @@ var errAborted = errors.New("the connection attempt was cancelled by a link rest
 func (l *link) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		c := l.config.Load()
-		wanted, due := l.dialler.next(l.loginDue())
-		if l.cold() && l.status(health.Brief).RefusedWork { // cold links take turns without a backoff
+		wanted, due := l.dialler.next(l.loginDue(), l.cold() && !c.Disabled)
+		if l.cold() && l.status(health.Brief).RefusedWork { // each selection would shorten its pause
 			if earliest := l.dialler.info().Failed.Add(refusalPause); due.Before(earliest) {
 				due = earliest
 			}

@@ -71,6 +71,13 @@ type attempts struct {
 	abort context.CancelFunc
 }
 
+func (a attempts) pauseEnd() time.Time {
+	if early := a.began.Add(selection.MinPause); a.urgency != afterPause && early.Before(a.notBefore) {
+		return early
+	}
+	return a.notBefore
+}
+
 func (d *dialler) wanted() use {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -91,17 +98,18 @@ func (d *dialler) want(u use) (changed bool) {
 }
 
 // next returns the link's use, and the time of its next attempt. login is the earliest time for another
-// login. It forgets the attempts of a link that is not wanted.
-func (d *dialler) next(login time.Time) (use, time.Time) {
+// login. It forgets the attempts of a link that is not wanted, but one that takes turns keeps its pause.
+func (d *dialler) next(login time.Time, takesTurns bool) (use, time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.use == keepClosed {
+	switch {
+	case d.use != keepClosed:
+	case takesTurns:
+		d.failure = noFailure
+	default:
 		d.attempts = attempts{}
 	}
-	due := d.notBefore
-	if early := d.began.Add(selection.MinPause); d.urgency != afterPause && early.Before(due) {
-		due = early
-	}
+	due := d.pauseEnd()
 	if d.urgency != despiteLogins && login.After(due) {
 		due = login
 	}
@@ -160,6 +168,20 @@ func (d *dialler) lastFailure() failure {
 
 // isFailing reports whether the link has failed, and has not been open since.
 func (d *dialler) isFailing() bool { return d.lastFailure() != noFailure }
+
+func (d *dialler) isPausing() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return time.Now().Before(d.pauseEnd())
+}
+
+// yieldsTurn reports whether another cold link may be opened instead. An attempt keeps its turn, because the
+// switch allows one association. The first retry does not, because it can follow a loss without a pause.
+func (d *dialler) yieldsTurn() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.failure != noFailure && (d.abort == nil || d.backoff.Failures <= 1)
+}
 
 func (d *dialler) summary() placer.Dialling {
 	d.mu.Lock()

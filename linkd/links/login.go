@@ -74,7 +74,7 @@ func (m *Manager) RetryFailed() {
 	m.reloaded.Raise()
 	m.retestNow(func(string) bool { return true })
 	for _, l := range m.all() {
-		if l.dialler.isFailing() {
+		if l.dialler.isFailing() || l.dialler.isPausing() {
 			l.hurry(despiteLogins)
 		}
 	}
