@@ -20,7 +20,7 @@ func statusCommand() *cli.Command {
 			"Exits with 5 if the cluster is degraded or unhealthy, and with 4 if there is no leader.\n" +
 			"With --clients, it also exits with 5 if a switch has lost all its required clients with their nodes.\n\n" +
 			"With --wait, it exits with 0 as soon as any one node could be lost without losing events, whatever\n" +
-			"the health. After --timeout, here 2m by default, it names what is missing and fails.\n" +
+			"the health, except for a split brain. After --timeout, here 2m by default, it names what is missing and fails.\n" +
 			"It also waits until every edge serves, and for a minute after an edge's start, until its clients are back.\n" +
 			"A client that stays absent causes a warning, or with --clients a failure.\n\n" +
 			examples("linkctl status", "linkctl status --watch 2s", "linkctl status --wait --clients --timeout 5m", "linkctl --json status"),
