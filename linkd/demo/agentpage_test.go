@@ -73,7 +73,7 @@ func serveCRM(t *testing.T, urls []string, backend *appclient.Client) string {
 	).Replace(script)
 	mux := http.NewServeMux()
 	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, strings.Repeat(`<iframe src="/tab"></iframe>`, agentTabs))
+		fmt.Fprint(w, strings.Repeat(`<iframe></iframe>`, agentTabs))
 	})
 	mux.HandleFunc("/tab", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `<body><script>var seen = [], tokens = 0, alert = console.error</script><script type="module">%s</script>`, script)
@@ -99,7 +99,11 @@ func TestPage_AgentsTabsReceiveEveryEventOnce(t *testing.T) {
 	s, urls, backend := startWithHTTPS(t)
 	crm, b := serveCRM(t, urls, backend), openBrowser(t)
 	b.open(crm)
-	b.until(inEveryTab("tab.seen.length == 1"))
+	b.until(inEveryTab("true"))
+	for i := range agentTabs { // in turn, so that each finds the connection that the others have left
+		b.eval(fmt.Sprintf(`frames[%d].location = "/tab"`, i))
+		b.until(fmt.Sprintf("frames[%d].seen?.length == 1", i))
+	}
 	calls := 0
 	answerCall := func() time.Duration {
 		const button = `frames[0].document.querySelector("button")`

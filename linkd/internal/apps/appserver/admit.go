@@ -47,6 +47,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *probl
 		w.Header().Set("Access-Control-Expose-Headers", "Retry-After, "+cursorHeader)
 	}
 	if p := s.serving(q.v); p != nil { // an old state may not know the client
+		closeAfterResponse(w)
 		return nil, p
 	}
 	if p := s.authorise(q, credential); p != nil {
@@ -58,7 +59,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *probl
 	}
 	c, _ := q.Context().Value(connKey{}).(net.Conn)
 	if !s.connections.assign(c, q.share()) {
-		w.Header().Set("Connection", "close")
+		closeAfterResponse(w)
 		return q, fail(http.StatusTooManyRequests, "too_many_requests", "too many connections: a client may have %d on this listener", s.connections.each)
 	}
 	if !q.client.Stranger {

@@ -131,3 +131,9 @@ func (o *owner) setBusy(c net.Conn) {
 		o.idle = slices.Delete(o.idle, i, i+1)
 	}
 }
+
+// closeAfterResponse makes the client open another connection for its next request, so that a load
+// balancer chooses a node again. On HTTP/2, the connection's other requests still finish.
+func closeAfterResponse(w http.ResponseWriter) {
+	w.Header().Set("Connection", "close")
+}

@@ -80,7 +80,10 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	}
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	w.Header().Set("X-Accel-Buffering", "no")
-	w.Header().Set("Connection", "close") // so that a load balancer chooses a node again
+	// A browser's tabs share an HTTP/2 connection, so it stays open while this node can serve them.
+	if r.ProtoMajor == 1 || p != nil || slices.ContainsFunc(parts, (*stream).isAhead) {
+		closeAfterResponse(w)
+	}
 	s.begin(w, http.StatusOK, eventStream)
 	preamble := &stream{s: s, w: w, merger: new(merger)}
 	preamble.write(fmt.Appendf(nil, "retry: %d\n\n", retryMS))
@@ -253,9 +256,14 @@ func (t *stream) run(ctx context.Context) {
 	}
 }
 
+// isAhead reports whether the reader has had entries that this node lacked when the stream opened.
+func (t *stream) isAhead() bool {
+	return t.at.Origin == t.q.cursor(0).Origin && t.at.Number > t.q.journal.GetEvents().GetLast()
+}
+
 // awaitCursor waits for this node to apply what the reader had from another one.
 func (t *stream) awaitCursor(ctx context.Context) {
-	if t.at.Origin != t.q.cursor(0).Origin {
+	if !t.isAhead() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, cursorWait)
