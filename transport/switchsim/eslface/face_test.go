@@ -310,6 +310,25 @@ func TestRestartRecoversOnlyBridgedCalls(t *testing.T) {
 	}
 }
 
+func TestRestartFreesAgentsBeforeCallsAreRecovered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := start(t, switchsim.Options{})
+		isOffered := func() bool {
+			return strings.Contains(p.connect("auth secret").ask("api callcenter_config agent list"), "|Receiving|")
+		}
+		p.do("inbound +19005550100 6000")
+		if !isOffered() {
+			t.Fatal("no agent is offered the call")
+		}
+		if err := p.Break(switchsim.Fault{Kind: "recover"}); err != nil {
+			t.Fatal(err)
+		}
+		if isOffered() {
+			t.Error("the agent's state has survived the restart")
+		}
+	})
+}
+
 func TestAddedPartyLeavesTheRoomsMembersInIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := start(t, switchsim.Options{})

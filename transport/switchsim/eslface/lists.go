@@ -125,7 +125,7 @@ func (f *Face) listAgents(name string) string {
 			if name != "" && a.name != name {
 				continue
 			}
-			row := map[string]string{"name": a.name, "instance_id": "single_box", "uuid": "", "type": "callback", "status": a.status, "state": a.state,
+			row := map[string]string{"name": a.name, "instance_id": "single_box", "uuid": "", "type": "callback", "status": a.status, "state": f.listedState(a),
 				"contact": "{call_timeout=20,domain_name=" + t.domain + "}" + t.dialString(a.device), "ready_time": a.readyTime}
 			for _, x := range f.listed {
 				if x.agent == a && a.state == inCall && x.destroyed.IsZero() {
@@ -137,12 +137,20 @@ func (f *Face) listAgents(name string) string {
 	})
 }
 
+// listedState is an agent's state in the database. At its start, mod_callcenter frees every agent.
+func (f *Face) listedState(a *agent) string {
+	if f.recovering {
+		return waiting
+	}
+	return a.state
+}
+
 func (f *Face) listTiers() string {
 	return f.table("queue|agent|state|level|position", func(t *tenant, add func(map[string]string)) {
 		for _, a := range t.agents {
 			for _, dn := range a.queues {
 				queue, state := dn+"@"+t.domain, "Ready"
-				if a.state != waiting {
+				if f.listedState(a) != waiting {
 					if state = "Standby"; a.serves.queue == queue {
 						state = map[string]string{receiving: "Offering", inCall: "Active Inbound"}[a.state]
 					}
