@@ -83,7 +83,9 @@ func (t *tenant) info(x *channel, action string, headers ...string) {
 
 func (t *tenant) setStatus(a *agent, status string) {
 	a.status = status
-	t.info(nil, "agent-status-change", "CC-Agent", a.name, "CC-Agent-Status", status)
+	if !t.f.opt.NoCallcenter {
+		t.f.announce("callcenter::info", nil, "CC-Action", "agent-status-change", "CC-Agent", a.name, "CC-Agent-Status", status)
+	}
 }
 
 func (t *tenant) setState(a *agent, state string) {

@@ -36,7 +36,7 @@ func (t *tenant) hear(ev *model.Event) {
 		if t.absent[ev.Device] = ev.Kind == model.EvOutOfService; t.absent[ev.Device] {
 			kind = "sofia::unregister"
 		}
-		t.f.fire(kind, nil, "profile-name", "internal", "from-user", ev.Device, "from-host", t.domain, "call-id", "register-"+ev.Device, "username", ev.Device, "realm", t.domain)
+		t.f.announce(kind, nil, "profile-name", "internal", "from-user", ev.Device, "from-host", t.domain, "call-id", "register-"+ev.Device, "username", ev.Device, "realm", t.domain)
 	}
 }
 

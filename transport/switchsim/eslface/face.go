@@ -214,11 +214,15 @@ func (f *Face) number(name string) string {
 	return plain("Event-Name", name, "Core-UUID", f.core, "Event-Date-Timestamp", fmt.Sprint(f.s.Model.Now.UnixMicro()), "Event-Sequence", fmt.Sprint(f.sequence))
 }
 
-// fire adds an event to the batch. A kind with "::" is a subclass of CUSTOM, and x may be nil.
+// fire announces an event of a call. Until the recovery, the model's calls do not exist in FreeSWITCH.
 func (f *Face) fire(kind string, x *channel, headers ...string) {
-	if f.recovering {
-		return
+	if !f.recovering {
+		f.announce(kind, x, headers...)
 	}
+}
+
+// announce adds an event to the batch. A kind with "::" is a subclass of CUSTOM, and x may be nil.
+func (f *Face) announce(kind string, x *channel, headers ...string) {
 	ev := event{kind: kind}
 	if strings.Contains(kind, "::") {
 		ev.text = plain("Event-Subclass", kind) + f.number("CUSTOM")

@@ -329,6 +329,20 @@ func TestRestartFreesAgentsBeforeCallsAreRecovered(t *testing.T) {
 	})
 }
 
+func TestStatusChangeIsReportedBeforeCallsAreRecovered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := start(t, switchsim.Options{})
+		if err := p.Break(switchsim.Fault{Kind: "recover"}); err != nil {
+			t.Fatal(err)
+		}
+		c := p.connect("auth secret", subscription)
+		p.do("agent 1000 notReady")
+		if events := c.all(); len(events) != 1 || events[0]["CC-Agent-Status"] != "On Break" {
+			t.Errorf("got %v, want the status On Break", events)
+		}
+	})
+}
+
 func TestAddedPartyLeavesTheRoomsMembersInIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := start(t, switchsim.Options{})
