@@ -82,11 +82,16 @@ func (v *statusView) obstacle() string {
 // passingFindings can outlast a node's restart or rejoin by some seconds.
 var passingFindings = []string{"node_not_ready", "overloaded", "two_clusters"}
 
-// settled reports whether the effects of a restart have passed. They prolong the wait, but do not fail it.
+// settled reports whether the effects of a restart or a planned switchover have passed. They prolong
+// the wait, but do not fail it.
 func (v *statusView) settled() bool {
 	initializing := func(sw *apipb.SwitchStatus) bool { return sw.Status == "initializing" }
+	draining := func(l *apipb.LinkInfo) bool { return l.State == "draining" }
 	passing := func(f *apipb.Finding) bool { return slices.Contains(passingFindings, f.Name) }
-	return len(v.AwaitedClients) == 0 && !slices.ContainsFunc(v.Switches, initializing) && !slices.ContainsFunc(v.Findings, passing)
+	return len(v.AwaitedClients) == 0 &&
+		!slices.ContainsFunc(v.Switches, initializing) &&
+		!slices.ContainsFunc(v.Links, draining) &&
+		!slices.ContainsFunc(v.Findings, passing)
 }
 
 // missingClients names the clients that are not served, or is empty.

@@ -83,6 +83,7 @@ func TestStatusIsUnsettledAfterARestart(t *testing.T) {
 	for _, r := range []*apipb.StatusResponse{
 		{AwaitedClients: []string{"primary"}},
 		{Switches: []*apipb.SwitchStatus{{Status: "initializing"}}},
+		{Links: []*apipb.LinkInfo{{State: "draining"}}},
 		{Findings: []*apipb.Finding{{Name: "node_not_ready"}}},
 		{Findings: []*apipb.Finding{{Name: "two_clusters"}}},
 	} {
