@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/linkd/internal/allowance"
 )
 
 // A client with the right MayDelegate hands a part of its rights to the user of one DN.
@@ -73,11 +73,5 @@ func (c Client) HasDestination(v *fsm.State, sw, numbers string) bool {
 	if len(own) == 0 || !IsPattern(numbers) {
 		return c.MayCall(v, sw, numbers) == nil
 	}
-	return slices.ContainsFunc(own, func(outer string) bool {
-		if prefix, ok := strings.CutSuffix(numbers, "*"); ok {
-			return strings.HasSuffix(outer, "*") && setting.HasNumber(outer, prefix)
-		}
-		from, to, _ := strings.Cut(numbers, "-")
-		return setting.HasNumber(outer, from) && setting.HasNumber(outer, to)
-	})
+	return allowance.Includes(own, numbers)
 }

@@ -93,7 +93,7 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: text}.Error()}
 		return nil, nil
 	}
-	for _, text := range slices.Concat(deletedRecords(v, now, to), deletedArchives(now, to), endedTrials(v, to)) {
+	for _, text := range slices.Concat(deletedRecords(v, now, to), deletedArchives(now, to), resetClients(v, to), endedTrials(v, to)) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
 	changes, err := now.ChangesContext(ctx, to)

@@ -17,17 +17,7 @@ type step []*fsmpb.Command
 // there before old ones leave.
 func steps(v *fsm.State, to *config.Shared) (out []step) {
 	have, want := wanted(Of(v)), wanted(to)
-	put, gone := differences(have.clients, want.clients, (*fsm.Client).GetName)
-	// At once: whoever is missing meanwhile is a stranger. Those that change go first, too: their
-	// addresses may change hands.
-	var who step
-	for _, c := range slices.Concat(gone, put) {
-		who = append(who, &fsmpb.Command{Kind: &fsmpb.Command_DeleteClient{DeleteClient: &fsmpb.DeleteClient{Name: c.Name}}})
-	}
-	for _, c := range put {
-		who = append(who, &fsmpb.Command{Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: c}}})
-	}
-	if len(who) > 0 {
+	if who := clientStep(v, have.clients, want.clients); len(who) > 0 {
 		out = append(out, who)
 	}
 	next := proto.CloneOf(v.Settings())

@@ -286,16 +286,7 @@ func TestClientsSwapAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		file := pbxWith("", "") + "client \"a\" { addresses = [\"10.0.0.%d\"] }\nclient \"b\" { addresses = [\"10.0.0.%d\"] }\n"
 		c := newCluster(t, fmt.Sprintf(file, 1, 2))
-		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
-		defer stop()
-		go func() { _ = CarryOut(ctx, c, c, hclog.NewNullLogger()) }()
-		want := parsed(t, fmt.Sprintf(file, 2, 1)).Over(Of(c.View()))
-		if err := c.setup().Apply(ctx, c.View(), want); err != nil {
-			t.Fatal(err)
-		}
-		if left := Of(c.View()).Changes(want); len(left) > 0 {
-			t.Errorf("still to change: %v", left)
-		}
+		c.changeTo(fmt.Sprintf(file, 2, 1))
 	})
 }
 
