@@ -14,7 +14,7 @@ MODULE := github.com/holdline/holdline
 
 CODE := cmd ctl fsm linkd transport
 
-# Tests that run clusters, some of them of real processes; each package has the machine for itself.
+# Tests that run clusters, some of them of real processes. Without -short, each package has the machine for itself.
 CLUSTERS := ./linkd/drill ./linkd/e2e
 
 # The other packages whose tests do less with -short.
@@ -94,7 +94,7 @@ TEST_CLUSTERS := $(PROGRAMS) go test -vet=off -p 1 -count 1 -timeout 20m $(CLUST
 test: test-programs ## every package, with one variant of each costly test and one failover of real processes
 ifeq ($(filter test-long,$(MAKECMDGOALS)),)
 	$(TEST) -short $(call except,$(CLUSTERS))
-	$(TEST_CLUSTERS) -short
+	$(TEST_CLUSTERS) -short -p 2
 else
 	$(TEST) $(call except,$(CLUSTERS) $(LONG))
 endif

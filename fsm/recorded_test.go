@@ -58,6 +58,9 @@ func TestGoldenRecordings(t *testing.T) {
 	files = append(files, filepath.Join("testdata", "golden", "recorded11.gob.zst"))
 	levels := make(map[uint32]bool)
 	for _, file := range files {
+		if name := filepath.Base(file); testing.Short() && !strings.HasPrefix(name, "fsm-") && name != "recorded11.gob.zst" {
+			continue // decoding takes most of the time, and these files have every level
+		}
 		for i, r := range readRecordings(t, file) {
 			levels[r.Level] = true
 			if testing.Short() && i%10 != 0 {

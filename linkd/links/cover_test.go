@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
@@ -26,7 +27,7 @@ func TestGapsAreReported(t *testing.T) {
 	var applied func(*fsmpb.Fact) // shows node b's standby a committed fact
 	crash := func(r *linktest.Rig) { r.Nodes["a"].Kill() }
 	switchover := func(r *linktest.Rig) { r.Nodes["a"].Resign() }
-	for name, test := range map[string]struct {
+	for name, test := range short.FirstNamed(map[string]struct {
 		standby links.Standby
 		change  func(*linktest.Rig)
 		want    bool
@@ -50,7 +51,7 @@ func TestGapsAreReported(t *testing.T) {
 			time.Sleep(time.Second) // the standby is reopened
 			switchover(r)
 		}, true},
-	} {
+	}) {
 		for _, level := range []uint32{fsm.LevelGaps, fsm.LevelContinuity} {
 			t.Run(fmt.Sprint(name, " at level ", level), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {

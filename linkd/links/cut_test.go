@@ -147,8 +147,8 @@ func TestLeaderDiesAfterEachFact(t *testing.T) {
 		habits["caller's"], habits["trunks"] = model.Habits{CallersConnection: true, KeepCaller: true}, model.Habits{TrunkConnections: true}
 	}
 	for name, scene := range short.FirstNamed(scenes) {
-		for habit, h := range habits {
-			for _, noLinkage := range []bool{false, true} {
+		for habit, h := range short.FirstNamed(habits) {
+			for _, noLinkage := range short.First([]bool{false, true}) {
 				if h.ReuseIDs && noLinkage {
 					continue // nothing tells the calls from each other
 				}

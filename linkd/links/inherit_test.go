@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
@@ -52,7 +53,7 @@ func takeoverWork(r *linktest.Rig, old, next string, gap func()) (before, monito
 }
 
 func TestTakeoverWorkIsIndependentOfSize(t *testing.T) {
-	for _, relay := range []string{"false", "true"} {
+	for _, relay := range short.First([]string{"false", "true"}) {
 		for _, agents := range []int{4, 80} {
 			t.Run(fmt.Sprintf("relay %s, %d agents", relay, agents), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {

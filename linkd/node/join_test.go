@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet"
 )
@@ -253,6 +254,7 @@ func TestMovedNode(t *testing.T) {
 
 // A fourth node has no vote until one of three is gone for long. That one comes back without.
 func TestSpareStepsIn(t *testing.T) {
+	short.Skip(t)
 	synctest.Test(t, func(t *testing.T) {
 		v := newVirtual(t, 3)
 		defer v.close()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // line limits the rate at which all connections together send to a host.
@@ -50,8 +51,8 @@ func (v *stalling) burst(id string) {
 }
 
 func TestFollowerCatchesUpOnASlowLine(t *testing.T) {
-	for _, bySnapshot := range []bool{false, true} {
-		for _, kbits := range []time.Duration{1000, 256} {
+	for _, bySnapshot := range short.First([]bool{false, true}) {
+		for _, kbits := range short.First([]time.Duration{1000, 256}) {
 			t.Run(fmt.Sprintf("snapshot=%t/%d kbit", bySnapshot, kbits), func(t *testing.T) {
 				withStalling(t, func(v *stalling) {
 					v.kill("n3")

@@ -16,6 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/drill/powerfs"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // Set, these make the test's program append to a log instead: the data directory
@@ -157,7 +158,7 @@ func TestLossOfPowerLosesNoEntryAndNoVote(t *testing.T) {
 				}
 			}()
 			stored, unsynced, voted := uint64(0), 0, "0"
-			for round := range rounds {
+			for round := range short.Or(1, rounds) {
 				// In a process of its own, as bbolt maps its file into memory.
 				cmd := exec.Command(os.Args[0])
 				cmd.Env = append(os.Environ(), childDir+"="+at, childLogs+"="+string(logs), childVoted+"="+voted)

@@ -231,13 +231,18 @@ func (m *modelRun) compare(what string) {
 	}
 }
 
-const modelSeeds = 150
+func modelSeeds() int {
+	if testing.Short() {
+		return 30
+	}
+	return 150
+}
 
 // Nothing is lost: whatever copies overtake, the records are the switch's events,
 // each once, in order.
 func TestModelCopies(t *testing.T) {
 	events, variables, copies := 0, 0, uint64(0)
-	for seed := range uint64(modelSeeds) {
+	for seed := range uint64(modelSeeds()) {
 		m := newModelRun(t, seed)
 		m.s.linked = seed%3 == 0
 		for range 40 {
@@ -269,7 +274,7 @@ func TestModelCopies(t *testing.T) {
 
 // The leader dies now and then, and a hot standby brings the copies that weren't in the log yet.
 func TestModelHotStandby(t *testing.T) {
-	for seed := range uint64(2 * modelSeeds) {
+	for seed := range uint64(2 * modelSeeds()) {
 		m := newModelRun(t, 2*seed+1)
 		m.set, m.s.linked = nil, seed%2 == 0
 		for i := range 30 {
@@ -295,7 +300,7 @@ func TestModelHotStandby(t *testing.T) {
 // inside their span, bring state and clients right in the end.
 func TestModelLosses(t *testing.T) {
 	var stuck, found, unsynced uint64
-	for seed := range uint64(modelSeeds) {
+	for seed := range uint64(modelSeeds()) {
 		m := newModelRun(t, 1000+seed)
 		m.lose = 3
 		for range 40 {
@@ -345,7 +350,7 @@ func (m *modelRun) settleAll() {
 // otherwise. Calls that live on keep their IDs.
 func TestModelTakeover(t *testing.T) {
 	kept := 0
-	for seed := range uint64(modelSeeds) {
+	for seed := range uint64(modelSeeds()) {
 		m := newModelRun(t, 2000+seed)
 		for range 3 {
 			for range 20 {

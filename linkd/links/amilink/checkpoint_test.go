@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
@@ -169,7 +170,7 @@ func TestRestartChangesNoFollowedCall(t *testing.T) {
 
 func restartsChangeNothing(t *testing.T, level uint32, recordings []string, atLeast int) {
 	restarts := 0
-	for _, name := range recordings {
+	for _, name := range short.First(recordings) {
 		if name == "restart" {
 			continue // its call began before the recording, so the lists cannot be derived
 		}
@@ -222,7 +223,7 @@ func restartsChangeNothing(t *testing.T, level uint32, recordings []string, atLe
 			}
 		})
 	}
-	if restarts < atLeast {
+	if restarts < short.Or(1, atLeast) {
 		t.Errorf("only %d restarts", restarts)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/amiface"
@@ -40,7 +41,7 @@ func resyncAll(r *linktest.Rig) {
 
 // Under traffic, in any set-up, neither a resync nor a failover finds anything to repair.
 func TestAsteriskSetups(t *testing.T) {
-	for _, names := range []string{"chan-sip aliases apps local-members subroutine late-hangup", "numeric-trunk early-media aliases", "dahdi apps"} {
+	for _, names := range short.First([]string{"chan-sip aliases apps local-members subroutine late-hangup", "numeric-trunk early-media aliases", "dahdi apps"}) {
 		t.Run(names, func(t *testing.T) {
 			setup, err := amiface.ParseSetup(strings.Fields(names)...)
 			if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -91,7 +92,7 @@ func TestAsteriskLeaderDies(t *testing.T) {
 		r.Begin("n1")
 		r.Sim.SetRate(5)
 		leader := "n1"
-		for _, next := range []string{"n2", "n3", "n1", "n2"} {
+		for _, next := range short.First([]string{"n2", "n3", "n1", "n2"}) {
 			time.Sleep(20 * time.Second)
 			before := r.Epoch()
 			r.Nodes[leader].Kill()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
@@ -242,7 +243,7 @@ func (s *scene) failover() {
 }
 
 func TestFailoverAfterEachFactChangesNoRecord(t *testing.T) {
-	for name, want := range flows {
+	for name, want := range short.FirstNamed(flows) {
 		s := followingScene(t, scope{})
 		for _, m := range eventsOf(t, name) {
 			if facts := len(s.told); len(s.play([]*ami.Message{m}).told) > facts {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
@@ -136,7 +137,7 @@ func TestBeginsMidway(t *testing.T) {
 }
 
 func beginsMidway(t *testing.T, current bool) {
-	for _, name := range slices.Sorted(maps.Keys(expected)) {
+	for _, name := range short.First(slices.Sorted(maps.Keys(expected))) {
 		events, _, _ := recorded(t, name)
 		if name == "dialler-calls-customer" && !current {
 			continue // no list has the number that an Originate dialled

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -53,7 +54,7 @@ func (s *scene) result() []string {
 }
 
 func TestPausesOfTheServerChangeNoCall(t *testing.T) {
-	for name, events := range wholeCalls(t) {
+	for name, events := range short.FirstNamed(wholeCalls(t)) {
 		want := followingScene(t, scope{}).play(events).result()
 		for _, pause := range []struct{ deciding, other time.Duration }{{300 * time.Millisecond, 300 * time.Millisecond}, {5 * time.Second, 0}} {
 			s, delay := followingScene(t, scope{}), time.Duration(0)

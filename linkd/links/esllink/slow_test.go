@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/esl"
 )
 
@@ -51,7 +52,7 @@ func TestPausesOfTheServerChangeNoCall(t *testing.T) {
 		names = append(names, "records/"+name)
 	}
 	result := func(events []esl.Event) string { return recordsOf(t, events) + "\n" + callEventsOf(events) }
-	for _, name := range names {
+	for _, name := range short.First(names) {
 		events := parseEvents(load(t, name))
 		want := result(events)
 		for _, pause := range []time.Duration{300 * time.Millisecond, 5 * time.Second} {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/linkd/secret"
@@ -17,8 +18,8 @@ import (
 // Whoever is told first of a transfer, and whatever tracking ID the call has from then on:
 // clients hear Transferred once, and the two who were joined have their call.
 func TestBroadWorksTransferInAnyOrder(t *testing.T) {
-	for _, farFirst := range []float64{0, 100} {
-		for _, renumber := range []float64{0, 100} {
+	for _, farFirst := range short.First([]float64{0, 100}) {
+		for _, renumber := range short.First([]float64{0, 100}) {
 			for _, who := range []string{"caller", "called"} {
 				t.Run(fmt.Sprintf("far ends first %g%%, renumbered %g%%, by the %s", farFirst, renumber, who), func(t *testing.T) {
 					synctest.Test(t, func(t *testing.T) { transferOnce(t, farFirst, renumber, who == "called") })

@@ -14,6 +14,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
 // receive sets the receiver's response to each event: a status, or 0 to accept it.
@@ -59,14 +60,14 @@ func complete(int) string { return "1234" }
 
 func TestRejectedCallsNeverBlockOthers(t *testing.T) {
 	const calls = 600 // their rejected events exceed the window
-	for name, c := range map[string]struct {
+	for name, c := range short.FirstNamed(map[string]struct {
 		status   int
 		rejected func(call int) bool
 	}{
 		"three in four":        {http.StatusUnprocessableEntity, func(call int) bool { return call%4 != 0 }},
 		"all old ones":         {http.StatusInternalServerError, func(call int) bool { return call < calls }},
 		"with a gateway error": {http.StatusBadGateway, func(call int) bool { return call%2 != 0 }},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, defaults, func(r *rig) {
 				r.receive(func(_ http.ResponseWriter, call int, _ *appevent.Event) int {

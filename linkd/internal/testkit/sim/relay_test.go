@@ -39,7 +39,7 @@ func relaySeed(t *testing.T, o Options, seed uint64) Options {
 // SIM_FAILOVERS times.
 func relayFailovers(t *testing.T, o Options) {
 	var total Result
-	for seed := uint64(setting(t, "SIM_SEED", 1)); total.Failovers < setting(t, "SIM_FAILOVERS", 5); seed++ {
+	for seed := uint64(setting(t, "SIM_SEED", 1)); total.Failovers < setting(t, "SIM_FAILOVERS", short.Or(1, 5)); seed++ {
 		r := mustHold(t, relaySeed(t, o, seed))
 		total.Failovers, total.Events = total.Failovers+max(r.Failovers, 1), total.Events+r.Events
 	}
