@@ -27,7 +27,7 @@ func (g *Graph) AwaitRecovery(listed *Graph, wait time.Duration, known Known) {
 		g.wake(c)
 		switch {
 		case listed.Channels[c.ID] != nil:
-		case c.Phase == PhaseUp && c.Talks() && c.Call != nil && !cleared[c.Call]:
+		case g.isRecoverable(c) && !cleared[c.Call]:
 			c.presence = dormant
 			g.later(wait, timer{kind: recoveryTimer, subject: c.ID})
 		default:
@@ -36,6 +36,22 @@ func (g *Graph) AwaitRecovery(listed *Graph, wait time.Duration, known Known) {
 	}
 	g.stale = nil // the PBX may bring back a channel that was cleared here
 	clear(g.over)
+}
+
+// levelRecoveredCallers is the feature level from which the called party's answer also counts for the caller.
+const levelRecoveredCallers = 16
+
+// isRecoverable reports whether a channel is an answered party. A caller's own answer follows the called
+// party's and causes no fact, so the last checkpoint can lack it.
+func (g *Graph) isRecoverable(c *Channel) bool {
+	if !c.Talks() || c.Call == nil {
+		return false
+	}
+	isAnswered := func(x *Channel) bool { return x.Phase == PhaseUp && x.Talks() }
+	if c.Phase == PhaseCalling && g.at(levelRecoveredCallers) {
+		return c.Call.Find(isAnswered) != nil
+	}
+	return isAnswered(c)
 }
 
 // Recover takes the return of a channel after a restart. The PBX has forgotten its hold.
