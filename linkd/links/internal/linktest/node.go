@@ -76,6 +76,13 @@ func (n *Node) Start() {
 	})
 }
 
+// manager returns Links to another node's goroutine, which may run while Revive replaces it.
+func (n *Node) manager() *links.Manager {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.Links
+}
+
 // Survey passes a standby's or the leader's request to another node.
 func (n *Node) Survey(ctx context.Context, node string, request []byte) ([]byte, error) {
 	n.mu.Lock()
@@ -229,11 +236,13 @@ func (r *Rig) Reaching(relays bool) (moves *[]string) {
 		n.Adjust = func(o *links.Options) {
 			if relays {
 				o.Relay = func(ctx context.Context, node, link string) (net.Conn, error) {
-					return r.Nodes[node].Links.DialFor(ctx, n.ID, link)
+					return r.Nodes[node].manager().DialFor(ctx, n.ID, link)
 				}
 			}
 			o.Survey = nil
-			o.Reach = func(_ context.Context, node string) ([]string, error) { return r.Nodes[node].Links.Reachable(), nil }
+			o.Reach = func(_ context.Context, node string) ([]string, error) {
+				return r.Nodes[node].manager().Reachable(), nil
+			}
 			o.HandOver = func(_ context.Context, node string) error {
 				r.mu.Lock()
 				*moves = append(*moves, n.ID+">"+node)
