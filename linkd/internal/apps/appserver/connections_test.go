@@ -7,8 +7,9 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	"github.com/holdline/holdline/linkd/internal/testkit/fixture"
 )
 
@@ -66,17 +67,47 @@ func TestHTTP2_NodeThatCannotServeClosesTheConnection(t *testing.T) {
 			r.cutOff.Store(true)
 			r.stream("", "Accept: "+eventStream)
 		},
-		"stream ahead of the node": func(r *rig) {
-			at, _ := appevent.ParseCursor(r.stream("").events[0].ID)
-			at.Number++
-			r.stream("?after=" + at.String())
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withHTTP2(t, func(r *rig) {
 				attempt(r)
 				if r.reusesConnection() {
 					t.Error("the next request stayed on the connection, so a load balancer could not choose another node")
+				}
+			})
+		})
+	}
+}
+
+// advertise gives a node a listener.
+func (r *rig) advertise(node, url string) {
+	put := &fsmpb.PutNode{Node: &fsmpb.Node{Id: node, Level: fsm.MaxLevel}}
+	r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: put}})
+	listeners := &fsmpb.Subscriptions{Node: node, Items: []*fsmpb.Subscription{{Switch: "pbx", Url: url}}}
+	r.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: listeners}})
+}
+
+func TestHTTP2_StreamThroughALoadBalancerClosesTheConnection(t *testing.T) {
+	// All requests go to https://10.0.0.1.
+	for name, c := range map[string]struct {
+		own, other string
+		wantReused bool
+	}{
+		"the node's own URL":         {"https://10.0.0.1", "https://10.0.0.2", true},
+		"the same with its port":     {"https://10.0.0.1:443", "https://10.0.0.1:8480", true},
+		"the only listener":          {"https://n1.example", "", true},
+		"a URL of both nodes":        {"https://10.0.0.1", "https://10.0.0.1", false},
+		"a URL of no node":           {"https://n1.example", "https://n2.example", false},
+		"another port of the node":   {"https://10.0.0.1:8480", "https://10.0.0.2:8480", false},
+		"another scheme of the node": {"http://10.0.0.1", "https://10.0.0.2", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withHTTP2(t, func(r *rig) {
+				r.advertise("n1", c.own)
+				r.advertise("n2", c.other)
+				r.stream("")
+				if got := r.reusesConnection(); got != c.wantReused {
+					t.Errorf("the stream's connection was reused: %t, want %t", got, c.wantReused)
 				}
 			})
 		})

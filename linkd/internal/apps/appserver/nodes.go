@@ -1,6 +1,7 @@
 package appserver
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 )
@@ -50,4 +51,34 @@ func (s *Server) nodes(q *request) (any, *problem) {
 		}
 	}
 	return list, nil
+}
+
+// mayBeBalanced reports whether a load balancer may have chosen this node for a request. That is
+// impossible if no other node has a listener, or if the request went to a URL that only this node has.
+func (s *Server) mayBeBalanced(q *request) bool {
+	var alternative, ownURL bool
+	for n := range q.v.Nodes() {
+		for _, x := range q.v.Subscriptions(n.Id).GetItems() {
+			switch {
+			case x.Url == "":
+			case n.Id == s.d.Node:
+				ownURL = ownURL || hasHost(x.Url, q.Host)
+			case hasHost(x.Url, q.Host):
+				return true
+			default:
+				alternative = true
+			}
+		}
+	}
+	return alternative && !ownURL
+}
+
+// hasHost reports whether an HTTPS request to a URL has this Host header.
+func hasHost(address, host string) bool {
+	const defaultPort = ":443"
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "https" {
+		return false
+	}
+	return strings.EqualFold(strings.TrimSuffix(u.Host, defaultPort), strings.TrimSuffix(host, defaultPort))
 }

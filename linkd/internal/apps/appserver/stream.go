@@ -80,8 +80,9 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	}
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	w.Header().Set("X-Accel-Buffering", "no")
-	// A browser's tabs share an HTTP/2 connection, so it stays open while this node can serve them.
-	if r.ProtoMajor == 1 || p != nil || slices.ContainsFunc(parts, (*stream).isAhead) {
+	// A browser's tabs share an HTTP/2 connection, unless it may lead through a load balancer: the browser
+	// would keep using it for 20 s after this node has frozen.
+	if r.ProtoMajor == 1 || p != nil || s.mayBeBalanced(q) {
 		closeAfterResponse(w)
 	}
 	s.begin(w, http.StatusOK, eventStream)
@@ -256,14 +257,9 @@ func (t *stream) run(ctx context.Context) {
 	}
 }
 
-// isAhead reports whether the reader has had entries that this node lacked when the stream opened.
-func (t *stream) isAhead() bool {
-	return t.at.Origin == t.q.cursor(0).Origin && t.at.Number > t.q.journal.GetEvents().GetLast()
-}
-
 // awaitCursor waits for this node to apply what the reader had from another one.
 func (t *stream) awaitCursor(ctx context.Context) {
-	if !t.isAhead() {
+	if t.at.Origin != t.q.cursor(0).Origin {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, cursorWait)
