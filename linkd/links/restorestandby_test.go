@@ -51,6 +51,8 @@ func TestDeposedLeaderRestoresItsHotStandby(t *testing.T) {
 				}
 
 				a.Kill()
+				synctest.Wait()
+				snapshots, _ := r.Asked("SnapshotDevice")
 				if takeOver(r, "b", from) {
 					t.Error("the failover to the restored standby caused messagesLost")
 				}
@@ -59,6 +61,10 @@ func TestDeposedLeaderRestoresItsHotStandby(t *testing.T) {
 				}
 				if n := initiated.Load(); n != 1 {
 					t.Errorf("the buffered ServiceInitiated was committed %d times, want once", n)
+				}
+				time.Sleep(5 * time.Second)
+				if now, _ := r.Asked("SnapshotDevice"); now == snapshots {
+					t.Error("the audit after the claim requested no snapshot")
 				}
 			})
 		})

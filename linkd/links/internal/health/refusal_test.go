@@ -221,6 +221,21 @@ func TestRefusingStandbyLinkIsDownAndCoversNothing(t *testing.T) {
 	})
 }
 
+func TestRefusingLinkStaysDownDuringItsNextExams(t *testing.T) {
+	c := refusalCases["ignoring"] // each exam lasts until its timeout
+	c.run(t, func(r *linktest.Rig) {
+		detach(r, 1, 2*time.Minute, c.err)
+		r.Await(20*time.Second, "the other link", monitoredOn("l2"))
+		time.Sleep(30 * time.Second)
+		for range 60 {
+			time.Sleep(time.Second)
+			if l := r.Nodes["a"].Link("l1"); l.State != links.Down {
+				r.T.Fatalf("the refusing link is %s (%s), want down", l.State, l.LastError)
+			}
+		}
+	})
+}
+
 func TestRefusalsThatAreNoFailureCauseNoClaim(t *testing.T) {
 	for _, err := range short.First([]string{
 		"systemResourceAvailibility/overallMonitorLimitExceeded", "subscribedResourceAvailability/generic",
