@@ -75,6 +75,7 @@ HTTP
       losenumbers  {"next": 5, "percent": 0}
       double       {"next": 5, "percent": 0}
       loseacks     {"next": 5, "percent": 0}
+      differ       {"next": 5, "percent": 0}   subscriptions receive different copies of a call event
       farfirst     {"next": 5, "percent": 0}   report a transfer or a supervisor to the far ends first
       renumber     {"next": 5, "percent": 0}   a transferred or supervised call gets a new tracking ID
       nohold       {"next": 5, "percent": 0}   a new call leaves the active one active

@@ -59,6 +59,7 @@ import (
 //	forgetsubscription  let the subscriptions to {"device": "1000"} vanish, or any {"count": 5}, or all; "services" limits it to packages
 //	losenumbers  lose the {"next": 5} events with their sequence numbers, or {"percent": 2}
 //	double       deliver the {"next": 5} events twice, or {"percent": 2}
+//	differ       give the {"next": 5} copies of call events, or {"percent": 2}, another start time than other subscriptions receive
 //	loseacks     take the {"next": 5} responses for not received, or {"percent": 2}; the events come again
 //	farfirst     tell the far ends of the {"next": 5} transfers first, or of {"percent": 50}
 //	renumber     give the calls of the {"next": 5} transfers with consultation new tracking IDs, or {"percent": 50}

@@ -15,6 +15,7 @@ func newLosses() map[string]*host.Loss {
 	return map[string]*host.Loss{
 		"losenumbers": {}, // events that vanish, with their numbers
 		"double":      {}, // events that come twice
+		"differ":      {}, // copies of call events whose start time differs from that of other subscriptions
 		"loseacks":    {}, // responses that go astray
 		"farfirst":    {}, // transfers that the far ends are told of first
 		"renumber":    {}, // transfers that give the call a new tracking ID

@@ -48,9 +48,18 @@ func (x *messages) post(s *subscription, u *user, data string) {
 		x.f.s.Model.Counts.Lost++
 		return // and its number with it
 	}
-	m := &message{id: x.f.uuid(), seq: s.seq, number: x.f.counts.Events, sub: s, target: u.device.ID, data: data, born: x.f.s.Model.Now}
+	m := &message{id: x.f.uuid(), seq: s.seq, number: x.f.counts.Events, sub: s, target: u.device.ID, data: x.copyFor(s, data), born: x.f.s.Model.Now}
 	x.waiting[m.id] = m
-	if x.f.opt.OneByOne {
+	if s.delay > 0 {
+		x.delay(m)
+		return
+	}
+	x.enqueue(m)
+}
+
+// enqueue sends an event, unless it must wait for the acknowledgement of the one before.
+func (x *messages) enqueue(m *message) {
+	if s := m.sub; x.f.opt.OneByOne {
 		if s.first != nil {
 			s.behind = append(s.behind, m)
 			return
@@ -78,6 +87,10 @@ func (x *messages) settled(m *message) {
 // send sends an event on the next channel of its set that hasn't refused it.
 func (x *messages) send(m *message) {
 	set := m.sub.set
+	if x.f.opt.LeastHelpful && (len(m.seenAt) > 0 || len(set.channels) == 0) {
+		x.drop(m)
+		return
+	}
 	if len(set.pending) > 0 && m.channel == nil && len(m.tried) == 0 {
 		x.park(m) // behind the others
 		return
@@ -106,6 +119,9 @@ func (x *messages) send(m *message) {
 // pick chooses a channel: the best priority, and among equals by weight. Those that don't answer come last.
 func (x *messages) pick(s *set, not []*channel) *channel {
 	rank := func(c *channel) int {
+		if x.f.opt.LeastHelpful {
+			return 0
+		}
 		if c.deaf {
 			return c.priority + 1<<30
 		}
@@ -247,7 +263,11 @@ func (x *messages) respond(at *xsp, id string, status int) error {
 		x.f.subscriptions.remove(m.sub)
 	case http.StatusInternalServerError:
 		x.f.counts.Refused++
-		x.send(m)
+		if x.f.opt.DropsRefused {
+			x.drop(m)
+		} else {
+			x.send(m)
+		}
 	}
 	return nil
 }

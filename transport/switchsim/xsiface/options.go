@@ -38,7 +38,7 @@ type Options struct {
 	ChannelExpires, SubscriptionExpires int
 	// MaxChannels limits the channels of one set. Default 8.
 	MaxChannels int
-	// MaxSubscriptions limits the subscriptions of one user. Default 20000.
+	// MaxSubscriptions limits the subscriptions of one user. Default 200000.
 	MaxSubscriptions int
 	// Rate limits the requests per second, heartbeats and responses apart; those above it are answered with 503. 0 means no
 	// limit.
@@ -46,6 +46,16 @@ type Options struct {
 	// OneByOne sends an event of a subscription once the one before it is answered, so that a late answer holds up the
 	// others. How BroadWorks keeps a user's events in order isn't known.
 	OneByOne bool
+	// DropsRefused drops an event that a channel refuses with 500, instead of offering it to the next.
+	DropsRefused bool
+	// LeastHelpful makes the least helpful server that the specification allows:
+	//
+	//   - It ignores the priorities of channels.
+	//   - It sends each event once, and drops it if it is refused, is not acknowledged or finds no channel.
+	//   - Each subscription has its own delay of up to 20 ms, and its own totalHeldTime.
+	//   - A new or refreshed subscription repeats the events of do not disturb and forwarding.
+	//   - A list of packages replaces the login's earlier list for that user, even one of another application.
+	LeastHelpful bool
 	// ListsLeading has a set's list name only the channels of the first priority. What BroadWorks lists isn't known.
 	ListsLeading bool
 	// Release is the major release. Before 23 a subscription has one event package. Default 24.
@@ -61,10 +71,11 @@ func (o *Options) SetDefaults() error {
 	o.EventTimeout, o.AckTimeout = cmp.Or(o.EventTimeout, 30*time.Second), cmp.Or(o.AckTimeout, 10*time.Second)
 	o.Hold, o.Cut = cmp.Or(o.Hold, 30*time.Second), cmp.Or(o.Cut, host.CutWhole)
 	o.ChannelExpires, o.SubscriptionExpires = cmp.Or(o.ChannelExpires, 86400), cmp.Or(o.SubscriptionExpires, 86400)
-	o.MaxChannels, o.MaxSubscriptions = cmp.Or(o.MaxChannels, 8), cmp.Or(o.MaxSubscriptions, 20000)
+	o.MaxChannels, o.MaxSubscriptions = cmp.Or(o.MaxChannels, 8), cmp.Or(o.MaxSubscriptions, 200000)
 	o.Release = cmp.Or(o.Release, 24)
 	return errors.Join(
 		model.BadIf(o.Release < 0, "xsi release is %d, want a major release such as 22", o.Release),
+		model.BadIf(o.MaxSubscriptions < 0, "xsi limit on subscriptions is %d, want 1 or more", o.MaxSubscriptions),
 		model.BadIf(o.Rate < 0, "xsi rate is %g, want 0 or more requests per second", o.Rate),
 		model.BadIf(!o.Cut.Valid(), "cut is %q, want whole or anywhere", o.Cut),
 	)

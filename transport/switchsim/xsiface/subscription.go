@@ -22,8 +22,10 @@ type subscription struct {
 	until                  time.Time
 	seq                    int
 	expiry                 *model.Timer
-	first                  *message   // not yet answered; with OneByOne
-	behind                 []*message // that wait until it is
+	first                  *message      // not yet answered; with OneByOne
+	behind                 []*message    // that wait until it is
+	delay                  time.Duration // of each event; with LeastHelpful
+	delayed                []*message
 }
 
 // packages says which events a package has, and what kind of user has it. Only those that are simulated are here.
@@ -96,8 +98,7 @@ func (x *subscriptions) add(s *subscription) error {
 		}
 	}
 	for _, other := range x.about[s.user] {
-		alike := slices.Equal(other.packages, s.packages) || len(other.packages) > 1 && len(s.packages) > 1
-		if alike && other.application == s.application && other.targetType == s.targetType && other.targetID == s.targetID {
+		if x.replaces(s, other) {
 			x.remove(other)
 		}
 	}
@@ -105,11 +106,25 @@ func (x *subscriptions) add(s *subscription) error {
 		return forbidden("Too many subscriptions.")
 	}
 	s.id, s.owner = x.f.uuid(), x.f.opt.User
+	if x.f.opt.LeastHelpful {
+		s.delay = time.Duration(x.f.rng.Int64N(int64(maxDelay)))
+	}
 	x.byID[s.id] = s
 	x.about[s.user] = append(x.about[s.user], s)
 	x.f.counts.Subscribed++
 	x.grant(s)
 	return nil
+}
+
+// replaces reports whether a new subscription ends an earlier one.
+func (x *subscriptions) replaces(s, earlier *subscription) bool {
+	switch {
+	case earlier.targetType != s.targetType, earlier.targetID != s.targetID:
+		return false
+	case len(earlier.packages) > 1 && len(s.packages) > 1:
+		return earlier.application == s.application || x.f.opt.LeastHelpful
+	}
+	return earlier.application == s.application && slices.Equal(earlier.packages, s.packages)
 }
 
 // grant gives a subscription its time anew, and sends it a snapshot.
@@ -174,6 +189,9 @@ func (x *subscriptions) snapshot(s *subscription, p, resync string) {
 		kind = "RoutePoint"
 	case strings.HasSuffix(p, " Call"):
 		kind = "Call"
+	case x.f.opt.LeastHelpful && resync == "":
+		x.repeatService(s, p)
+		return
 	default:
 		return
 	}
