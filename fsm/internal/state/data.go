@@ -6,7 +6,6 @@ import (
 	"maps"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"google.golang.org/protobuf/proto"
 )
 
 // Data is the replicated state and the indexes derived from it.
@@ -128,68 +127,9 @@ func (s *Data) init() {
 		Counters: new(fsmpb.Counters),
 
 		recent: new(recentDevices), bindings: make(bindings), secondBindings: make(bindings),
-
-		Switches:      newTable((*fsmpb.Switch).GetName, s.switchChanged),
-		Links:         newTable((*fsmpb.Link).GetName, nil),
-		Nodes:         newTable((*fsmpb.Node).GetId, nil),
-		Devices:       newTable(func(d *fsmpb.Device) string { return DeviceKey(d.Switch, d.Id) }, s.deviceChanged),
-		Calls:         newTable((*fsmpb.Call).GetId, s.callChanged),
-		Tombstones:    newTable((*fsmpb.Tombstone).GetCall, s.tombstoneChanged),
-		Sessions:      newTable((*fsmpb.Session).GetId, s.sessionChanged),
-		Monitors:      newTable((*fsmpb.Monitor).GetXref, s.monitorChanged),
-		Intents:       newTable((*fsmpb.Intent).GetId, nil),
-		Registrations: newTable((*fsmpb.RouteRegistration).GetId, nil),
-		Routes:        newTable((*fsmpb.Route).GetId, nil),
-		Deadlines:     newTable(func(d *fsmpb.Deadline) string { return DeadlineKey(d.Kind, d.Key) }, s.deadlineChanged),
-		SeenEvents:    newTable((*fsmpb.Heard).GetSeq, s.eventSeenChanged),
-		Tokens:        newTable((*fsmpb.Token).GetName, nil),
-		Actions:       newTable((*fsmpb.Action).GetId, nil),
-		Clients:       newTable((*fsmpb.Client).GetName, nil),
-		Plans:         newTable((*fsmpb.Plan).GetId, nil),
-		Steps:         newTable((*fsmpb.Step).GetN, nil),
-		Alarms:        newTable((*fsmpb.Alarm).GetId, nil),
-		SignOns:       newTable(SignOnKey, s.signOnChanged),
-		IslandParts:   newTable(IslandPartKey, nil),
-		RelayedCalls:  newTable((*fsmpb.RelayedCall).GetId, s.relayedChanged),
-
-		ClientCallIDs:   newTable((*fsmpb.ClientCallID).GetCall, s.clientCallIDChanged),
-		WaitingFacts:    newTable(WaitingKey, s.waitingChanged),
-		ExpiredMonitors: newTable(ExpiredKey, s.expiredChanged),
-		Notes:           newTable(func(n *fsmpb.Note) string { return NoteKey(n.Switch, n.Key) }, nil),
-
-		Subscriptions:  newTable((*fsmpb.Subscriptions).GetNode, nil),
-		Journals:       newTable((*fsmpb.Journal).GetSwitch, nil),
-		JournalEntries: newTable(func(e *fsmpb.JournalEntry) string { return JournalKey(e.Switch, e.Number) }, nil),
-		CallRecords:    newTable((*fsmpb.CallRecord).GetId, s.callRecordChanged),
-		GapLists:       newTable((*fsmpb.GapList).GetSwitch, nil),
-		JoinedCalls:    newTable(func(j *fsmpb.JoinedCall) uint64 { return j.GetRecord().GetId() }, s.joinedCallChanged),
-		EndedCalls:     newTable(func(c *fsmpb.EndedCall) string { return JournalKey(c.Switch, c.Number) }, s.endedCallChanged),
-		Webhooks:       newTable((*fsmpb.Webhook).GetName, nil),
-		KeyedOutcomes:  newTable((*fsmpb.KeyedOutcome).GetNumber, s.keyedOutcomeChanged),
 	}
-}
-
-// stored is what views, Raft snapshots and the state hash need of a table.
-type stored interface {
-	freeze()
-	detach()
-	adopt(from any)
-	share(kind byte) tableSum
-	write(w *snapshotWriter, kind byte)
-	load(proto.Message) bool
-}
-
-// tables lists the tables in snapshot order: switches precede devices, whose indexes depend on them.
-// The order is part of the hash.
-func (s *Data) tables() [tableCount]stored {
-	return [...]stored{
-		storedOf(&s.Switches), storedOf(&s.Links), storedOf(&s.Nodes), storedOf(&s.Devices), storedOf(&s.Calls),
-		storedOf(&s.Tombstones), storedOf(&s.Sessions), storedOf(&s.Monitors), storedOf(&s.Intents), storedOf(&s.Registrations),
-		storedOf(&s.Routes), storedOf(&s.Deadlines), storedOf(&s.SeenEvents), storedOf(&s.Tokens), storedOf(&s.Actions),
-		storedOf(&s.Clients), storedOf(&s.Plans), storedOf(&s.Steps), storedOf(&s.Alarms), storedOf(&s.SignOns),
-		storedOf(&s.IslandParts), storedOf(&s.RelayedCalls), storedOf(&s.ExpiredMonitors), storedOf(&s.Notes), storedOf(&s.ClientCallIDs),
-		storedOf(&s.Subscriptions), storedOf(&s.Journals), storedOf(&s.JournalEntries), storedOf(&s.CallRecords), storedOf(&s.EndedCalls),
-		storedOf(&s.Webhooks), storedOf(&s.KeyedOutcomes), storedOf(&s.WaitingFacts), storedOf(&s.JoinedCalls), storedOf(&s.GapLists),
+	for _, t := range &schema {
+		t.create(s)
 	}
 }
 

@@ -43,9 +43,8 @@ func Trial(s *Data) *Store {
 	c := &st.data
 	c.Index, c.Term, c.TimeMS, c.Level, c.ClusterID = s.Index, s.Term, s.TimeMS, s.Level, s.ClusterID
 	c.Settings, c.Counters = s.Settings, proto.CloneOf(s.Counters)
-	from := s.tables()
-	for i, t := range c.tables() {
-		t.adopt(from[i])
+	for _, t := range &schema {
+		t.of(c).adopt(t.of(s))
 	}
 	indexes := s.indexes()
 	for i, x := range c.indexes() {
@@ -63,16 +62,16 @@ func (st *Store) Live() *View { return &View{&st.data} }
 // View returns an immutable copy in constant time: tables and feed are copied on write.
 func (st *Store) View() *View {
 	st.data.Feed.shared = true
-	for _, t := range st.data.tables() {
-		t.freeze()
+	for _, t := range &schema {
+		t.of(&st.data).freeze()
 	}
 	for _, x := range st.data.indexes() {
 		x.freeze()
 	}
 	c := new(st.data)
 	c.Counters, c.recent, c.bindings, c.secondBindings = proto.CloneOf(c.Counters), nil, nil, nil
-	for _, t := range c.tables() {
-		t.detach()
+	for _, t := range &schema {
+		t.of(c).detach()
 	}
 	return &View{c}
 }
