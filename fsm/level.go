@@ -56,6 +56,7 @@ const (
 	LevelTrials            = state.LevelTrials            // a switch can be on trial
 	LevelRetention         = state.LevelRetention         // call records can be deleted by age, and erased
 	LevelReachableSignOns  = state.LevelReachableSignOns  // the leader reports the sites that have working links
+	LevelOwnSubscriptions  = state.LevelOwnSubscriptions  // each node can have its own BroadWorks subscriptions, as a hot standby
 )
 
 // Needs is the feature level that a node must support to understand a command.

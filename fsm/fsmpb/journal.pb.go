@@ -1355,6 +1355,7 @@ type GapList struct {
 	// had a snapshot.
 	Audited       *Outage       `protobuf:"bytes,7,opt,name=audited,proto3" json:"audited,omitempty"`
 	Trust         GapList_Trust `protobuf:"varint,8,opt,name=trust,proto3,enum=holdline.fsm.v1.GapList_Trust" json:"trust,omitempty"`
+	Local         []*Outage     `protobuf:"bytes,9,rep,name=local,proto3" json:"local,omitempty"` // level 17: the last stuck calls, in the order of their repair; they are no outages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1443,6 +1444,13 @@ func (x *GapList) GetTrust() GapList_Trust {
 		return x.Trust
 	}
 	return GapList_UNDECIDED
+}
+
+func (x *GapList) GetLocal() []*Outage {
+	if x != nil {
+		return x.Local
+	}
+	return nil
 }
 
 // Span is the part of a numbered list that is kept: the items above floor, up to last.
@@ -2702,7 +2710,7 @@ const file_journal_proto_rawDesc = "" +
 	"first_term\x18\x06 \x01(\x04R\tfirstTerm\x12\x1b\n" +
 	"\tlast_term\x18\a \x01(\x04R\blastTerm\x12\"\n" +
 	"\rseen_until_ms\x18\b \x01(\x03R\vseenUntilMs\x12 \n" +
-	"\vprovisional\x18\t \x01(\bR\vprovisional\"\xe7\x02\n" +
+	"\vprovisional\x18\t \x01(\bR\vprovisional\"\x96\x03\n" +
 	"\aGapList\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12+\n" +
 	"\x04gaps\x18\x02 \x03(\v2\x17.holdline.fsm.v1.OutageR\x04gaps\x12\x16\n" +
@@ -2711,7 +2719,8 @@ const file_journal_proto_rawDesc = "" +
 	"\x06change\x18\x05 \x01(\v2\x17.holdline.fsm.v1.OutageR\x06change\x12\x18\n" +
 	"\aawaited\x18\x06 \x01(\rR\aawaited\x121\n" +
 	"\aaudited\x18\a \x01(\v2\x17.holdline.fsm.v1.OutageR\aaudited\x124\n" +
-	"\x05trust\x18\b \x01(\x0e2\x1e.holdline.fsm.v1.GapList.TrustR\x05trust\"0\n" +
+	"\x05trust\x18\b \x01(\x0e2\x1e.holdline.fsm.v1.GapList.TrustR\x05trust\x12-\n" +
+	"\x05local\x18\t \x03(\v2\x17.holdline.fsm.v1.OutageR\x05local\"0\n" +
 	"\x05Trust\x12\r\n" +
 	"\tUNDECIDED\x10\x00\x12\v\n" +
 	"\aTRUSTED\x10\x01\x12\v\n" +
@@ -2873,22 +2882,23 @@ var file_journal_proto_depIdxs = []int32{
 	11, // 19: holdline.fsm.v1.GapList.change:type_name -> holdline.fsm.v1.Outage
 	11, // 20: holdline.fsm.v1.GapList.audited:type_name -> holdline.fsm.v1.Outage
 	4,  // 21: holdline.fsm.v1.GapList.trust:type_name -> holdline.fsm.v1.GapList.Trust
-	5,  // 22: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
-	16, // 23: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	30, // 24: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
-	19, // 25: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	20, // 26: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
-	3,  // 27: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
-	24, // 28: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
-	20, // 29: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
-	21, // 30: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
-	22, // 31: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
-	31, // 32: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	11, // 22: holdline.fsm.v1.GapList.local:type_name -> holdline.fsm.v1.Outage
+	5,  // 23: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	16, // 24: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	30, // 25: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	19, // 26: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	20, // 27: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
+	3,  // 28: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
+	24, // 29: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	20, // 30: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
+	21, // 31: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
+	22, // 32: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
+	31, // 33: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	34, // [34:34] is the sub-list for method output_type
+	34, // [34:34] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }

@@ -1004,6 +1004,18 @@ func (m *GapList) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Local) > 0 {
+		for iNdEx := len(m.Local) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Local[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x4a
+		}
+	}
 	if m.Trust != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Trust))
 		i--
@@ -2464,6 +2476,12 @@ func (m *GapList) SizeVT() (n int) {
 	}
 	if m.Trust != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Trust))
+	}
+	if len(m.Local) > 0 {
+		for _, e := range m.Local {
+			l = e.SizeVT()
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n

@@ -2389,6 +2389,7 @@ type Device struct {
 	JournalAgents   []*Agent       `protobuf:"bytes,91,rep,name=journal_agents,json=journalAgents,proto3" json:"journal_agents,omitempty"`          // level 13: its agents as applications see them, sorted like agents
 	CountedGap      uint64         `protobuf:"varint,160,opt,name=counted_gap,json=countedGap,proto3" json:"counted_gap,omitempty"`                 // level 16: GapList.opened of the last gap that counts it
 	UnmonitoredMs   int64          `protobuf:"varint,161,opt,name=unmonitored_ms,json=unmonitoredMs,proto3" json:"unmonitored_ms,omitempty"`        // level 16: the wall time since which its clients lack its monitor; else 0
+	MonitorDenied   bool           `protobuf:"varint,162,opt,name=monitor_denied,json=monitorDenied,proto3" json:"monitor_denied,omitempty"`        // level 17: since then, the switch has refused or ignored the monitor without calling the device unknown
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2841,6 +2842,13 @@ func (x *Device) GetUnmonitoredMs() int64 {
 		return x.UnmonitoredMs
 	}
 	return 0
+}
+
+func (x *Device) GetMonitorDenied() bool {
+	if x != nil {
+		return x.MonitorDenied
+	}
+	return false
 }
 
 // Doubt is a difference between a snapshot and events that had no gap.
@@ -10664,7 +10672,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
 	" \x03(\tR\bswitches\x12\x1a\n" +
-	"\boptional\x18\v \x01(\bR\boptional\"\x8d\x12\n" +
+	"\boptional\x18\v \x01(\bR\boptional\"\xb5\x12\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -10734,7 +10742,8 @@ const file_state_proto_rawDesc = "" +
 	"\x0ejournal_agents\x18[ \x03(\v2\x16.holdline.fsm.v1.AgentR\rjournalAgents\x12 \n" +
 	"\vcounted_gap\x18\xa0\x01 \x01(\x04R\n" +
 	"countedGap\x12&\n" +
-	"\x0eunmonitored_ms\x18\xa1\x01 \x01(\x03R\runmonitoredMs\":\n" +
+	"\x0eunmonitored_ms\x18\xa1\x01 \x01(\x03R\runmonitoredMs\x12&\n" +
+	"\x0emonitor_denied\x18\xa2\x01 \x01(\bR\rmonitorDenied\":\n" +
 	"\x05Doubt\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"^\n" +

@@ -1666,6 +1666,18 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MonitorDenied {
+		i--
+		if m.MonitorDenied {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0xa
+		i--
+		dAtA[i] = 0x90
+	}
 	if m.UnmonitoredMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.UnmonitoredMs))
 		i--
@@ -10686,6 +10698,9 @@ func (m *Device) SizeVT() (n int) {
 	}
 	if m.UnmonitoredMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.UnmonitoredMs))
+	}
+	if m.MonitorDenied {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n

@@ -3,10 +3,10 @@ package state
 import "fmt"
 
 // MaxLevel is the highest feature level that this build understands.
-const MaxLevel = 16
+const MaxLevel = 17
 
 // Each constant is the feature level from which one behaviour applies. Below it the old behaviour
-// stays, so that nodes of two releases agree and old logs replay. Levels up to 15 are closed.
+// stays, so that nodes of two releases agree and old logs replay. Levels up to 16 are closed.
 const (
 	LevelRedelivery         = 2 // facts carry event IDs, renamed call IDs and per-device gaps
 	LevelLinkageHistory     = 2 // a call is found by every linkage ID that it ever had
@@ -390,6 +390,18 @@ const (
 
 	// LevelTrials: a switch can be on trial.
 	LevelTrials = 16
+
+	// LevelOwnSubscriptions: each node can have its own BroadWorks subscriptions, as a hot standby.
+	LevelOwnSubscriptions = 17
+
+	// LevelUnknownDevices: the time in which the switch does not know a device is no gap.
+	LevelUnknownDevices = 17
+
+	// LevelLocalGaps: a stuck call is only cleared, and its gap is local.
+	LevelLocalGaps = 17
+
+	// LevelAuditGaps: no failover is charged with a difference that an audit finds, and an outage ends the audit.
+	LevelAuditGaps = 17
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

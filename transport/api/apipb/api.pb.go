@@ -2430,6 +2430,7 @@ type GapInfo struct {
 	Cause         string                 `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`            // empty: unknown
 	Detail        string                 `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
 	Devices       uint64                 `protobuf:"varint,6,opt,name=devices,proto3" json:"devices,omitempty"`
+	Local         bool                   `protobuf:"varint,7,opt,name=local,proto3" json:"local,omitempty"` // a stuck call: it caused no messagesLost, and is no outage for reports
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2504,6 +2505,13 @@ func (x *GapInfo) GetDevices() uint64 {
 		return x.Devices
 	}
 	return 0
+}
+
+func (x *GapInfo) GetLocal() bool {
+	if x != nil {
+		return x.Local
+	}
+	return false
 }
 
 type FailoverInfo struct {
@@ -10312,14 +10320,15 @@ const file_api_proto_rawDesc = "" +
 	"GapHistory\x12,\n" +
 	"\x04gaps\x18\x01 \x03(\v2\x18.holdline.api.v1.GapInfoR\x04gaps\x12?\n" +
 	"\rclient_losses\x18\x02 \x03(\v2\x1a.holdline.api.v1.AlarmInfoR\fclientLosses\x12\x18\n" +
-	"\apartial\x18\x03 \x01(\bR\apartial\"\x97\x01\n" +
+	"\apartial\x18\x03 \x01(\bR\apartial\"\xad\x01\n" +
 	"\aGapInfo\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x17\n" +
 	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x03 \x01(\x03R\x04toMs\x12\x14\n" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12\x16\n" +
 	"\x06detail\x18\x05 \x01(\tR\x06detail\x12\x18\n" +
-	"\adevices\x18\x06 \x01(\x04R\adevices\"\xcc\x01\n" +
+	"\adevices\x18\x06 \x01(\x04R\adevices\x12\x14\n" +
+	"\x05local\x18\a \x01(\bR\x05local\"\xcc\x01\n" +
 	"\fFailoverInfo\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
