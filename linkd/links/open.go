@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync/atomic"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
 
@@ -95,6 +96,9 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 			}
 			own.Addresses = append(own.Addresses, o.Address)
 		}
+	}
+	own.Enabled = func(index int) bool {
+		return len(l.m.linksWhere(l.config.Load(), func(p *fsm.Link) bool { return p.Address == own.Addresses[index] })) > 0
 	}
 	own.Memory = &l.memory
 	own.WatchTLS = l.certificates.Config

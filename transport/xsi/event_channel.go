@@ -121,10 +121,14 @@ func (e *EventChannel) open(ctx context.Context, c *Client, want Channel) error 
 type pulse struct {
 	src  io.Reader
 	felt func()
+	// waitsSince is the start of the read that is under way; nil: there is none.
+	waitsSince atomic.Pointer[time.Time]
 }
 
 func (p *pulse) Read(b []byte) (int, error) {
+	p.waitsSince.Store(new(time.Now()))
 	n, err := p.src.Read(b)
+	p.waitsSince.Store(nil)
 	if n > 0 {
 		p.felt()
 	}
@@ -161,6 +165,21 @@ func (e *EventChannel) Peer() net.Addr { return e.peer }
 // until Close, even after the stream has ended.
 func (e *EventChannel) Respond(ctx context.Context, r EventResponse) error {
 	return e.tell(ctx, request{method: http.MethodPost, path: eventsPath + "/channel/eventresponse", body: &r})
+}
+
+// Heartbeat sends a heartbeat in addition to those of Run. The server echoes it on the stream.
+func (e *EventChannel) Heartbeat(ctx context.Context) error {
+	return e.tell(ctx, request{method: http.MethodPut, path: e.path() + "/heartbeat"})
+}
+
+// Quiet returns how long Run has been waiting for the stream's next bytes. It is 0 while the stream
+// is not being read.
+func (e *EventChannel) Quiet() time.Duration {
+	since := e.pulse.waitsSince.Load()
+	if since == nil {
+		return 0
+	}
+	return time.Since(*since)
 }
 
 // Delete ends the channel. Its stream brings a ChannelTerminatedEvent, and Run

@@ -104,7 +104,7 @@ func (e *EventChannel) beat(ctx context.Context) error {
 	answered := time.Now()
 	wait := e.opt.Heartbeat
 	for pause(ctx, wait) {
-		err := e.within(ctx, e.opt.Heartbeat, request{method: http.MethodPut, path: e.path() + "/heartbeat"})
+		err := e.heartbeatWithin(ctx, e.opt.Heartbeat)
 		switch {
 		case ctx.Err() != nil:
 			return nil
@@ -162,11 +162,11 @@ func (e *EventChannel) refresh(ctx context.Context, expires int) (*Channel, erro
 	return ask[*Channel](ctx, &e.server, request{method: http.MethodPut, path: e.path(), body: &Channel{Expires: &expires}})
 }
 
-// within sends a request with a time limit of its own.
-func (e *EventChannel) within(ctx context.Context, limit time.Duration, q request) error {
+// heartbeatWithin sends a heartbeat with a time limit of its own.
+func (e *EventChannel) heartbeatWithin(ctx context.Context, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return e.tell(ctx, q)
+	return e.Heartbeat(ctx)
 }
 
 // isFinal reports whether an answer means that the channel is gone, or that

@@ -142,6 +142,8 @@ type Link struct {
 	Overheard func() []*Order
 	// Siblings returns this node's open connections of the switch's other links. May be nil.
 	Siblings func() []Conn
+	// Enabled reports whether an enabled link has the address at an index of Addresses. May be nil.
+	Enabled func(index int) bool
 	// Shared is the same for all links of this node, for a driver whose links share connections. May be nil.
 	Shared *sync.Map
 	// Reached reports that a shared connection has reached the switch without this link's Dial. May be nil.

@@ -10,7 +10,7 @@ import (
 const (
 	causeWait    = 50 * time.Millisecond // from when the server is free to send the cause
 	failoverWait = time.Second           // from the claim, while events are redelivered; less than gapWait
-	causeLimit   = 5 * time.Second       // from when the effect could have been acknowledged, which the server awaits too
+	causeLimit   = 5 * time.Second       // from when the effect could have been committed
 )
 
 // commitMark has the time at which the facts before it were committed, or dropped.

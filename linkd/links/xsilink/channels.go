@@ -183,6 +183,18 @@ func (c *channels) alive() (open []*xsi.EventChannel) {
 	return open
 }
 
+// preferred returns the open channel that the server sends events to first, or nil.
+func (c *channels) preferred() *xsi.EventChannel {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, priority := range [...]int{leadPriority, standbyPriority} {
+		if s := c.slots[priority]; s != nil && s.alive {
+			return s.channel
+		}
+	}
+	return nil
+}
+
 // reopen opens a channel in the place of one that ended for a reason. If it can't, or no
 // other one is open, the connection is over, and it returns nil.
 func (c *channels) reopen(priority int, why error) *xsi.EventChannel {
@@ -249,30 +261,52 @@ func (c *channels) lead() bool {
 		return false
 	}
 	c.keep(leadPriority, channel)
-	c.fence(channel)
+	deleted := c.fence(channel)
+	select {
+	case <-deleted:
+	case <-c.fenced: // a silent XSP must not delay the takeover
+	case <-c.Done():
+	}
 	return true
 }
 
 // fence ends the channels of the first priority that others opened: a leader that
-// was frozen must not take events that it can't commit any more.
-func (c *channels) fence(own *xsi.EventChannel) {
+// was frozen must not take events that it can't commit any more. The result is closed
+// when every deletion has succeeded or failed.
+func (c *channels) fence(own *xsi.EventChannel) <-chan struct{} {
+	deleted := make(chan struct{})
 	all, err := c.client.ChannelSet(c.Context(), c.o.SetID)
 	if err != nil {
 		c.log.Warn("cannot list the channel set", "set", c.o.SetID, "error", err)
-		return
+		close(deleted)
+		return deleted
 	}
 	c.compare(all) // from now on a set without them is another one; nothing is subscribed yet
 	c.deleteOrphans(all)
+	c.Go(func() {
+		defer close(deleted)
+		c.deleteLeading(all, own)
+	})
+	return deleted
+}
+
+// deleteLeading deletes the other channels of the first priority, all at once.
+func (c *channels) deleteLeading(all []xsi.Channel, own *xsi.EventChannel) {
+	var deletions sync.WaitGroup
+	defer deletions.Wait()
 	for _, other := range all {
 		at := other.Weight - firstWeight
 		if other.Priority != leadPriority || other.ChannelID == own.ID() || at < 0 || at >= len(c.o.Servers) {
 			continue
 		}
-		if err := c.deleteAt(at, other.ChannelID); err != nil && !errors.Is(err, xsi.ErrNotFound) {
-			c.log.Warn("cannot delete a previous leader's event channel", "channel", other.ChannelID, "error", err)
-			continue
-		}
-		c.log.Info("deleted a previous leader's event channel", "channel", other.ChannelID)
+		deletions.Go(func() {
+			err := c.deleteAt(at, other.ChannelID)
+			if err != nil && !errors.Is(err, xsi.ErrNotFound) {
+				c.log.Warn("cannot delete a previous leader's event channel", "channel", other.ChannelID, "error", err)
+				return
+			}
+			c.log.Info("deleted a previous leader's event channel", "channel", other.ChannelID)
+		})
 	}
 }
 

@@ -29,6 +29,8 @@ type Conn struct {
 	views    *views
 	inbox    *inbox
 	channels *channels
+	silence  silence
+	created  time.Time
 	readied  atomic.Bool // the application controller was set to ready
 	leads    atomic.Bool // Lead has given it a sink
 	closed   driver.Once
@@ -62,6 +64,7 @@ func Open(ctx context.Context, o Options) (*Conn, error) {
 	c.Go(c.watchActive)
 	c.Go(c.channels.check)
 	c.channels.keep(standbyPriority, first)
+	c.Go(c.watchSilence)
 	return c, nil
 }
 
@@ -84,12 +87,13 @@ func newConn(o Options) *Conn {
 		o.Throttle = new(xsi.Throttle)
 	}
 	o.State = o.state() // adapts it once
-	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}}
+	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}, created: time.Now()}
 	c.desks = desks{guests: make(map[string]guest), hosts: make(map[string]string), changing: make(map[string]bool)}
 	c.service.doubts = make(chan struct{}, 1)
 	c.subs = newSubscriptions(c.link)
 	c.views = newViews(c.link, c.subs)
 	c.inbox = newInbox(c.link, c.subs, c.views)
+	c.Gate(c.inbox.acks.gate)
 	c.channels = &channels{link: c.link, subs: c.subs, deliver: c.inbox.deliver, regained: c.makeGood, fenced: make(chan struct{}), slots: make(map[int]*slot)}
 	c.requests = &requests{link: c.link, views: c.views, fenced: c.channels.fenced}
 	c.views.guestSignedOut = c.requests.vacateLater
@@ -254,5 +258,6 @@ func (c *Conn) AskStatus(passed func()) {
 func (c *Conn) Info() driver.Info {
 	n := c.Line.Info()
 	n.Edition, n.Monitors, n.Unknown = c.o.Version, c.subs.Count(), c.unknown.Load()
+	n.Silent = c.silence.reported()
 	return n
 }

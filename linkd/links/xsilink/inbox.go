@@ -1,7 +1,6 @@
 package xsilink
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"sync"
@@ -41,9 +40,10 @@ const (
 // inbox takes the events that come, each of them once and in the order of its device's.
 type inbox struct {
 	*link
-	subs  *subscriptions
-	views *views
-	acks  *acks
+	subs      *subscriptions
+	views     *views
+	acks      *acks
+	deadlines *ackDeadlines
 
 	ledAt  time.Time            // when this node began to lead; zero: it doesn't
 	held   []arrival            // events that came before
@@ -60,8 +60,10 @@ type inbox struct {
 }
 
 func newInbox(l *link, s *subscriptions, v *views) *inbox {
+	acks := newAcks(l)
 	return &inbox{
-		link: l, subs: s, views: v, acks: &acks{link: l}, orders: make(map[string]*ordering), written: make(map[string]*deviceNotes),
+		link: l, subs: s, views: v, acks: acks, deadlines: newAckDeadlines(acks),
+		orders: make(map[string]*ordering), written: make(map[string]*deviceNotes),
 		strayed: make(chan struct{}, 1),
 	}
 }
@@ -74,6 +76,7 @@ func (i *inbox) deliver(channel *xsi.EventChannel, d xsi.Delivery) {
 			i.odd("lenient")
 		}
 		i.service.served()
+		i.deadlines.start(channel, doc.EventID)
 		claim, _ := i.o.State.Led()
 		i.take(arrival{channel: channel, event: doc, at: time.Now(), claim: claim})
 	case *xsi.ErrorEvent:
@@ -119,7 +122,7 @@ func (i *inbox) sendOn(a arrival) {
 }
 
 func (i *inbox) answer(a arrival, status xsi.ResponseStatus) {
-	i.acks.answer(ack{a.channel, strings.Clone(a.event.EventID), status})
+	i.deadlines.answer(ack{a.channel, strings.Clone(a.event.EventID), status})
 }
 
 // releaseHeld deals with the events that were kept, if this node leads.
@@ -195,110 +198,4 @@ func (r *recent) set(id string, s eventState) {
 func (i *inbox) heardAll(event string) bool {
 	_, all := i.o.State.Heard(event)
 	return all
-}
-
-// ackWorkers is how many events are answered at the same time.
-const ackWorkers = 8
-
-// An answer that BroadWorks may not have got is sent again: until then the user's next
-// events may wait, and the event itself goes to one channel after the other.
-const (
-	ackPause     = 200 * time.Millisecond
-	ackPauseMost = 5 * time.Second
-	ackLimit     = time.Minute // by then the event has come again, or its channel is over
-	maxAcks      = 65536       // answers on their way; without one the event comes again
-)
-
-// ack is the answer to an event.
-type ack struct {
-	channel *xsi.EventChannel
-	event   string
-	status  xsi.ResponseStatus
-}
-
-// acks are the answers on their way.
-type acks struct {
-	*link
-	mu      sync.Mutex
-	queue   []ack
-	workers int
-	over    bool
-	idle    chan struct{} // closed when nothing is on its way; nil if nobody waits
-}
-
-var ackReasons = map[xsi.ResponseStatus]string{
-	xsi.StatusDelivered: "committed",
-	xsi.StatusTryNext:   "not committed here",
-	xsi.StatusDropEvent: "not readable",
-}
-
-// answer puts an answer on its way. It never waits.
-func (k *acks) answer(a ack) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.over || len(k.queue) >= maxAcks {
-		return
-	}
-	k.queue = append(k.queue, a)
-	if k.workers < ackWorkers {
-		k.workers++
-		k.Go(k.work)
-	}
-}
-
-func (k *acks) work() {
-	for {
-		k.mu.Lock()
-		if len(k.queue) == 0 {
-			if k.workers--; k.workers == 0 && k.idle != nil {
-				close(k.idle)
-				k.idle = nil
-			}
-			k.mu.Unlock()
-			return
-		}
-		a := k.queue[0]
-		k.queue = k.queue[1:]
-		k.mu.Unlock()
-		k.send(a)
-	}
-}
-
-func (k *acks) send(a ack) {
-	for began, pause := time.Now(), ackPause; ; pause = min(2*pause, ackPauseMost) {
-		ctx, cancel := context.WithTimeout(k.Context(), k.o.RequestTimeout)
-		err := a.channel.Respond(ctx, xsi.EventResponse{EventID: a.event, StatusCode: a.status, Reason: ackReasons[a.status]})
-		cancel()
-		if err == nil || k.Err() != nil {
-			return
-		}
-		if _, again := xsi.RetryAfter(err); !again || time.Since(began) >= ackLimit {
-			k.log.Debug("cannot acknowledge an event: the switch will resend it", "event", a.event, "error", err)
-			return
-		}
-		wait := pause
-		if errors.Is(err, xsi.ErrOverload) {
-			wait = k.backOff(xsi.ClassEventResponse)
-		}
-		if !k.Pause(wait) {
-			return
-		}
-	}
-}
-
-// flush waits until what is on its way is answered, and takes no more.
-func (k *acks) flush(ctx context.Context) {
-	idle := make(chan struct{})
-	k.mu.Lock()
-	k.over = true
-	if k.workers == 0 {
-		close(idle)
-	} else {
-		k.idle = idle
-	}
-	k.mu.Unlock()
-	select {
-	case <-idle:
-	case <-ctx.Done():
-	}
 }

@@ -21,6 +21,9 @@ import (
 // maxDocument bounds one document, in octets: the list of 20,000 subscriptions.
 const maxDocument = 16 << 20
 
+// spareConns are for heartbeats and probes, which must not wait behind a full window of other requests.
+const spareConns = 2
+
 // link is what every part of a connection works with: the server, and requests to it.
 type link struct {
 	*driver.Line
@@ -38,7 +41,7 @@ func (l *link) clientOptions(server int) xsi.Options {
 	o := xsi.Options{
 		URL: l.o.Servers[server], Credentials: xsi.Basic(l.o.User, l.o.Password), ProtocolVersion: l.o.Version,
 		Dial:    func(ctx context.Context, _, address string) (net.Conn, error) { return l.o.Dial(ctx, address) },
-		Timeout: l.o.RequestTimeout, Conns: l.o.MaxOutstanding, MaxDocument: maxDocument, Trace: l.o.keep, TLS: l.o.TLSConfig,
+		Timeout: l.o.RequestTimeout, Conns: l.o.MaxOutstanding + spareConns, MaxDocument: maxDocument, Trace: l.o.keep, TLS: l.o.TLSConfig,
 	}
 	if l.o.Credentials != nil {
 		o.Credentials = l.o.Credentials

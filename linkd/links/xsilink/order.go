@@ -504,6 +504,6 @@ func (i *inbox) commit(device string, a arrival, facts []*fsmpb.Fact, restarted 
 			state, status = eventDone, xsi.StatusDelivered
 		}
 		i.known.set(id, state)
-		i.acks.answer(ack{a.channel, id, status})
+		i.deadlines.answer(ack{a.channel, id, status})
 	})
 }

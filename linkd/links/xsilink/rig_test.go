@@ -38,7 +38,7 @@ func newRig(t *testing.T) *rig {
 		Logger:   hclog.NewNullLogger(),
 	})
 	r.c.Sink, r.c.inbox.ledAt = r, time.Now()
-	r.c.inbox.acks.over = true
+	r.c.inbox.acks.flush(t.Context())
 	close(r.c.subs.learnt) // it knows the server's subscriptions: there are none
 	t.Cleanup(func() { r.c.End(nil); r.c.Wait() })
 	return r

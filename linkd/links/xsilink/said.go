@@ -13,12 +13,24 @@ import (
 
 // keep has the trace keep what crosses the wire: a line, and the document below it.
 func (o *Options) keep(sent bool, line string, document []byte) {
+	if isRoutineHeartbeat(line, document) {
+		return
+	}
 	line += "\n"
 	if sent {
 		o.Trace.Said([]byte(line), document)
 	} else {
 		o.Trace.Heard(time.Now(), []byte(line), document)
 	}
+}
+
+// isRoutineHeartbeat is true for a heartbeat, its acceptance and its echo. One of each per second would
+// fill the trace.
+func isRoutineHeartbeat(line string, document []byte) bool {
+	if strings.HasSuffix(line, "/heartbeat") {
+		return strings.HasPrefix(strings.TrimPrefix(line, "200 "), "PUT ")
+	}
+	return line == "" && bytes.Contains(document, []byte("<ChannelHeartBeat"))
 }
 
 // said reads it for people.
