@@ -96,7 +96,7 @@ func (l *link) failed(ctx context.Context, err error, s Settings) {
 	case retryLogin:
 		pause = max(time.Until(l.loginDue()), loginRetries[0])
 	case errors.Is(err, driver.ErrDenied):
-		pause = deniedWait + rand.N(deniedWait/4)
+		pause = l.noteDenial(err, f.Lasted > s.ConnectTimeout)
 	case refusesWork(err) && !l.config.Load().sw.LinkUp:
 		pause = min(pause, refusalPause)
 	case errors.Is(err, errYielded), errors.Is(err, errNotReadyOnTrial):
@@ -119,7 +119,7 @@ func (l *link) hurry(u urgency) {
 	for _, server := range l.serverLinks() {
 		server.hurry(u)
 	}
-	if l.current.Load() == nil {
+	if l.current.Load() == nil && (u == despiteLogins || !l.wasJustDenied()) {
 		l.dialler.hurry(u, l.config.Load().settings.ConnectTimeout/8)
 		l.wake.Raise()
 	}

@@ -137,6 +137,9 @@ func (d *dialler) failed(err error, f *selection.Failure) (pause time.Duration, 
 	f.Lasted = time.Since(d.began)
 	d.backoff, pause = d.backoff.Failed(*f)
 	d.failure, d.abort = kindOf(err), nil
+	if d.urgency == soon && isWrongPassword(err) { // raised during the attempt
+		d.urgency = afterPause
+	}
 	d.shown.LastError, d.shown.Failed = err.Error(), time.Now()
 	d.shown.Losses++
 	return pause, d.backoff.Failures == 1

@@ -59,6 +59,8 @@ type link struct {
 	history health.History
 	// refusedEpoch is the switch's last epoch that ended in a refusal of work, and has been acted on.
 	refusedEpoch atomic.Uint64
+	// denial is the last rejection of the password as wrong; nil: there was none.
+	denial atomic.Pointer[denial]
 	// mismatches is LinkInfo.Mismatches.
 	mismatches atomic.Uint64
 	// evidence is LinkInfo's comparison with the active link.

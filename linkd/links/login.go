@@ -3,6 +3,7 @@ package links
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -48,7 +49,7 @@ func (l *link) loginDue() time.Time {
 	v := l.m.o.Replica.View()
 	own, _ := v.Link(l.name)
 	if own.GetRejections() == 0 {
-		return time.Time{}
+		return l.revokedLoginDue()
 	}
 	if r := &l.rejection; r.logMS != own.RejectedMs {
 		r.logMS, r.at = own.RejectedMs, time.Now().Add(-time.Duration(v.TimeMS()-own.RejectedMs)*time.Millisecond)
@@ -66,6 +67,52 @@ func (l *link) loginDue() time.Time {
 		return l.rejection.at.Add(deniedWait)
 	}
 	return l.rejection.at.Add(loginRetries[count-1])
+}
+
+// denial is the rejection of a password as wrong.
+type denial struct {
+	at time.Time
+	// revoked is true if it ended an open connection, as it can where each request is a login.
+	revoked bool
+}
+
+func isWrongPassword(err error) bool {
+	return errors.Is(err, driver.ErrDenied) && !errors.Is(err, driver.ErrUnexplained)
+}
+
+// noteDenial records a rejected login that countRejection does not retry, and returns the pause after it.
+// A revoked login gets one early retry, because a switch can reject a valid password for a moment.
+func (l *link) noteDenial(err error, revoked bool) time.Duration {
+	if isWrongPassword(err) {
+		l.denial.Store(&denial{time.Now(), revoked})
+	}
+	if revoked {
+		return firstRetest
+	}
+	return deniedWait + rand.N(deniedWait/4)
+}
+
+// standingDenial returns the denial that was the link's last failure, or nil.
+func (l *link) standingDenial() *denial {
+	if l.dialler.lastFailure() != denied {
+		return nil
+	}
+	return l.denial.Load()
+}
+
+// wasJustDenied reports whether an election or a selection must not repeat the link's rejected login yet.
+func (l *link) wasJustDenied() bool {
+	d := l.standingDenial()
+	return d != nil && time.Since(d.at) < firstRetest
+}
+
+// revokedLoginDue leaves the early retry to the leader while no link of the switch works.
+func (l *link) revokedLoginDue() time.Time {
+	d := l.standingDenial()
+	if d == nil || !d.revoked || l.m.leads() || l.config.Load().sw.LinkUp {
+		return time.Time{}
+	}
+	return d.at.Add(deniedWait)
 }
 
 // RetryFailed has the links that are down log in at once, because the node's credentials may have changed.

@@ -67,6 +67,9 @@ func (s *server) send(ctx context.Context, q request) (r *http.Response, peer ne
 		if wait := s.opt.Throttle.note(q.class(ctx), r); wait > 0 && s.opt.Throttled != nil {
 			s.opt.Throttled(q.class(ctx), wait)
 		}
+		if r.StatusCode == http.StatusUnauthorized && s.opt.Unauthorized != nil {
+			s.opt.Unauthorized()
+		}
 		if !renewed && r.StatusCode == http.StatusUnauthorized && s.credentialsChanged(ctx, h) {
 			renewed = true // a token was replaced while the request was on its way
 			r.Body.Close()

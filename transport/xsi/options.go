@@ -20,6 +20,9 @@ type Options struct {
 	URL string
 	// Credentials authorise each request. nil means none.
 	Credentials Credentials
+	// Unauthorized, if set, is called for each 401. The request is then repeated once if Credentials
+	// returns another value.
+	Unauthorized func()
 	// Dial opens connections. nil means a net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// TLS is for https; nil means Go's defaults. The name in the URL is verified

@@ -50,7 +50,7 @@ func Open(ctx context.Context, o Options) (*Conn, error) {
 		c.End(err)
 		c.Wait()
 		c.client.Close()
-		return nil, fmt.Errorf("open a channel on link %s: %w%s", o.Link, err, schemeHint(o.Servers[o.Self], err))
+		return nil, fmt.Errorf("open a channel on link %s: %w%s", o.Link, c.loginError(err), schemeHint(o.Servers[o.Self], err))
 	}
 	if err := c.checkService(ctx); err != nil {
 		first.Close()
@@ -59,6 +59,8 @@ func Open(ctx context.Context, o Options) (*Conn, error) {
 		c.client.Close()
 		return nil, err
 	}
+	c.opened.Store(true)
+	c.Go(c.watchPassword)
 	c.Go(c.Serve)
 	c.Go(c.watchService)
 	c.Go(c.watchActive)
@@ -90,6 +92,7 @@ func newConn(o Options) *Conn {
 	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}, created: time.Now()}
 	c.desks = desks{guests: make(map[string]guest), hosts: make(map[string]string), changing: make(map[string]bool)}
 	c.service.doubts = make(chan struct{}, 1)
+	c.password = newPassword(o.User, o.Password)
 	c.subs = newSubscriptions(c.link)
 	c.views = newViews(c.link, c.subs)
 	c.inbox = newInbox(c.link, c.subs, c.views)

@@ -27,27 +27,30 @@ const spareConns = 2
 // link is what every part of a connection works with: the server, and requests to it.
 type link struct {
 	*driver.Line
-	o       Options
-	log     hclog.Logger
-	client  *xsi.Client
-	users   sync.Map // by device: the user ID under which it is subscribed
-	desks   desks
-	service service
-	unknown atomic.Uint64 // what was forgiven or skipped
+	o        Options
+	log      hclog.Logger
+	client   *xsi.Client
+	users    sync.Map // by device: the user ID under which it is subscribed
+	desks    desks
+	service  service
+	password *password
+	opened   atomic.Bool   // Open has succeeded
+	unknown  atomic.Uint64 // what was forgiven or skipped
 }
 
 // clientOptions are those of a client of one of the servers.
 func (l *link) clientOptions(server int) xsi.Options {
 	o := xsi.Options{
-		URL: l.o.Servers[server], Credentials: xsi.Basic(l.o.User, l.o.Password), ProtocolVersion: l.o.Version,
+		URL: l.o.Servers[server], Credentials: l.password.credentials, ProtocolVersion: l.o.Version,
 		Dial:    func(ctx context.Context, _, address string) (net.Conn, error) { return l.o.Dial(ctx, address) },
 		Timeout: l.o.RequestTimeout, Conns: l.o.MaxOutstanding + spareConns, MaxDocument: maxDocument, Trace: l.o.keep, TLS: l.o.TLSConfig,
 	}
-	if l.o.Credentials != nil {
-		o.Credentials = l.o.Credentials
-	}
 	if server == l.o.Self {
 		o.Throttle, o.Throttled = l.o.Throttle, l.throttled
+		o.Unauthorized = l.noteRejection
+	}
+	if l.o.Credentials != nil {
+		o.Credentials, o.Unauthorized = l.o.Credentials, nil
 	}
 	return o
 }

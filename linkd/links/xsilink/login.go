@@ -9,7 +9,7 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// testLogin implements driver.Protocol.TestLogin. It reads a channel set that no cluster has.
+// testLogin implements driver.Protocol.TestLogin.
 func testLogin(ctx context.Context, l *driver.Link) error {
 	if l.TokenFile != "" { // the open connection uses a new token at once
 		return nil
@@ -23,8 +23,14 @@ func testLogin(ctx context.Context, l *driver.Link) error {
 		return err
 	}
 	o.Servers = []string{o.urlOf(l.Address)}
-	options := (&link{o: o}).clientOptions(0)
-	options.Trace, options.Throttled = nil, nil
+	return (&link{o: o}).logIn(ctx, o.Password)
+}
+
+// logIn tests a password with one request, outside any session. It reads a channel set that no cluster has.
+func (l *link) logIn(ctx context.Context, password string) error {
+	options := l.clientOptions(l.o.Self)
+	options.Credentials = xsi.Basic(l.o.User, password)
+	options.Trace, options.Throttled, options.Unauthorized = nil, nil, nil
 	client, err := xsi.NewClient(options)
 	if err != nil {
 		return err

@@ -76,6 +76,8 @@ type Options struct {
 	TLSConfig *tls.Config
 	// Password of User. It is never logged.
 	Password string
+	// ReadPassword returns the node's present password. May be nil.
+	ReadPassword func() (string, error)
 	// Credentials, if set, replace User and Password.
 	Credentials xsi.Credentials
 	// Throttle is the back-off from this link's server; nil: the connection has its own.

@@ -88,7 +88,7 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 		// "/" in IDs.
 		SetID:         strings.ReplaceAll("holdline:"+l.Cluster+":"+l.Switch, "/", "_"),
 		ApplicationID: l.Application, State: l.State, Odd: l.Odd, Logger: l.Logger, Trace: l.Trace, MayOverhear: l.MayOverhear, Overheard: l.Overheard,
-		Siblings: l.Siblings,
+		Siblings: l.Siblings, ReadPassword: l.Password,
 	}
 	if l.Relay != nil {
 		o.Keep = l.Relay.Keep

@@ -87,6 +87,8 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 			return true, errors.New("rotate the token: token is empty, want the new one")
 		}
 		f.opt.Token = x.Token
+	case "password":
+		f.opt.Password = x.Token
 	case "terminate":
 		if !slices.Contains(reasons, x.Reason) {
 			return true, fmt.Errorf("terminate channels: unknown reason %q, want one of %q", x.Reason, reasons)

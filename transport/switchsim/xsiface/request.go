@@ -100,6 +100,7 @@ func (x *xsp) answer(r *http.Request, body []byte) reply {
 		return reply{status: http.StatusServiceUnavailable}
 	}
 	if !f.lets(r) {
+		f.counts.Unauthorized++
 		return reply{status: http.StatusUnauthorized, header: map[string]string{"WWW-Authenticate": `Basic realm="BroadWorks"`}}
 	}
 	if serve == nil {

@@ -99,8 +99,9 @@ type Counters struct {
 	Unanswered     uint64 `json:"unanswered"` // in time
 	Dropped        uint64 `json:"dropped"`    // given up
 	Doubled        uint64 `json:"doubled"`
-	Overloaded     uint64 `json:"overloaded"` // requests answered with 503
-	Injected       uint64 `json:"injected"`   // requests that the fault "answer" responded to
+	Overloaded     uint64 `json:"overloaded"`   // requests answered with 503
+	Injected       uint64 `json:"injected"`     // requests that the fault "answer" responded to
+	Unauthorized   uint64 `json:"unauthorized"` // failed logins
 	Failovers      uint64 `json:"failovers"`
 	Resyncs        uint64 `json:"resyncs"` // users told without being asked
 }
