@@ -36,7 +36,7 @@ func showFindings(s *screen, findings []*apipb.Finding) {
 			continue
 		}
 		mark := "!"
-		if isNote(f) && f.Name != "agent_missing" { // the cluster is healthy, but its queue figures are wrong
+		if isNote(f) && f.Name != "agent_missing" && f.Name != "subscription_refused" { // the cluster is healthy, but lacks agents' states
 			mark = "note:"
 		}
 		s.linef("%s %s", mark, f.Text)

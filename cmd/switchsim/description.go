@@ -69,6 +69,8 @@ HTTP
       answer       {"link": 1, "services": ["heartbeat"], "status_code": 404,
                    "retry_after": 0, "seconds": 0, "percent": 0, "count": 0}
       token        {"token": "new"}   accept only this Bearer token
+      password     {"token": "new"}   accept only this password
+      subscriptionlimit {"count": 100}
       terminate    {"link": 1, "reason": "Expired"}
       forgetset    {"alive": false}
       forgetsubscription {"device": "1000", "count": 0}

@@ -91,6 +91,7 @@ const (
 	dnMissing
 	agentMissing
 	MemoryShort
+	subscriptionRefused
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -165,6 +166,7 @@ var kinds = [...]struct{ name, cause string }{
 	contextDiffers:       {driver.ContextDiffers, "configurationOrCustomizationError"},
 	dnMissing:            {driver.DNMissing, "configurationOrCustomizationError"},
 	agentMissing:         {driver.AgentMissing, "configurationOrCustomizationError"},
+	subscriptionRefused:  {"subscription_refused", "resourceAtOrNearingCapacity"},
 	linkEventless:        {"link_eventless", "lossOfSignal"},
 	moveWaiting:          {"move_waiting", "delayedInformation"},
 	AssumptionBroken:     {"assumption_broken", "timingProblem"},

@@ -111,7 +111,7 @@ func unreportedDevices(s *snapshot) (found findings) {
 var adviceKinds = map[string]Kind{
 	driver.ContextMissing: contextMissing, driver.ContextDiffers: contextDiffers, driver.DNMissing: dnMissing, driver.AgentMissing: agentMissing,
 	driver.AliasMissing: AliasMissing, driver.PublicNumbersMissing: PublicNumbersMissing, driver.ModuleMissing: ModuleMissing,
-	"link_eventless": linkEventless, "move_waiting": moveWaiting,
+	"link_eventless": linkEventless, "move_waiting": moveWaiting, "subscription_refused": subscriptionRefused,
 }
 
 // brokenAssumptions notes each assumption of the guarantees that a switch breaks, and each advice of its

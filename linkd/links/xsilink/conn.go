@@ -175,7 +175,7 @@ const goodbye = time.Second
 
 // Abilities names the optional interfaces of the connection, for package links.
 func (c *Conn) Abilities() contract.Abilities {
-	return contract.Abilities{Conn: c, Readier: c}
+	return contract.Abilities{Conn: c, Adviser: c, Readier: c}
 }
 
 // Close ends the connection. BroadWorks is told that the channels end, so that it
@@ -261,6 +261,7 @@ func (c *Conn) AskStatus(passed func()) {
 func (c *Conn) Info() driver.Info {
 	n := c.Line.Info()
 	n.Edition, n.Monitors, n.Unknown = c.o.Version, c.subs.Count(), c.unknown.Load()
+	n.Lacks = c.subs.describeSecondIDs()
 	n.Silent = c.silence.reported()
 	return n
 }

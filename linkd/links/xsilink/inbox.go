@@ -76,6 +76,7 @@ func (i *inbox) deliver(channel *xsi.EventChannel, d xsi.Delivery) {
 			i.odd("lenient")
 		}
 		i.service.served()
+		i.subs.checkTarget(doc)
 		i.deadlines.start(channel, doc.EventID)
 		claim, _ := i.o.State.Led()
 		i.take(arrival{channel: channel, event: doc, at: time.Now(), claim: claim})

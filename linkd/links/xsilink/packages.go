@@ -103,9 +103,17 @@ func (s *subscriptions) adoptExtras(listed map[extra]xsi.Subscription) {
 func (s *subscriptions) subscribeExtras(device string) {
 	for _, p := range s.packages(device)[1:] {
 		if x := (extra{device, p}); s.lacks(x) {
-			s.afterBackOff(driver.Watching, forSubscribing, func(ctx context.Context) { s.subscribeExtra(ctx, x) }, nil)
+			s.afterBackOff(classOfExtra(p), forSubscribing, func(ctx context.Context) { s.subscribeExtra(ctx, x) }, nil)
 		}
 	}
+}
+
+// classOfExtra lets a limit on subscriptions hit services before agents, and agents before calls.
+func classOfExtra(p xsi.Package) driver.Class {
+	if p == xsi.PackageCallCenterAgent {
+		return driver.Background
+	}
+	return driver.Idle
 }
 
 func (s *subscriptions) lacks(x extra) bool {
@@ -120,6 +128,7 @@ func (s *subscriptions) subscribeExtra(ctx context.Context, x extra) {
 	user := s.userID(x.device)
 	s.putExtra(x, new(xsi.Subscription)) // no other job starts it meanwhile
 	made, err := s.post(ctx, user, []xsi.Package{x.event})
+	s.refusals.note(x, err)
 	switch {
 	case err == nil && s.Watches(x.device) && s.userID(x.device) == user:
 		s.putExtra(x, made)
@@ -128,7 +137,7 @@ func (s *subscriptions) subscribeExtra(ctx context.Context, x extra) {
 		}
 	case err == nil:
 		s.unsubscribe(ctx, x.device, made.SubscriptionID)
-	case refused(err): // the user lacks the service
+	case refused(err):
 		s.log.Debug("event package refused", "device", x.device, "package", x.event, "error", err)
 	default:
 		s.dropExtra(x)

@@ -172,6 +172,7 @@ func (s *subscriptions) audit() {
 	if s.o.Audit > 0 {
 		for range s.Every(s.o.Audit) {
 			s.auditNow()
+			s.retryRefused()
 		}
 	}
 }

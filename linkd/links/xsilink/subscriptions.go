@@ -21,6 +21,9 @@ type subscriptions struct {
 
 	extraReplaced func(device, reason string) // called in turn
 
+	refusals  refusedPackages
+	secondIDs sync.Map // of secondID, by device
+
 	mu       sync.Mutex
 	listed   map[string]xsi.Subscription // those that the server has and nobody wanted yet, by device
 	single   bool                        // the server's list is too long: ask for each device
@@ -40,7 +43,7 @@ func newSubscriptions(l *link) *subscriptions {
 		link: l, Monitors: driver.NewMonitors(), learnt: make(chan struct{}), listed: make(map[string]xsi.Subscription),
 		combined: make(map[string]bool), extras: make(map[extra]string), lapsed: make(map[extra]bool),
 		changed: make(chan struct{}, 1), asked: make(map[string][]*ask), askedAt: make(map[string]time.Time),
-		overdue: make(map[string]*ask),
+		overdue: make(map[string]*ask), refusals: refusedPackages{last: make(map[extra]packageRefusal)},
 	}
 }
 
@@ -143,6 +146,9 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 		if !refused(err) {
 			break
 		}
+	}
+	if !errors.Is(err, xsi.ErrNotFound) { // an unknown user has no events to lose
+		s.refusals.note(extra{device, s.packages(device)[0]}, err)
 	}
 	switch {
 	case err == nil:

@@ -53,6 +53,8 @@ import (
 //	answer       answer requests with {"status_code": 503, "retry_after": 5}: on {"link": 1}, {"services": ["heartbeat"]},
 //	             {"percent": 50} or {"count": 10} of them, for {"seconds": 60}; status_code 0 ends all of these
 //	token        accept only this Bearer {"token": "new"} from now on
+//	password     accept only the password {"token": "new"} from now on
+//	subscriptionlimit  allow {"count": 100} subscriptions from now on
 //	terminate    end the channels of {"link": 1} with a {"reason": "Expired"}
 //	forgetset    let all channel sets vanish, with their subscriptions, without a word; with {"alive": true} the heartbeats
 //	             of their channels are answered as before

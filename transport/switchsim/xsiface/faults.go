@@ -105,6 +105,8 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 				f.subscriptions.remove(s)
 			}
 		}
+	case "subscriptionlimit":
+		f.opt.MaxSubscriptions = x.Count
 	case "cut":
 		if !x.Cut.Valid() {
 			return true, fmt.Errorf("cut the stream: %q is not one of whole, anywhere", x.Cut)

@@ -1,0 +1,50 @@
+package xsilink
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/transport/xsi"
+)
+
+// A server can accept one ID of a user in requests, and name another in events, as Webex Calling does
+// for a person's ID. Events are mapped by the ID in them, so the DN then gets no calls. Its
+// subscription shows which DN was meant, and status reports the user_id that it needs.
+
+// secondID is the target of events for a subscription that was made under another ID.
+type secondID struct{ subscribed, inEvents string }
+
+// checkTarget compares an event's target with the user that its subscription was made for.
+func (s *subscriptions) checkTarget(e *xsi.SubscriptionEvent) {
+	device, known := s.Device(e.SubscriptionID)
+	if !known {
+		return
+	}
+	subscribed, _ := s.users.Load(device)
+	user, _ := subscribed.(string)
+	// The target can also be a DN that is, or has just been, the device's hoteling guest.
+	if s.qualified(e.Target()) == user || s.dn(s.device(e.Target())) != "" && s.o.Hoteling {
+		s.secondIDs.Delete(device)
+		return
+	}
+	s.secondIDs.Store(device, secondID{user, strings.Clone(e.Target())})
+}
+
+// describeSecondIDs is driver.Info.Lacks.
+func (s *subscriptions) describeSecondIDs() string {
+	var devices []string
+	needed := make(map[string]string)
+	for key, value := range s.secondIDs.Range {
+		device, id := key.(string), value.(secondID)
+		if s.o.State.Wanted(device) && s.userID(device) == id.subscribed && s.device(id.inEvents) != device {
+			devices = append(devices, device)
+			needed[device] = id.inEvents
+		}
+	}
+	if len(devices) == 0 {
+		return ""
+	}
+	slices.Sort(devices)
+	return fmt.Sprintf("no calls are reported for %s, whose events name another user ID: set user_id = %.200q for DN %s", someOf(devices), needed[devices[0]], devices[0])
+}
