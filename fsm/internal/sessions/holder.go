@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/clientleg"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -155,7 +156,7 @@ func (t *Sessions) peerPosition(s *fsmpb.Session, m *fsmpb.Monitor) *fsmpb.Posit
 // covers reports whether a replay from a position is complete for the client of each session.
 func (t *Sessions) covers(from state.Position, free []*fsmpb.Session) bool {
 	return !slices.ContainsFunc(free, func(s *fsmpb.Session) bool {
-		_, proven := readUpTo(s)
+		_, proven := clientleg.ReadUpTo(s)
 		return t.MonitorCounts.At(s.Id) > 0 && (!proven || t.deliveredTo(s).Before(from))
 	})
 }
@@ -172,10 +173,10 @@ func disconnectedMS(s *state.Data, o *fsmpb.Session) int64 {
 // deliveredTo is the position up to which a client has received the events of all its monitors.
 // Unclaimed monitors do not count if the client stayed long enough to claim them.
 func (t *Sessions) deliveredTo(s *fsmpb.Session) state.Position {
-	p, _ := readUpTo(s)
+	p, _ := clientleg.ReadUpTo(s)
 	stayed := t.Level >= state.LevelCisco && disconnectedMS(t.Data, s)-s.AttachedMs > sameFailureMS
 	for _, m := range t.MonitorsOf(s.Id, 0) {
-		if from, _ := monitorReadUpTo(s, m); !m.Pending && (m.Claimed || !stayed) && from.Before(p) {
+		if from, _ := clientleg.MonitorReadUpTo(s, m); !m.Pending && (m.Claimed || !stayed) && from.Before(p) {
 			p = from
 		}
 	}
@@ -195,4 +196,18 @@ func (t *Sessions) takeUp(s, from *fsmpb.Session) {
 	s.Confirmed, s.Unprobed, s.NodeLost, s.Ambiguous = from.Confirmed, from.Unprobed, from.NodeLost, from.Ambiguous
 	s.NeedsConfirmation = from.NeedsConfirmation
 	t.End(from.Id, "taken up by session "+state.Decimal(s.Id))
+}
+
+// OldestUnread is the position up to which every client of a switch has read its events.
+func OldestUnread(s *state.Data, sw string) state.Position {
+	oldest := s.Feed.Last()
+	for m := range s.Monitors.Values() {
+		if m.Switch != sw || m.Pending {
+			continue
+		}
+		if at, _ := clientleg.MonitorReadUpTo(s.Sessions.At(m.Session), m); at.Before(oldest) {
+			oldest = at
+		}
+	}
+	return oldest
 }

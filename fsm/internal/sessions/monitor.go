@@ -3,6 +3,7 @@ package sessions
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/clientleg"
 	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/signon"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -166,17 +167,17 @@ func (t *Monitors) unclaimed(m *fsmpb.Monitor) (*fsmpb.Monitor, bool) {
 // claim gives an unclaimed monitor to the session's present attachment. After the response, the
 // connection replays the feed from resume_from to the response's position.
 func (t *Monitors) claim(a state.Requester, m *fsmpb.Monitor, filter uint64) state.Result {
-	from, verdict := clientLeg(a.Session, m, nil, t.Feed.Floor())
-	started := &fsmpb.MonitorStarted{Xref: m.Xref, Resumed: true, Existing: true, Unproven: verdict == unproven}
-	if verdict == broken && a.Session.SnapshotResume {
+	from, verdict := clientleg.Resume(a.Session, m, nil, t.Feed.Floor())
+	started := &fsmpb.MonitorStarted{Xref: m.Xref, Resumed: true, Existing: true, Unproven: verdict == clientleg.Unproven}
+	if verdict == clientleg.Broken && a.Session.SnapshotResume {
 		from, started.GapLost = t.Feed.Last(), t.Level >= state.LevelConfirmed
-	} else if verdict == broken {
+	} else if verdict == clientleg.Broken {
 		from, started.GapLost = t.Feed.Floor(), true
 	}
 	started.ResumeFrom = from.Proto()
 	started.Monitor = t.table.Edit(m, func(m *fsmpb.Monitor) {
 		m.Claimed, m.Filter, m.ResumeFrom, m.Started = true, filter, from.Proto(), t.NextPosition()
-		m.Gap = verdict != continued && t.Level >= state.LevelConfirmed
+		m.Gap = verdict != clientleg.Continued && t.Level >= state.LevelConfirmed
 	})
 	t.noteService(started)
 	t.Reply(a, &fsmpb.Reply{Body: &fsmpb.Reply_Monitor{Monitor: started}})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/clientleg"
 	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/signon"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -177,7 +178,7 @@ func (t *Sessions) Attach(c *fsmpb.AttachSession) state.Result {
 		s.Answered = t.Index
 	}
 	if t.Level >= state.LevelConfirmed {
-		read, _ := readUpTo(was)
+		read, _ := clientleg.ReadUpTo(was)
 		s.Delivered, s.Confirmed = read.Proto(), read.Proto()
 		s.Unprobed, s.NodeLost, s.Ambiguous = false, false, false
 	}
@@ -211,11 +212,11 @@ func (t *Sessions) reattachMonitors(s, was *fsmpb.Session) (unclaimed bool) {
 		}
 		unclaimed = !s.Resuming
 		t.monitors.table.Edit(m, func(m *fsmpb.Monitor) {
-			from, verdict := clientLeg(was, m, t.peerPosition(was, m), t.Feed.Floor())
+			from, verdict := clientleg.Resume(was, m, t.peerPosition(was, m), t.Feed.Floor())
 			if from != state.PositionOf(m.ResumeFrom) {
 				m.ResumeFrom = from.Proto()
 			}
-			m.Gap = verdict != continued && t.Level >= state.LevelConfirmed
+			m.Gap = verdict != clientleg.Continued && t.Level >= state.LevelConfirmed
 			if m.Claimed = s.Resuming; s.Resuming {
 				m.Started = s.AttachedAt
 			}
