@@ -28,7 +28,7 @@ var jsonKeys = map[protoreflect.Name]string{
 	"Loss":         "kind name survived quorum switches devices remedy clients without_login edges",
 	"FailoverInfo": "node term kind began steps gaps",
 	"PastFailover": "node term kind began previous pause_us gaps",
-	"GapInfo":      "switch from to devices cause detail",
+	"GapInfo":      "switch from to devices cause detail local",
 	"FailoverGap":  "switch devices",
 	"FailoverStep": "step switch after_us",
 	"CallInfo": "id switch parties calling called began changed verified late linked_to linkage names correlator " +

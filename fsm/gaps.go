@@ -17,10 +17,14 @@ const GapOfFailover = gaps.CauseFailover
 const ClientLostEvents = admin.ClientLostEvents
 
 // Gaps returns the periods in which events of a switch may have been lost, oldest first. Below LevelGapList
-// they are the outages of its journal. The caller must not change them.
+// they are the outages of its journal. They omit LocalGaps. The caller must not change them.
 func (s *State) Gaps(sw string) []*fsmpb.Outage {
 	if l, ok := dataOf(s).GapLists.Get(sw); ok {
 		return l.Gaps
 	}
 	return dataOf(s).Journals.At(sw).GetOutages()
 }
+
+// LocalGaps returns the periods in which a switch's last stuck calls lost their ends. They have caused no
+// messagesLost, are no outages, and can overlap any gap. The caller must not change them.
+func (s *State) LocalGaps(sw string) []*fsmpb.Outage { return dataOf(s).GapLists.At(sw).GetLocal() }

@@ -226,7 +226,11 @@ const (
 // emitUnsynced emits log record 37205 for one party.
 func (d *draft) emitUnsynced(device string, held, reported fsmpb.ConnectionState, absent bool) {
 	d.Counters.Unsynced++
-	d.noteLoss(device)
+	if absent && d.stuckAt != "" {
+		d.calls.notify.Gaps.StuckCall(d.c.Switch, d.stuckAt, state.ConnOf(d.c, device).SinceMs)
+	} else {
+		d.noteLoss(device)
+	}
 	d.Emit(&fsmpb.Record{Switch: d.c.Switch, Kind: &fsmpb.Record_Unsynced{Unsynced: &fsmpb.Unsynced{
 		Call: d.c.Id, Device: device, Held: held, Switch: reported, Absent: absent, Names: formatCallIDs(d.c), Audit: d.audit,
 	}}})

@@ -44,6 +44,8 @@ type Observers struct {
 		GapBegan(*fsmpb.Device)
 		// VoidAllIDs reports that from now on any of a switch's call IDs may mean another call.
 		VoidAllIDs(sw string)
+		// ClearStuck reports that a device's snapshots have lacked one of the model's calls for some time.
+		ClearStuck(d *fsmpb.Device, call uint64)
 		// Repair follows the comparison of a device's calls with a snapshot, on a relayed switch.
 		Repair(Comparison)
 	}
@@ -68,6 +70,10 @@ type Observers struct {
 	Gaps interface {
 		// Lost reports that events of a device, or with "" of all, may be missing.
 		Lost(sw, device string)
+		// LossReported is Lost for the moment at which clients receive messagesLost.
+		LossReported(sw, device string)
+		// StuckCall reports that a device's snapshot has cleared a connection that was unchanged since a log time.
+		StuckCall(sw, device string, sinceMS int64)
 		// Distrust reports a lasting difference between the model and a snapshot.
 		Distrust(sw string)
 	}

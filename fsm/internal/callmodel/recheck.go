@@ -94,16 +94,23 @@ func (src *Source) HasCompleteStream(d *fsmpb.Device) bool {
 }
 
 // postpone handles a routine snapshot whose calls differ from the model, and reports whether it did.
-// A lasting difference causes a resync, and a gap if it is in the device's own connection.
+// A lasting difference causes a resync, and a gap if it is in the device's own connection. A call
+// that stuck-call detection has suspected is only cleared.
 func (r *resync) postpone(s *fsmpb.DeviceSnapshot) bool {
 	if !s.CallsKnown || s.Error != "" || !r.isRoutine() {
 		return false
 	}
-	switch own, others := r.lastingDifferences(s.Calls); {
-	case own && !r.calls.notify.Streams.Agrees(r.Source, r.device, s.Calls):
+	diff := r.lastingDifferences(s.Calls)
+	if r.stuckAt != "" && !diff.own {
+		r.clearStuckCalls(diff.absent)
+	} else if len(diff.absent) > 0 {
+		diff.own, diff.inKnownCall = true, true
+	}
+	switch {
+	case diff.own && !r.calls.notify.Streams.Agrees(r.Source, r.device, s.Calls):
 		r.BeginGap(r.device)
 		fallthrough
-	case others:
+	case diff.inKnownCall:
 		r.devices.Edit(r.current(), MarkForResync)
 	case len(r.doubts) == 0:
 		return false
@@ -113,16 +120,34 @@ func (r *resync) postpone(s *fsmpb.DeviceSnapshot) bool {
 	return true
 }
 
-// lastingDifferences compares a snapshot with the model, and reports whether a difference persists in
-// the device's own connections or in other parties'. Events inside the span explain a difference.
-func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (own, others bool) {
-	compare := func(c *fsmpb.Call, device string, reported fsmpb.ConnectionState) {
+// clearStuckCalls clears the device's connections in calls, also on its relayed stream.
+func (r *resync) clearStuckCalls(calls []*fsmpb.Call) {
+	for _, c := range calls {
+		r.drop(c)
+		r.calls.notify.Streams.ClearStuck(r.current(), c.Id)
+	}
+}
+
+// differences says where a snapshot has kept differing from the model.
+type differences struct {
+	own         bool          // in the device's connection in a listed call
+	inKnownCall bool          // in any connection of a listed call that the model has
+	absent      []*fsmpb.Call // the device's calls that are not listed
+}
+
+// lastingDifferences compares a snapshot with the model. Events inside the span explain a difference.
+func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (diff differences) {
+	differs := func(c *fsmpb.Call, device string, reported fsmpb.ConnectionState) bool {
 		x := cmp.Or(state.ConnOf(c, device), state.ConnIn(c.Gone, device))
 		if reported == x.GetState() || reported == fsmpb.ConnectionState_STATE_UNKNOWN || touchedSince(r.Source, x, r.began) {
-			return
+			return false
 		}
-		if r.persists(state.Decimal(c.Id)+state.Sep+device, x.GetEpoch(), x.GetOrdinal()) {
-			own, others = own || device == r.device, true
+		return r.persists(state.Decimal(c.Id)+state.Sep+device, x.GetEpoch(), x.GetOrdinal())
+	}
+	compare := func(c *fsmpb.Call, device string, reported fsmpb.ConnectionState) {
+		if differs(c, device, reported) {
+			diff.own = diff.own || device == r.device
+			diff.inKnownCall = true
 		}
 	}
 	absent := slices.Clone(r.current().Calls)
@@ -134,7 +159,7 @@ func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (own, others boo
 			continue
 		case !live:
 			if !touchedSince(r.Source, state.ConnIn(r.Tombstones.At(id).GetGone(), r.device), r.began) {
-				own = r.persists(s.Call, 0, 0) || own
+				diff.own = r.persists(s.Call, 0, 0) || diff.own
 			}
 			continue
 		}
@@ -154,9 +179,11 @@ func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (own, others boo
 		}
 	}
 	for _, id := range absent {
-		compare(r.Calls.At(id), r.device, fsmpb.ConnectionState_NULL)
+		if c := r.Calls.At(id); differs(c, r.device, fsmpb.ConnectionState_NULL) {
+			diff.absent = append(diff.absent, c)
+		}
 	}
-	return own, others
+	return diff
 }
 
 // believesAbsence reports whether a call that a snapshot lacks has ended for the device. Without a

@@ -31,7 +31,10 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 		return // no longer watched
 	}
 	src.audit = d.Audit
-	defer func() { src.audit = false }()
+	if d.Audit && !d.EventsLost && src.Level >= state.LevelLocalGaps {
+		src.stuckAt = d.Id
+	}
+	defer func() { src.audit, src.stuckAt = false, "" }()
 	r := &resync{Source: src, device: d.Id, began: s.Began, detailed: make(map[uint64]bool), ambiguous: make(map[uint64]bool), outdated: make(map[string]bool)}
 	if src.Server != "" {
 		r.ofServer(s)
@@ -165,7 +168,10 @@ func (r *resync) resyncOtherParties(c *fsmpb.Call) {
 		}
 		r.devices.KeepDue(c.Switch, x.Device)
 		if d, ok := r.DeviceByID(c.Switch, x.Device); ok && r.Verified(d) {
-			r.devices.Edit(d, func(d *fsmpb.Device) { d.VerifiedEpoch, d.Tries = 0, 0 })
+			r.devices.Edit(d, func(d *fsmpb.Device) {
+				d.VerifiedEpoch, d.Tries = 0, 0
+				d.Audit = d.Audit || r.stuckAt != ""
+			})
 		}
 	}
 }

@@ -19,7 +19,7 @@ func (src *Source) serverState() *fsmpb.Server {
 
 // EmitGap emits messagesLost for a device, or with "" for all. It concerns only the calls of the fact's server.
 func (src *Source) EmitGap(reason, device string) {
-	src.ListGap(device)
+	src.calls.notify.Gaps.LossReported(src.Switch, device)
 	s := src.Switches.At(src.Switch)
 	src.Emit(&fsmpb.Record{Switch: s.Name, Kind: &fsmpb.Record_Status{Status: &fsmpb.StatusChange{
 		Status: state.StatusMessagesLost, Reason: reason, Link: s.Link, Epoch: s.Epoch, Device: device, Server: src.Server,

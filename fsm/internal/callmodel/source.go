@@ -31,6 +31,8 @@ type Source struct {
 
 	via   string // the device whose monitor carried the call event; empty for other facts
 	audit bool   // the fact is a snapshot that stuck-call detection requested
+	// stuckAt is that snapshot's device if it has no gap, so that a stuck call needs only to be cleared.
+	stuckAt string
 
 	course *fsmpb.Course // of the call event, if its driver follows the call
 

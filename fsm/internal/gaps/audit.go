@@ -65,17 +65,14 @@ func (t *Lists) checkAudit(sw string) {
 	})
 }
 
-// suspectedChange returns the gap of the audited takeover, if that may have caused a fault; otherwise nil.
-func (t *Lists) suspectedChange(l list, fault *fsmpb.Outage) *fsmpb.Outage {
-	if l.Audited == nil || fault.Cause != causeEvents || fault.Detail != "" { // a detail is a link's own explanation
-		return nil
+// isAuditRecent reports whether an audit is under way, or may still be confirming a difference.
+func (t *Lists) isAuditRecent(l list) bool {
+	return l.isAuditing() || l.Audited != nil && t.nowMS()-l.Audited.ToMs <= sameIncidentMS
+}
+
+// endAudit forgets the audited takeover after an outage, which explains all further differences.
+func (t *Lists) endAudit(l list) {
+	if t.Level >= state.LevelAuditGaps {
+		l.Audited = nil
 	}
-	if !l.isAuditing() && t.nowMS()-l.Audited.ToMs > sameIncidentMS {
-		return nil
-	}
-	g := proto.CloneOf(l.Audited)
-	g.ToMs, g.SeenUntilMs = 0, fault.SeenUntilMs
-	g.Detail = "found by the audit after the takeover"
-	g.FromMs = min(g.FromMs, fault.FromMs)
-	return g
 }

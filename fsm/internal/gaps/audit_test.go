@@ -82,7 +82,7 @@ func TestAuditsFirstLastingDifferenceIsAGapSinceTheTakeover(t *testing.T) {
 	r.wantDue("A B")
 	r.resync()
 	r.WantCalls("")
-	r.want("0..207 failover 1 in 2-3")
+	r.want("0..207 missed_events 1")
 }
 
 func TestLossAfterTheAuditIsNotTheTakeovers(t *testing.T) {
@@ -90,7 +90,7 @@ func TestLossAfterTheAuditIsNotTheTakeovers(t *testing.T) {
 	r.takeOver(nil)
 	r.ready()
 	r.Snapshot("A", r.Ordinal, "x:connected").Snapshot("B", r.Ordinal).Pass(99_000)
-	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "A", Audit: true}}})
+	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "A", ForClient: true}}})
 	r.Snapshot("A", r.Ordinal).Pass(5000).Snapshot("A", r.Ordinal)
 	r.resync()
 	r.want("45..105 missed_events 1")
@@ -124,4 +124,57 @@ func TestTakeoverIsNotTrustedDuringTheResyncAfterADifference(t *testing.T) {
 	r.takeOver(nil)
 	r.ready()
 	r.wantDue("")
+}
+
+func TestLaterLossDoesNotReachBackToAnAuditedTakeover(t *testing.T) {
+	for want, fault := range map[string]func(site){
+		"40..102 no_link 2": func(r site) { r.Down().Pass(2000).Failover("A", "B") },
+		"40..101 failover 2 in 3-3": func(r site) {
+			r.stop(1000)
+			r.Failover("A", "B")
+		},
+		"40..100 switch_fault 2": func(r site) {
+			r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: fsm.StatusMessagesLost}}})
+		},
+		"40..100 missed_events 1": func(r site) {
+			r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "A", Reason: "unreadable event"}}})
+		},
+		"40..100 monitor_lost 1": func(r site) {
+			r.monitor(&fsmpb.UpstreamMonitor{Device: "A", Ended: true})
+			r.monitor(&fsmpb.UpstreamMonitor{Device: "A", Up: true})
+		},
+	} {
+		r := newSite(t, fsm.MaxLevel, withJournal()...)
+		r.takeOver(nil)
+		r.ready()
+		r.Pass(99_000)
+		fault(r)
+		r.resync()
+		r.want(want)
+	}
+}
+
+func TestAuditChargesNoTakeoverWhoseResyncIsUnfinished(t *testing.T) {
+	r := newSite(t, fsm.MaxLevel, withJournal()...)
+	r.suspect("B") // it stays due
+	r.takeOver(nil)
+	r.ready()
+	r.Snapshot("A", r.Ordinal).Pass(5000).Snapshot("A", r.Ordinal)
+	r.resync()
+	r.want("-54..6 missed_events 1")
+}
+
+func TestStuckCallDuringAnAuditIsLocalOnceTheAuditHasSeenIt(t *testing.T) {
+	for isSeen, want := range map[bool]string{false: "0..105 missed_events 1", true: "0..105 stuck call at device A"} {
+		r := newSite(t, fsm.MaxLevel, withJournal()...)
+		r.takeOver(nil)
+		r.ready()
+		if isSeen {
+			r.Snapshot("A", r.Ordinal, "x:connected")
+		}
+		r.Pass(99_000)
+		r.findStuck("A")
+		r.resync()
+		r.want(want)
+	}
 }

@@ -124,6 +124,7 @@ func (t *Lists) interrupt(switches iter.Seq[*fsmpb.Switch], cause string) {
 			t.beginChange(l, cause)
 			t.openChange(l)
 			l.last().Cause = cause
+			t.endAudit(l)
 			l.confirm()
 			t.awaitResync(l)
 		})

@@ -63,7 +63,7 @@ func (r site) monitor(m *fsmpb.UpstreamMonitor) {
 	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: m}})
 }
 
-// want compares each gap's seconds after start, cause, devices and terms.
+// want compares each gap's seconds after start, cause, devices and terms. The local gaps follow.
 func (r site) want(want string) {
 	r.Helper()
 	var got []string
@@ -77,6 +77,9 @@ func (r site) want(want string) {
 			text += fmt.Sprintf(" in %d-%d", g.FirstTerm, g.LastTerm)
 		}
 		got = append(got, text)
+	}
+	for _, g := range r.M.View().LocalGaps("pbx") {
+		got = append(got, fmt.Sprintf("%d..%d %s", (g.FromMs-r.start)/1000, (g.ToMs-r.start)/1000, g.Detail))
 	}
 	fsmtest.Diff(r.T, "gaps", strings.Join(got, ", "), want)
 	fsmtest.CheckRestored(r.T, r.M)

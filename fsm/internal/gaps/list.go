@@ -27,7 +27,7 @@ func copyOf(l *fsmpb.GapList) list {
 	}
 	return list{&fsmpb.GapList{
 		Switch: l.Switch, Gaps: gaps, Opened: l.Opened, SinceMs: l.SinceMs, Change: proto.CloneOf(l.Change), Awaited: l.Awaited,
-		Audited: proto.CloneOf(l.Audited), Trust: l.Trust,
+		Audited: proto.CloneOf(l.Audited), Trust: l.Trust, Local: l.Local,
 	}}
 }
 

@@ -16,12 +16,20 @@ type loss struct {
 	sw, device string // an empty device stands for all
 	// noted is the switch at that moment. The command may go on to remove the server concerned.
 	noted *fsmpb.Switch
+	// isReport is set for messagesLost, which usually ends the repair of an earlier finding.
+	isReport bool
 }
 
 // Lost notes a loss for ListLosses. It changes no table, because its caller may hold a copy of the device.
-func (t *Lists) Lost(sw, device string) {
+func (t *Lists) Lost(sw, device string) { t.note(loss{sw: sw, device: device}) }
+
+// LossReported is Lost for the moment at which clients receive messagesLost.
+func (t *Lists) LossReported(sw, device string) { t.note(loss{sw: sw, device: device, isReport: true}) }
+
+func (t *Lists) note(x loss) {
 	if t.Level >= state.LevelGapList {
-		t.losses = append(t.losses, loss{sw, device, t.Switches.At(sw)})
+		x.noted = t.Switches.At(x.sw)
+		t.losses = append(t.losses, x)
 	}
 }
 
@@ -29,8 +37,9 @@ func (t *Lists) Lost(sw, device string) {
 // fact, or nil.
 func (t *Lists) ListLosses(f *fsmpb.Fact) {
 	for len(t.losses) > 0 {
-		sw := t.losses[0].sw
-		fault := t.faultOf(t.losses[0], f)
+		first := t.losses[0]
+		sw := first.sw
+		fault := t.faultOf(first, f)
 		var devices []string
 		for len(t.losses) > 0 && t.losses[0].sw == sw {
 			devices = append(devices, t.losses[0].device)
@@ -38,7 +47,9 @@ func (t *Lists) ListLosses(f *fsmpb.Fact) {
 		}
 		t.Distrust(sw) // first, because the gap counts the unverified devices
 		t.edit(sw, func(l list) {
-			t.openFor(l, fault)
+			b := t.blameFor(l, first, fault, f)
+			t.openFor(l, fault, b)
+			t.charge(l.last(), b.change)
 			for _, id := range devices {
 				t.count(l, id)
 			}
@@ -74,10 +85,9 @@ func (t *Lists) faultOf(first loss, f *fsmpb.Fact) *fsmpb.Outage {
 }
 
 // openFor has a list end with an open gap that is not provisional.
-func (t *Lists) openFor(l list, fault *fsmpb.Outage) {
-	suspected := t.suspectedChange(l, fault)
+func (t *Lists) openFor(l list, fault *fsmpb.Outage, b blame) {
 	switch {
-	case l.Change.GetFromMs() != 0:
+	case b.change.GetFromMs() != 0:
 		if fault.Cause == causeServer {
 			l.Change.FromMs = min(l.Change.FromMs, fault.FromMs)
 		}
@@ -86,12 +96,12 @@ func (t *Lists) openFor(l list, fault *fsmpb.Outage) {
 	case t.continues(l.last(), fault):
 		l.last().ToMs = 0
 	default:
-		l.open(cmp.Or(suspected, fault), t.nowMS())
+		l.open(cmp.Or(b.audit, fault), t.nowMS())
 	}
 	l.confirm()
-	if suspected != nil { // other gaps may have begun since the takeover
-		suspected.Devices = 1
-		t.fillSince(l, l.Audited.FromMs, suspected)
+	if b.audit != nil { // other gaps may have begun since the takeover
+		b.audit.Devices = 1
+		t.fillSince(l, l.Audited.FromMs, b.audit)
 	}
 	if fault.Cause == causeServer { // other gaps may have ended since its loss
 		t.fillSince(l, fault.SeenUntilMs+t.Now().SteppedMS, &fsmpb.Outage{Cause: causeServer, Detail: fault.Detail, Devices: t.allDevices(l)})
@@ -120,12 +130,16 @@ func (t *Lists) fillSince(l list, fromMS int64, g *fsmpb.Outage) {
 
 func (t *Lists) allDevices(l list) uint32 { return uint32(t.Demand(l.Switch).Count) }
 
+// charge makes the failovers of a change, which may be nil, part of a gap.
+func (t *Lists) charge(g, change *fsmpb.Outage) {
+	if change.GetFirstTerm() != 0 {
+		g.FirstTerm, g.LastTerm = cmp.Or(g.FirstTerm, change.FirstTerm), t.Term
+	}
+}
+
 // count adds a device, or with "" all, to the open gap.
 func (t *Lists) count(l list, id string) {
 	g := l.last()
-	if l.Change.GetFirstTerm() != 0 {
-		g.FirstTerm, g.LastTerm = cmp.Or(g.FirstTerm, l.Change.FirstTerm), t.Term
-	}
 	d, ok := t.DeviceByID(l.Switch, id)
 	if !ok {
 		g.Devices = max(g.Devices, t.allDevices(l))
@@ -142,6 +156,9 @@ func (t *Lists) count(l list, id string) {
 		unmonitoredMS = cmp.Or(d.UnmonitoredMs, t.nowMS())
 	}
 	if d.CountedGap != l.Opened || d.UnmonitoredMs != unmonitoredMS {
-		t.devices.Edit(d, func(d *fsmpb.Device) { d.CountedGap, d.UnmonitoredMs = l.Opened, unmonitoredMS })
+		t.devices.Edit(d, func(d *fsmpb.Device) {
+			d.CountedGap, d.UnmonitoredMs = l.Opened, unmonitoredMS
+			d.MonitorDenied = d.MonitorDenied && unmonitoredMS != 0
+		})
 	}
 }

@@ -22,9 +22,7 @@ func (t *Lists) followResync(f *fsmpb.Fact) {
 	switch k := f.Body.(type) {
 	case *fsmpb.Fact_Monitor:
 		sw := t.Links.At(f.Link).GetSwitch()
-		if d, _ := t.Device(sw, k.Monitor.Device); d.GetUnmonitoredMs() != 0 && t.Reported(d) {
-			t.devices.Edit(d, func(d *fsmpb.Device) { d.UnmonitoredMs = 0 })
-		}
+		t.followMonitor(sw, k.Monitor)
 		t.checkResync(sw)
 	case *fsmpb.Fact_DeviceSnapshot, *fsmpb.Fact_ServerReport:
 		t.checkResync(t.Links.At(f.Link).GetSwitch())

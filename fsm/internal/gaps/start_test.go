@@ -24,8 +24,19 @@ func TestOnlyAStandbysReportDatesAGapAtAnOldEvent(t *testing.T) {
 
 func TestOneBroadWorksUsersEventDoesNotDateAGap(t *testing.T) {
 	r := newSite(t, fsm.MaxLevel)
-	switches := fsmtest.LayersOf(r.M).Store.Writers().Switches
-	switches.Edit(fsmtest.Data(r.M).Switches.At("pbx"), func(s *fsmpb.Switch) { s.Protocol = "broadworks" })
+	r.editSwitch(func(s *fsmpb.Switch) { s.Protocol = "broadworks" })
 	r.Down().Pass(3000)
 	r.want("-60.. no_link 0")
+}
+
+func TestGapStartsMonitorLagBeforeTheLastEvent(t *testing.T) {
+	r := newSite(t, fsm.MaxLevel)
+	r.editSwitch(func(s *fsmpb.Switch) { s.Settings = []*fsmpb.Option{{Name: "monitor_lag", Value: "4s"}} })
+	r.Down().Pass(3000)
+	r.want("-4.. no_link 0")
+}
+
+func (r site) editSwitch(change func(*fsmpb.Switch)) {
+	switches := fsmtest.LayersOf(r.M).Store.Writers().Switches
+	switches.Edit(fsmtest.Data(r.M).Switches.At("pbx"), change)
 }

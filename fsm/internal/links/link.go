@@ -350,9 +350,10 @@ func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
 	if !ok {
 		return state.Refuse("operation", "invalidDeviceID", "resync device %.40q of switch %s: there is no such device", c.Device, c.Switch)
 	}
+	forStuckCall := c.Audit && !t.hasUnauditedCall(d)
 	d = t.devices.Edit(d, func(d *fsmpb.Device) {
 		again(d)
-		d.Audit = d.Audit || c.Audit
+		d.Audit = d.Audit || forStuckCall
 	})
 	if c.Audit {
 		t.Counters.Audits++

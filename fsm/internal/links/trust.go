@@ -1,6 +1,8 @@
 package links
 
 import (
+	"slices"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
@@ -49,4 +51,15 @@ func (t *Links) keepUnidentifiedDue(s *fsmpb.Switch) {
 			t.devices.KeepDue(s.Name, p.Device)
 		}
 	}
+}
+
+// hasUnauditedCall reports whether a device has a call whose end may have been lost in a trusted takeover.
+// Its absence is then the audit's finding, even if stuck-call detection requests the snapshot.
+func (t *Links) hasUnauditedCall(d *fsmpb.Device) bool {
+	if t.Level < state.LevelLocalGaps || !t.AwaitsAudit(d) && len(d.Doubts) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(d.Calls, func(id uint64) bool {
+		return state.ConnOf(t.Calls.At(id), d.Id).GetEpoch() != t.EpochOf(d.Switch)
+	})
 }

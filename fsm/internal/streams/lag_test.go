@@ -91,7 +91,7 @@ func TestLateTransferOfAnEndedCallDoesNotKeepItsID(t *testing.T) {
 func TestAuditThatOvertakesEventsRepeatsNone(t *testing.T) {
 	for name, c := range map[string]struct{ late, want string }{
 		"the end is on its way": {"100: ConnectionCleared x/100 local=null", "100: connectioncleared 1/100"},
-		"the call is stuck":     {"", "100: connectioncleared* 1/100\n100: messagesLost"},
+		"the call is stuck":     {"", "100: connectioncleared* 1/100"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newGapRig(t, "")

@@ -256,6 +256,15 @@ func (t *Relay) clear(c *fsmpb.RelayedCall, p *fsmpb.RelayedPart) {
 	})
 }
 
+// ClearStuck ends a stuck call of the model on a device's stream.
+func (t *Relay) ClearStuck(d *fsmpb.Device, call uint64) {
+	for _, c := range t.callsOf(d) {
+		if p := state.PartIn(c, d.Id); c.Model == call && state.Present(p) {
+			t.clear(c, p)
+		}
+	}
+}
+
 // Abandon ends a call on all streams because no link came back in time. If the switch still has
 // it, it gets a new ID.
 func (t *Relay) Abandon(c *fsmpb.RelayedCall) {

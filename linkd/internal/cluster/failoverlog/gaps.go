@@ -34,6 +34,9 @@ func Gaps(v *fsm.State, history []*apipb.PastFailover) (all []*apipb.GapInfo) {
 			}
 			all = append(all, &apipb.GapInfo{Switch: sw.Name, FromMs: g.FromMs, ToMs: g.ToMs, Cause: causeOf(g, history), Detail: g.Detail, Devices: devices})
 		}
+		for _, g := range v.LocalGaps(sw.Name) {
+			all = append(all, &apipb.GapInfo{Switch: sw.Name, FromMs: g.FromMs, ToMs: g.ToMs, Cause: g.Cause, Detail: g.Detail, Devices: uint64(g.Devices), Local: true})
+		}
 	}
 	slices.SortStableFunc(all, func(a, b *apipb.GapInfo) int { return cmp.Compare(a.FromMs, b.FromMs) })
 	return all
