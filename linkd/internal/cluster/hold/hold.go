@@ -23,7 +23,7 @@ func Parse(value string) (uint32, error) {
 	}
 	level, err := strconv.ParseUint(strings.TrimSpace(value), 10, 32)
 	if err != nil || level < oldest || level > fsm.MaxLevel {
-		return 0, fmt.Errorf("%s is %q: use a feature level from %d to %d, such as %[3]d to keep the way back to version 0.%[3]d", Variable, value, oldest, fsm.MaxLevel)
+		return 0, fmt.Errorf("%s is %q: use a feature level from %d to %d, such as %d to keep the way back to version 0.%[5]d", Variable, value, oldest, fsm.MaxLevel, fsm.MaxLevel-1)
 	}
 	return uint32(level), nil
 }
