@@ -13,9 +13,12 @@ import (
 
 // afterTakeover has one call at 1900, and a new leader that audits one device per second. If lost is set,
 // the call has ended without an event just before the takeover.
-func afterTakeover(t *testing.T, lost bool) *linktest.Rig {
+func afterTakeover(t *testing.T, lost bool, settings ...[2]string) *linktest.Rig {
 	r := linktest.New(t, nil, "a", "b")
 	r.Configure("resync_rate", "20")
+	for _, s := range settings {
+		r.Configure(s[0], s[1])
+	}
 	r.Begin("a")
 	time.Sleep(10 * time.Second)
 	call := r.Do(switchsim.Move{Action: "inbound", Device: "+19005550001", To: "1900"})
@@ -66,5 +69,14 @@ func TestAuditRepairsAWrongProofAndReportsAGap(t *testing.T) {
 		if reported := r.ReportedGaps(from); len(reported) != 1 || !reported["1900"] || len(v.Gaps("sw")) != 1 {
 			t.Errorf("messagesLost for %v, and the gaps %v; want one of 1900", reported, v.Gaps("sw"))
 		}
+	})
+}
+
+func TestAuditRunsWithFewOutstandingRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := afterTakeover(t, false, [2]string{"max_outstanding", "2"})
+		defer r.Close()
+		r.Await(time.Second, "the audit's start", func(v *fsm.State) bool { return len(unaudited(v)) > 0 })
+		r.Await(5*time.Minute, "the audit's end", func(v *fsm.State) bool { return len(unaudited(v)) == 0 })
 	})
 }
