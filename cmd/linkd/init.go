@@ -58,7 +58,7 @@ func switchFlags(o *linkd.InitOptions) []cli.Flag {
 		&cli.BoolFlag{Name: "island", Usage: "each site of the addresses has its own switch, which its node keeps serving in a partition; that node's crash interrupts the switch", DisableDefaultText: true, Destination: &o.Island},
 		listFlag(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, in order of priority"),
 		listFlag(&o.BroadWorks, "broadworks", "`HOST[:PORT]` of each XSP; port 443 implies --tls"),
-		&cli.BoolFlag{Name: "probe", Usage: "connect to the switch without confirmation, to discover DNs or choose CSTA settings; --probe=false never connects", DisableDefaultText: true},
+		&cli.BoolFlag{Name: "probe", Usage: "connect to the switch without confirmation, to test the login, discover DNs or choose CSTA settings; --probe=false never connects", DisableDefaultText: true},
 		textFlag(&o.Profile, "profile", "`NAME` of a CSTA switch's profile"),
 		textFlag(&o.Standby, "standby", "`MODE` of the standby links: hot, warm or cold"),
 	), group("Trial beside a live system",

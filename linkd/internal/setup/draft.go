@@ -139,9 +139,6 @@ func (d *draft) checkFlagsApply() error {
 	if d.SameServer && !d.listsDNs() {
 		return invalid("--same-server applies only with --asterisk or --freeswitch")
 	}
-	if d.protocol == broadworks && d.mustProbe() {
-		return invalid("--probe applies only with --asterisk, --freeswitch or --csta")
-	}
 	if d.Standby != "" && !slices.Contains([]string{"hot", "warm", "cold"}, d.Standby) {
 		return invalid("--standby is %q: use hot, warm or cold", d.Standby)
 	}
@@ -331,7 +328,7 @@ func (d *draft) examine(ctx context.Context) error {
 		}
 		return d.askDNs(ctx)
 	}
-	if err := d.askDNs(ctx); err != nil || d.protocol == broadworks {
+	if err := d.askDNs(ctx); err != nil || d.protocol == broadworks && !d.mustProbe() {
 		return err
 	}
 	return d.connect(ctx)
@@ -354,6 +351,9 @@ func (d *draft) connect(ctx context.Context) error {
 	examine := d.probeCSTA
 	prompt := "The probe logs in and monitors the DNs to choose the profile and standby mode. It controls no calls,\n" +
 		"but uses as many licences as the cluster will. Probe " + d.links[0] + " now?"
+	if d.protocol == broadworks {
+		examine = d.probeXSPs
+	}
 	if d.listsDNs() {
 		examine = map[string]func(context.Context) error{asterisk: d.discover, freeswitch: d.discoverTenant}[d.protocol]
 		prompt = "Log in to " + products[d.protocol].name + " at " + strings.Join(d.servers(), " and ") + " now, and list its phones and queues?"

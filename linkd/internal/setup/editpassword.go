@@ -2,7 +2,6 @@ package setup
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -94,10 +93,7 @@ func (e *editor) confirmCredential(ctx context.Context, sw *config.Switch, conte
 // overwrites the paths in sw.
 func (e *editor) testCredential(ctx context.Context, sw *config.Switch, content []byte) error {
 	files := e.file.Files(sw.Name)
-	switch sw.Protocol {
-	case broadworks:
-		return errors.New("a BroadWorks login cannot be tested in advance")
-	case csta:
+	if sw.Protocol == csta {
 		scratch, err := os.MkdirTemp("", "linkd-edit")
 		if err != nil {
 			return err

@@ -9,7 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/config"
 )
 
-// Login tests the credentials of an Asterisk, a FreeSWITCH or a CSTA switch, and starts no monitor. A CSTA
+// Login tests the credentials of any switch, and starts no monitor. A CSTA
 // switch has them in its login file. Login skips unreachable links, and stops at the first rejection, so that
 // it locks no account. Each of several separate servers is tested. Of o it uses Switch and Dial.
 func Login(ctx context.Context, o Options, password string) error {
@@ -43,6 +43,8 @@ func loginOn(ctx context.Context, o Options, l config.Link, password string) (er
 		_, err = readLists(ctx, o, l, password)
 	case o.Switch.FreeSWITCH() != nil:
 		_, err = readTenant(ctx, o, l, password)
+	case o.Switch.BroadWorks() != nil:
+		err = XSP(ctx, o, l, password)
 	default:
 		r := &Report{o: o, settings: *o.Switch.CSTA()}
 		a := r.open(ctx, l)
