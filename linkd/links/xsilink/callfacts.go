@@ -22,7 +22,7 @@ func (vs *views) callFacts(device string, e *xsi.CallEvent) []*fsmpb.Fact {
 	v := vs.of(device)
 	was, h := v.note(vs.link, &e.Call)
 	m := &mapping{views: vs, device: device, v: v, was: was, h: h, call: &e.Call}
-	if m.supervision(e.Type) {
+	if m.supervision(e.Type) || m.pickup(e.Type) {
 		return m.facts
 	}
 	switch e.Type {

@@ -45,6 +45,9 @@ func (vs *views) missingCauseOfCall(device string, e *xsi.CallEvent) string {
 		was = v.half(call.CallID)
 	}
 	tracking, far := call.ExtTrackingID, vs.deviceOf(call.RemoteParty)
+	if ringing := vs.missingCauseOfPickup(was, tracking, far); ringing != "" {
+		return ringing
+	}
 	toward := func(state ...xsi.CallState) func(*half) bool {
 		return func(h *half) bool { return h.far == device && (len(state) == 0 || slices.Contains(state, h.state)) }
 	}

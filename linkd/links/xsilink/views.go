@@ -20,6 +20,7 @@ type views struct {
 	looking  map[serviceOf]bool // a query is queued, for a gap
 	moves    moves
 	parties  newParties
+	pickups  pickups
 	merging  map[string]bool  // devices to check after a transfer: true once they differed
 	barged   map[string]barge // by the new tracking ID, until the supervisor's own event arrives
 
@@ -29,6 +30,7 @@ type views struct {
 func newViews(l *link, s *subscriptions) *views {
 	vs := &views{link: l, subs: s, byDevice: make(map[string]*view), changed: make(map[string]bool), services: make(map[serviceOf]bool), looking: make(map[serviceOf]bool), merging: make(map[string]bool), barged: make(map[string]barge)}
 	vs.parties = makeNewParties()
+	vs.pickups = newPickups()
 	s.extraReplaced = vs.missed
 	return vs
 }
