@@ -7,7 +7,6 @@ import (
 	"net"
 	"sync/atomic"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
 
@@ -97,9 +96,7 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 			own.Addresses = append(own.Addresses, o.Address)
 		}
 	}
-	own.Enabled = func(index int) bool {
-		return len(l.m.linksWhere(l.config.Load(), func(p *fsm.Link) bool { return p.Address == own.Addresses[index] })) > 0
-	}
+	own.Alternatives = func() []string { return l.addressesBeside(c.Address) }
 	own.Memory = &l.memory
 	own.WatchTLS = l.certificates.Config
 	if l.m.o.TokenFile != nil {
@@ -127,6 +124,16 @@ func (m *Manager) password(sw string) (string, error) {
 		return "", passwordError{err}
 	}
 	return password, nil
+}
+
+// addressesBeside returns the addresses of the switch's enabled links, except for one.
+func (l *link) addressesBeside(own string) (addresses []string) {
+	for _, sibling := range l.config.Load().siblings {
+		if !sibling.Disabled && sibling.Address != own {
+			addresses = append(addresses, sibling.Address)
+		}
+	}
+	return addresses
 }
 
 // siblingConns returns the open connections of the switch's other links.

@@ -142,8 +142,9 @@ type Link struct {
 	Overheard func() []*Order
 	// Siblings returns this node's open connections of the switch's other links. May be nil.
 	Siblings func() []Conn
-	// Enabled reports whether an enabled link has the address at an index of Addresses. May be nil.
-	Enabled func(index int) bool
+	// Alternatives returns the other addresses of the switch's enabled links. Unlike Addresses, it follows
+	// changes of the configuration. May be nil.
+	Alternatives func() []string
 	// Shared is the same for all links of this node, for a driver whose links share connections. May be nil.
 	Shared *sync.Map
 	// Reached reports that a shared connection has reached the switch without this link's Dial. May be nil.

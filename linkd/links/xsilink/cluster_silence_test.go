@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -65,5 +66,20 @@ func TestPauseOfAllXSPsIsReportedAndEndsNoLink(t *testing.T) {
 		if l := r.Nodes["n1"].Link("l1"); l.Silent != 0 || l.State != links.Active || losses(r) != before {
 			t.Errorf("%d links were lost, and the active one is %+v", losses(r)-before, l)
 		}
+	})
+}
+
+// A new cluster's links are committed one by one, so the first can open before the second exists.
+func TestXSPThatIsAddedLaterReplacesASilentOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.NewUnstarted(t, linktest.BroadWorks, "n1")
+		defer r.Close()
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_DeleteLink{DeleteLink: &fsmpb.DeleteLink{Name: "l2"}}})
+		r.Nodes["n1"].Start()
+		r.Begin("n1")
+		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{Name: "l2", Switch: "sw", Address: "switch:2", Priority: 1}}}})
+		time.Sleep(10 * time.Second)
+		r.Fault(switchsim.Fault{Kind: "blackhole", Link: 1})
+		r.Await(2500*time.Millisecond, "the other link", func(v *fsm.State) bool { sw, _ := v.Switch("sw"); return sw.Link == "l2" })
 	})
 }

@@ -65,8 +65,8 @@ type Options struct {
 	Servers []string
 	Self    int
 	Dial    func(ctx context.Context, address string) (net.Conn, error)
-	// Enabled is that of driver.Link. Nil: all servers are.
-	Enabled func(server int) bool
+	// Alternatives is that of driver.Link. Nil: there are none.
+	Alternatives func() []string
 	// MayOverhear and Overheard are those of driver.Link. Nil: rights are not checked again.
 	MayOverhear func(client string, listens bool, devices []string) bool
 	Overheard   func() []*driver.Order

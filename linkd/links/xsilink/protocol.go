@@ -83,7 +83,7 @@ func (s *Settings) TokenPath() string { return s.TokenFile }
 
 func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	o := Options{
-		Link: l.Name, Settings: setting.Of[Settings](l.Options), Limits: l.Limits, Self: l.Own, Enabled: l.Enabled, Dial: l.Dial,
+		Link: l.Name, Settings: setting.Of[Settings](l.Options), Limits: l.Limits, Self: l.Own, Alternatives: l.Alternatives, Dial: l.Dial,
 		// All nodes of the cluster have the same channel set, for ever. The interface forbids
 		// "/" in IDs.
 		SetID:         strings.ReplaceAll("holdline:"+l.Cluster+":"+l.Switch, "/", "_"),

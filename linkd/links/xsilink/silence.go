@@ -49,11 +49,11 @@ func (s *silence) reported() time.Duration {
 
 // watchSilence ends the connection once only its own XSP is silent.
 func (c *Conn) watchSilence() {
-	if len(c.o.Servers) < 2 {
-		return
-	}
 	for c.Err() == nil && c.Pause(quietLimit-c.quiet()) {
-		if c.quiet() >= quietLimit && c.staysSilent() {
+		switch {
+		case len(c.alternatives()) == 0:
+			c.Pause(quietLimit)
+		case c.quiet() >= quietLimit && c.staysSilent():
 			c.End(errSilentXSP)
 		}
 	}

@@ -17,13 +17,19 @@ const witnessWait = time.Second
 // have a link open to them. An entry is nil once its XSP has rejected the login, which is not repeated.
 type witnesses []*xsi.Client
 
+// alternatives returns the addresses of the switch's other XSPs.
+func (l *link) alternatives() []string {
+	if l.o.Alternatives == nil {
+		return nil
+	}
+	return l.o.Alternatives()
+}
+
 func (l *link) newWitnesses() (w witnesses) {
-	for server := range l.o.Servers {
-		if server == l.o.Self || l.o.Enabled != nil && !l.o.Enabled(server) {
-			continue
-		}
-		options := l.clientOptions(server)
-		options.Throttle, options.Trace = new(xsi.Throttle), nil
+	for _, address := range l.alternatives() {
+		options := l.clientOptions(l.o.Self)
+		options.URL, options.Throttle = l.o.urlOf(address), new(xsi.Throttle)
+		options.Trace, options.Throttled, options.Unauthorized = nil, nil, nil
 		client, err := xsi.NewClient(options)
 		if err == nil { // that XSP's own link reports an invalid address
 			w = append(w, client)
