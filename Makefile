@@ -4,6 +4,7 @@ BUF         := go run github.com/bufbuild/buf/cmd/buf@v1.75.0
 STATICCHECK := go run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 APIDIFF     := go run golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 NFPM        := go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.0
+GO_LICENSES := github.com/google/go-licenses/v2@v2.0.1
 
 VERSION := $(shell sed -n 's/^const Version = "\(.*\)"/\1/p' transport/api/release/release.go)
 
@@ -75,11 +76,14 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 	rm -rf dist && mkdir -p dist/completion
 	for shell in bash zsh fish; do CGO_ENABLED=0 go run -trimpath ./cmd/linkctl completion $$shell > dist/completion/$$shell || exit 1; done
 	docs/deploy/package/stage.sh
+	GOBIN=$(CURDIR)/bin/tools go install $(GO_LICENSES)
 	set -e; for arch in $(ARCHS); do \
 	  GOOS=linux GOARCH=$$arch $(MAKE) build BIN=dist/$$arch; \
+	  GOOS=linux GOARCH=$$arch docs/deploy/package/notices.sh bin/tools/go-licenses > dist/$$arch/THIRD_PARTY_NOTICES; \
+	  cp LICENSE dist/$$arch; \
 	  export ARCH=$$arch VERSION=$(VERSION); \
 	  for format in deb rpm; do $(NFPM) package --config docs/deploy/package/nfpm.yaml --packager $$format --target dist/; done; \
-	  tar -czf dist/holdline_$(VERSION)_linux_$$arch.tar.gz README.md CHANGELOG.md CONTRIBUTING.md LICENSE docs -C dist/$$arch linkd linkctl switchsim; \
+	  tar -czf dist/holdline_$(VERSION)_linux_$$arch.tar.gz README.md CHANGELOG.md CONTRIBUTING.md LICENSE docs -C dist/$$arch linkd linkctl switchsim THIRD_PARTY_NOTICES; \
 	done
 	cd dist && sha256sum *.deb *.rpm *.tar.gz > SHA256SUMS
 

@@ -25,6 +25,9 @@ contents:
     dst: /usr/lib/systemd/system/holdline-archive.service
   - src: dist/holdline@.service
     dst: /usr/lib/systemd/system/holdline@.service
+  - src: docs/deploy/package/needrestart.conf
+    dst: /etc/needrestart/conf.d/holdline.conf
+    type: config|noreplace
   - src: dist/man/linkd.8.gz
     dst: /usr/share/man/man8/linkd.8.gz
   - src: dist/man/linkctl.1.gz
@@ -50,6 +53,9 @@ contents:
     dst: /usr/share/doc/holdline/monitoring/grafana.json
   - src: LICENSE
     dst: /usr/share/doc/holdline/copyright
+  - src: dist/${ARCH}/THIRD_PARTY_NOTICES
+    dst: /usr/share/doc/holdline/THIRD_PARTY_NOTICES
+    expand: true
   - src: dist/completion/bash
     dst: /usr/share/bash-completion/completions/linkctl
   - src: dist/completion/zsh

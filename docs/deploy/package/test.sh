@@ -149,6 +149,8 @@ id=$(cluster)
 say "Upgrade"
 on n1 <<<'linkctl dn set 1500 kind=other'
 dpkg-deb --raw-extract "$package" "$dir/next"
+grep -q hashicorp/raft/LICENSE "$dir/next/usr/share/doc/holdline/THIRD_PARTY_NOTICES" || fail "the package lacks the third-party notices"
+[ -s "$dir/next/etc/needrestart/conf.d/holdline.conf" ] || fail "needrestart would restart the nodes"
 sed -i 's/^Version: .*/Version: 99/' "$dir/next/DEBIAN/control"
 dpkg-deb --build -Znone --root-owner-group "$dir/next" "$dir/next.deb" >/dev/null
 for host in "${hosts[@]}"; do
