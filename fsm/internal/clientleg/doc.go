@@ -1,4 +1,4 @@
-// Package clientleg decides from where a returning client is replayed. It changes no state.
+// Package clientleg decides from where a returning client is replayed. It never changes state.
 //
 // The client leg runs from the feed to a client's monitor. A returning client resumes from the
 // position that it confirmed by a response to a probe, however its connection ended. A TCP
