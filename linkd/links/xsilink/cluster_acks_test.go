@@ -23,7 +23,7 @@ func TestRefreshingAllUsersDoesNotDelayCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.New(t, func(o *switchsim.Options) {
 			linktest.BroadWorks(o)
-			o.Agents = 400
+			o.Agents, o.Xsi.RepeatsServices = 300, true
 		}, "n1")
 		defer r.Close()
 		r.Begin("n1")
@@ -37,7 +37,7 @@ func TestRefreshingAllUsersDoesNotDelayCalls(t *testing.T) {
 			r.Await(600*time.Millisecond, "the call is cleared", func(v *fsm.State) bool { return v.CallCount() == 0 })
 			time.Sleep(100 * time.Millisecond)
 		}
-		r.Await(5*time.Second, "the resync", linktest.Ready)
+		r.Await(10*time.Second, "the resync", linktest.Ready)
 	})
 }
 

@@ -207,6 +207,7 @@ func (c *Conn) Watch(device string, done func(answered bool)) {
 			c.InTurn(func() { c.views.forgetServices(device) })
 		}
 		if !before && c.Watches(device) {
+			c.subs.refreshServices(device)
 			c.views.lookAtServices(device)
 		}
 		c.InTurn(func() {

@@ -84,6 +84,16 @@ func (vs *views) recheckServices(device string) {
 	}
 }
 
+// refreshServices refreshes the extra subscriptions to services that an earlier link has made. The server
+// then repeats their events (§4.7.8, §4.7.13), whose numbers show whether it has dropped any since.
+func (s *subscriptions) refreshServices(device string) {
+	for _, p := range s.packages(device) {
+		if _, ok := services[p]; ok {
+			s.refreshPackage(device, p)
+		}
+	}
+}
+
 // lookAtServices asks how the services of a device are.
 func (vs *views) lookAtServices(device string) {
 	for _, p := range vs.subs.packages(device) {

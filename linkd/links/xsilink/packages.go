@@ -158,7 +158,7 @@ func (s *subscriptions) refreshPackage(device string, p xsi.Package) {
 	if id == "" {
 		return
 	}
-	s.afterBackOff(driver.Background, forRefreshing, func(ctx context.Context) {
+	s.afterBackOff(classOfExtra(p), forRefreshing, func(ctx context.Context) {
 		began := time.Now()
 		made, err := s.client.RefreshSubscription(ctx, id, *s.expires())
 		if err = s.took(began, err); refused(err) {

@@ -48,6 +48,8 @@ type Options struct {
 	OneByOne bool
 	// DropsRefused drops an event that a channel refuses with 500, instead of offering it to the next.
 	DropsRefused bool
+	// RepeatsServices has a new or refreshed subscription repeat the events of do not disturb and forwarding.
+	RepeatsServices bool
 	// LeastHelpful makes the least helpful server that the specification allows:
 	//
 	//   - It ignores the priorities of channels.

@@ -189,7 +189,7 @@ func (x *subscriptions) snapshot(s *subscription, p, resync string) {
 		kind = "RoutePoint"
 	case strings.HasSuffix(p, " Call"):
 		kind = "Call"
-	case x.f.opt.LeastHelpful && resync == "":
+	case (x.f.opt.RepeatsServices || x.f.opt.LeastHelpful) && resync == "":
 		x.repeatService(s, p)
 		return
 	default:
