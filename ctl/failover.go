@@ -69,6 +69,7 @@ func failoverShow(ctx context.Context, c *cmd) error {
 			for _, g := range f.Gaps {
 				s.linef("devices of %s that may have lost events: %d", g.Switch, g.Devices)
 			}
+			c.noteRedelivery(ctx, s)
 		}
 		if len(r.Unreachable) > 0 {
 			s.gap()
@@ -97,6 +98,7 @@ func failoverList(ctx context.Context, c *cmd) error {
 	return c.out.show(&listing[*apipb.PastFailover]{
 		applied: appliedOf(r.Applied), name: "failovers", rows: r.History,
 		titles: "BEGAN CAUSE FROM TO PAUSE GAPS",
+		note:   func(s *screen) { c.noteRedelivery(ctx, s) },
 		row: func(f *apipb.PastFailover, _ when) []string {
 			pause := "unknown"
 			if f.PauseUs > 0 {

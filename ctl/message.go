@@ -150,6 +150,7 @@ type listing[M proto.Message] struct {
 	titles string
 	row    func(m M, now when) []string
 	full   func(s *screen, m M, now when) // instead of the table
+	note   func(s *screen)                // follows the rows; may be nil
 	none   error                          // if there is no row; nil: an empty table will do
 }
 
@@ -175,6 +176,9 @@ func (v *listing[M]) text(s *screen) {
 			}
 			v.full(s, m, v.applied.now)
 		}
+	}
+	if v.note != nil && len(v.rows) > 0 {
+		v.note(s)
 	}
 	v.applied.footnote(s)
 }

@@ -61,19 +61,27 @@ func showEvidence(ctx context.Context, c *cmd) error {
 			s.linef("no switch is on trial")
 		}
 		s.gap()
-		showStandbys(s, standbys)
+		showStandbys(s, r, standbys)
 		at.footnote(s)
 	}})
 }
 
-func showStandbys(s *screen, standbys []*apipb.LinkInfo) {
+func showStandbys(s *screen, status *apipb.StatusResponse, standbys []*apipb.LinkInfo) {
 	if len(standbys) == 0 {
 		s.linef("no hot standby has compared events: see linkctl links")
 		return
 	}
+	unproven := func(l *apipb.LinkInfo) bool { return isUnproven(status, l) }
 	s.table("SWITCH LINK NODE STATE COVERED MATCHED DIFFERED MISSING", each(standbys, func(l *apipb.LinkInfo) []string {
-		return []string{l.Switch, l.Name, l.Node, l.State, number(l.Covered), number(l.Matched), number(l.Differed), number(l.Missing)}
+		covered := number(l.Covered)
+		if unproven(l) {
+			covered = "unproven"
+		}
+		return []string{l.Switch, l.Name, l.Node, l.State, covered, number(l.Matched), number(l.Differed), number(l.Missing)}
 	}))
+	if slices.ContainsFunc(standbys, unproven) {
+		explainUnproven(s)
+	}
 	for _, l := range standbys {
 		if l.Difference != "" {
 			s.gap()
