@@ -46,6 +46,9 @@ func (l *link) open(ctx context.Context, c *config) (*connection, error) {
 			l.m.log.Warn("switch unreachable from this node: tunnelling the link through another node", "link", l.name, "through", node, "reason", err)
 			return conn, nil
 		}
+		if isWrongPassword(tunnelErr) {
+			return nil, tunnelErr
+		}
 	}
 	return nil, err
 }

@@ -94,3 +94,22 @@ func TestRotatedPasswordAndSingleRejectionEndNoLink(t *testing.T) {
 		r.CompareXsi()
 	})
 }
+
+func TestWrongPasswordIsNotRepeatedThroughATunnel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.NewUnstarted(t, func(o *switchsim.Options) {
+			linktest.BroadWorks(o)
+			o.Xsi.Password = "another"
+		}, "n1", "n2")
+		defer r.Close()
+		r.Reaching(true)
+		r.Net.Cut("node:n1", "switch:1")
+		r.Net.Cut("node:n1", "switch:2")
+		for _, n := range r.Nodes {
+			n.Start()
+		}
+		r.Nodes["n1"].Lead()
+		time.Sleep(time.Minute)
+		wantFailedLogins(r, 4)
+	})
+}
