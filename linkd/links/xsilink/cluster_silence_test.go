@@ -83,3 +83,18 @@ func TestXSPThatIsAddedLaterReplacesASilentOne(t *testing.T) {
 		r.Await(2500*time.Millisecond, "the other link", func(v *fsm.State) bool { sw, _ := v.Switch("sw"); return sw.Link == "l2" })
 	})
 }
+
+func TestOneFailedPingIsNoSilence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.New(t, linktest.BroadWorks, "n1")
+		defer r.Close()
+		r.Begin("n1")
+		r.Net.Cut("node:n1", "switch:2")
+		time.Sleep(5 * time.Second)
+		r.Fault(switchsim.Fault{Kind: "answer", Services: []string{"heartbeat"}, HTTPStatus: 500, Count: 1})
+		time.Sleep(4 * time.Second)
+		if silent := r.Nodes["n1"].Link("l1").Silent; silent > 0 {
+			t.Errorf("the link is reported as silent for %v", silent)
+		}
+	})
+}

@@ -90,9 +90,10 @@ func (c *Conn) staysSilent() bool {
 	for left := silenceLimit; left > 0; {
 		round := time.Now()
 		served := others.anyServes(c.Context(), c.o.SetID)
-		if served {
-			c.Go(c.ping) // the earlier ping's own TCP connection may have been dead
+		if !served {
+			c.Pause(witnessWait - time.Since(round)) // limits the rate of requests during an outage
 		}
+		c.Go(c.ping) // the earlier ping's own TCP connection may have been dead
 		if !c.Pause(silenceRound) || !isSilent() {
 			return false
 		}
