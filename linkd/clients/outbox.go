@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/sendqueue"
 )
 
 // outbox holds a connection's unwritten output, and tracks how much the client's TCP has acknowledged. The
@@ -170,12 +171,13 @@ func (o *outbox) run() {
 }
 
 // unackedOf gives a function that counts the bytes written to a connection that its peer has not
-// received. A simulated connection counts them itself.
+// received. They die with this process's socket. Where that is not known, all count as received.
 func unackedOf(nc net.Conn) func() (int, bool) {
-	if c, ok := nc.(interface{ Unacknowledged() int }); ok {
-		return func() (int, bool) { return c.Unacknowledged(), true }
+	socket, _ := socketOf(nc) // TLS has a little more to write, which counts as not arrived
+	if length := sendqueue.Of(socket); length != nil {
+		return length
 	}
-	return unackedOfTCP(nc)
+	return func() (int, bool) { return 0, true }
 }
 
 // write reports whether all went out.

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package sendqueue
+
+import "net"
+
+func ofSocket(*net.TCPConn) Length { return nil }
