@@ -62,7 +62,9 @@ func (s *switchLeader) trySelect(links []*link, timedOut bool) *tenure {
 	var candidates []selection.Candidate
 	for _, l := range links {
 		status := l.status(health.WithCover)
-		candidates = append(candidates, selection.Candidate{Link: l.describe(status), Continues: status.Covers, Unresponsive: status.Probe >= health.Late})
+		candidates = append(candidates, selection.Candidate{
+			Link: l.describe(status), Continues: status.Covers || status.CoversIfResumed, Unresponsive: status.IsUnresponsive(),
+		})
 	}
 	l := s.m.link(selection.Choose(candidates, nameOf(s.target.Load()), timedOut))
 	if l == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
 	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
 	"github.com/holdline/holdline/linkd/links/internal/servers"
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
@@ -25,6 +26,8 @@ type connection struct {
 	conn   contract.Conn
 	proof  standbyproof.Continuity
 	health *health.Health
+	// silence is nil for a driver with a rule of its own.
+	silence *silence.Watch
 	// byID is used only on a softswitch: see comparisons.go.
 	byID evidence.ByID
 	// config is the configuration with which it was opened.
@@ -57,6 +60,7 @@ type duty struct {
 
 func newConnection(l *link, opened driver.Conn, cfg *config, via string, source *trace.Source) *connection {
 	c := &connection{link: l, conn: contract.ConnOf(opened), config: cfg, via: via, trace: source, phase: phase.Standby}
+	c.silence = c.conn.Abilities().Silence
 	c.byID.Record = &l.evidence
 	c.duty.Store(&duty{state: StandingBy, since: time.Now()})
 	c.proof = standbyproof.New(standbyproof.Link{

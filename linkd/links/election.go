@@ -17,7 +17,7 @@ const recentlyHeard = 100 * time.Millisecond
 // LeaderSuspected probes the links that have fallen silent with the leader.
 func (m *Manager) LeaderSuspected() {
 	for _, c := range m.connections() {
-		if s := c.health.Status(health.Brief); s.May(health.StandBy) && s.Path.Heard > recentlyHeard {
+		if s := c.health.Status(health.Brief); s.May(health.StandBy) && s.Quiet > recentlyHeard {
 			c.health.Probes.Send()
 		}
 	}

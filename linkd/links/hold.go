@@ -15,6 +15,9 @@ import (
 func (l *link) hold(ctx context.Context, c *connection) error {
 	l.connected(c)
 	defer l.disconnect(c)
+	if c.silence != nil {
+		l.m.wg.Go(func() { c.followSilences(ctx) })
+	}
 	stopComparing := c.compareByID()
 	defer stopComparing()
 	var reopen <-chan time.Time // runs while the connection is outdated

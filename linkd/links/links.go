@@ -25,6 +25,7 @@ type Manager struct {
 	log         hclog.Logger
 	metrics     *metrics
 	tunnelEnds  tunnelEnds
+	scouts      scouts
 	released    released
 	budgets     budget.Accounts
 	comparisons comparisons
@@ -58,6 +59,7 @@ func New(o Options) *Manager {
 		o: o, log: o.Logger, metrics: newMetrics(o.Metrics, o.Logger),
 		links: make(map[string]*link), plans: make(map[string]placement.Standby), changed: make(chan struct{}),
 	}
+	m.scouts.last = make(map[route]*scout)
 	m.budgets.Node, m.budgets.View = o.NodeID, localLinks{m}.View
 	m.placer = placer.New(placer.Options{
 		NodeID: o.NodeID, Local: localLinks{m}, Tunnels: o.Relay != nil, Tasks: &m.wg, Logger: m.log,

@@ -23,7 +23,7 @@ func (l *link) open(ctx context.Context, c *config) (*connection, error) {
 	if node := l.m.requiredTunnel(c.sw); node != "" {
 		return l.openThroughIsland(ctx, c, node)
 	}
-	mayTunnel := l.m.o.Relay != nil && l.m.leads() && c.sw.Island == ""
+	mayTunnel := l.mayTunnel(c)
 	conn, err := l.openBy(ctx, c, "", l.m.dial, func(ctx context.Context) (net.Conn, error) {
 		if mayTunnel { // leave time for a tunnel within the selection
 			var cancel context.CancelFunc
@@ -53,36 +53,64 @@ func (l *link) open(ctx context.Context, c *config) (*connection, error) {
 	return nil, err
 }
 
+// mayTunnel reports whether the link may use any other node's path.
+func (l *link) mayTunnel(c *config) bool {
+	return l.m.o.Relay != nil && l.m.leads() && c.sw.Island == ""
+}
+
 // openBy has the driver open the link. dial connects to the link's address, through node via if that is
 // set, and dialOther to any other address.
 func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func(context.Context, string) (net.Conn, error), dial func(context.Context) (net.Conn, error)) (*connection, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)
 	defer cancel()
-	v := l.m.o.Replica.View()
-	d, ok := l.m.o.Drivers.Find(c.sw.Protocol, v.Level())
-	if !ok {
-		return nil, fmt.Errorf("no driver for protocol %q", c.sw.Protocol)
+	d, err := l.m.driverOf(c)
+	if err != nil {
+		return nil, err
 	}
 	var reached atomic.Bool
+	own := l.driverLink(c, via)
+	own.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		if address != c.Address {
+			return dialOther(ctx, address)
+		}
+		nc, err := dial(ctx)
+		reached.Store(reached.Load() || err == nil)
+		if err == nil && via != "" {
+			nc = tunnelled{nc, c.Address}
+		}
+		return nc, err
+	}
+	own.Reached = func() { reached.Store(true) }
+	own.Trace = l.m.o.Trace.Link(d.Said, c.Switch, l.name)
+	conn, err := d.Open(ctx, own)
+	if err == nil {
+		l.m.noteLogin(l.name, nil)
+		return newConnection(l, conn, c, via, own.Trace), nil
+	}
+	if !reached.Load() && !errors.As(err, new(passwordError)) {
+		return nil, fmt.Errorf("%w: %w", errNotReached, err)
+	}
+	return nil, err
+}
+
+func (m *Manager) driverOf(c *config) (driver.Protocol, error) {
+	d, ok := m.o.Drivers.Find(c.sw.Protocol, m.o.Replica.View().Level())
+	if !ok {
+		return d, fmt.Errorf("no driver for protocol %q", c.sw.Protocol)
+	}
+	return d, nil
+}
+
+// driverLink describes the link to its driver, except for Dial, Reached and Trace.
+func (l *link) driverLink(c *config, via string) *driver.Link {
+	v := l.m.o.Replica.View()
 	own := &driver.Link{
 		Name: l.name, Switch: c.Switch, Cluster: v.ClusterID(), Address: c.Address, Options: options(c.sw, c.Link), Application: c.settings.Application, Limits: c.settings.limits(),
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			if address != c.Address {
-				return dialOther(ctx, address)
-			}
-			nc, err := dial(ctx)
-			reached.Store(reached.Load() || err == nil)
-			if err == nil && via != "" {
-				nc = tunnelled{nc, c.Address}
-			}
-			return nc, err
-		},
 		Password: l.presentPassword,
 		State:    driverState{l.m, c.Switch, l.name}, Odd: func(what string) { l.m.metrics.frames.WithLabelValues(l.name, what).Inc() }, Logger: l.m.log,
 	}
 	own.Relay, own.MayOverhear = messageRelay{l}, l.m.mayOverhear(c.Switch)
 	own.Siblings, own.Shared, own.Via = l.siblingConns, &l.m.shared, via
-	own.Reached = func() { reached.Store(true) }
 	own.Overheard = func() []*driver.Order { return l.m.overheard(c.Switch) }
 	if l.isServer {
 		forServer(own, driverState{l.m, c.Switch, l.name})
@@ -90,7 +118,6 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 	if l.m.o.Files != nil {
 		own.Files = l.m.o.Files(c.Switch)
 	}
-	own.Trace = l.m.o.Trace.Link(d.Said, c.Switch, l.name)
 	for o := range v.Links() { // by name
 		if o.Switch == c.Switch {
 			if o.Name == l.name {
@@ -105,15 +132,7 @@ func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func
 	if l.m.o.TokenFile != nil {
 		own.TokenFile = l.m.o.TokenFile(c.Switch)
 	}
-	conn, err := d.Open(ctx, own)
-	if err == nil {
-		l.m.noteLogin(l.name, nil)
-		return newConnection(l, conn, c, via, own.Trace), nil
-	}
-	if !reached.Load() && !errors.As(err, new(passwordError)) {
-		return nil, fmt.Errorf("%w: %w", errNotReached, err)
-	}
-	return nil, err
+	return own
 }
 
 // passwordError is a password that this node cannot read. It says nothing about the path to the switch.

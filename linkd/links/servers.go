@@ -186,8 +186,12 @@ func (c *connection) describeServers(p *placement.Path) {
 		return
 	}
 	p.Servers = conn.Continued()
+	p.ServersHeard = make(map[string]time.Duration)
 	for name, s := range l.serverLinks() {
 		server := s.current.Load()
+		if server != nil && !server.silence.IsSilent() {
+			p.ServersHeard[name] = min(time.Since(server.silence.State().Heard), placement.Never)
+		}
 		direct := server != nil && server.via == ""
 		if !direct && fsm.ServerNamed(l.config.Load().sw, name).GetReachable() {
 			p.Tunnelled = true

@@ -107,11 +107,15 @@ func (c *connection) applySurvey(s placement.Survey) {
 		c.close(errYielded)
 		return
 	}
+	c.compareSilence(s)
 	if others, ok := s.Switches[sw]; ok {
 		c.compare(others)
 	}
 	if heard, ok := s.Driven[sw]; ok {
 		c.health.NoteActiveLink(heard)
+	}
+	if c.silence.IsSilent() { // it has a probe outstanding, and keeps its driver's tolerance
+		return
 	}
 	if slices.Contains(s.Probe, sw) && (slices.Contains(s.Needed, sw) || !c.proof.Traits().CostlyProbes) {
 		c.health.Probes.Send()

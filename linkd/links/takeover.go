@@ -60,7 +60,7 @@ func (t *tenure) bufferEvents() {
 const quietAfter = 250 * time.Millisecond
 
 func (t *tenure) probeIfQuiet() {
-	if t.c.health.Status(health.Brief).Path.Heard > quietAfter {
+	if t.c.health.Status(health.Brief).Quiet > quietAfter {
 		t.c.health.Probes.Send()
 	}
 }
@@ -86,7 +86,7 @@ func (t *tenure) mayLose(v *fsm.State) bool {
 		return false
 	}
 	s := t.c.health.Status(health.WithBacklog)
-	return s.Probe == health.Overdue || t.c.proof.MayLose(v, t.handover(v), s.Path)
+	return s.Probe == health.Overdue || s.Silent || t.c.proof.MayLose(v, t.handover(v), s.Path)
 }
 
 // handover describes the end of the previous link to the proof.
@@ -110,7 +110,7 @@ func (t *tenure) consult(ctx context.Context) error {
 	// A link with an overdue probe is not claimed: the surveys close it if the switch responds on another.
 	// If the switch responds on none, no other node has events that this one lacks.
 	for end := time.Now().Add(t.settings.ConnectTimeout); ; clock.Sleep(ctx, placement.SurveyEvery) {
-		if err := t.m.placer.Consult(ctx, sw, t.state.Handover == phase.Overlapped); err != nil {
+		if err := t.m.placer.Consult(ctx, sw, t.state.Handover == phase.Overlapped, t.c.linksToAwait()); err != nil {
 			return err
 		}
 		if t.c.health.Status(health.Brief).Probe != health.Overdue || time.Now().After(end) {

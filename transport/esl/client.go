@@ -44,6 +44,8 @@ type Options struct {
 	Headers func() Headers
 	// Event receives the selected events and all fences. It must not wait.
 	Event func(Event)
+	// Heartbeats decides when the open connection has been silent for too long; nil: it ends with ErrSilent.
+	Heartbeats Heartbeats
 }
 
 // Client is logged in to one server. It is safe for concurrent use.
@@ -67,6 +69,7 @@ type Client struct {
 func Open(ctx context.Context, conn net.Conn, o Options) (*Client, error) {
 	c := &Client{o: o, conn: conn, out: make(chan string, maxPending), fences: fences{prefix: rand.Text()[:10] + "-"}}
 	c.ctx, c.end = context.WithCancelCause(context.Background())
+	c.fences.judge = &beatCounter{end: c.end}
 	greeted := make(chan struct{})
 	c.tasks.Go(func() { c.read(greeted) })
 	c.tasks.Go(c.write)
@@ -229,8 +232,10 @@ func (c *Client) respond(text string) error {
 		return fmt.Errorf("%w: a response to no command", errMalformed)
 	}
 	done := c.pending[0]
-	if c.pending = c.pending[1:]; !c.fences.accepted {
-		c.fences.beats = 0 // the server is working through the commands before the fence
+	c.pending = c.pending[1:]
+	if c.fences.id != "" && !c.fences.accepted { // the server is working through the commands before the fence
+		c.fences.judge.Progressed(time.Time{})
+		c.fences.judge.Awaited()
 	}
 	c.mu.Unlock()
 	if strings.HasPrefix(text, "-ERR") || strings.HasPrefix(text, "-USAGE") {

@@ -1,6 +1,7 @@
 package esl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -27,6 +28,31 @@ const (
 	tagsHeader  = "Holdline-Domains"
 )
 
+// Heartbeats follows a client's fences. Its methods must not wait or use the client.
+type Heartbeats interface {
+	// Awaited reports that a fence is outstanding. It is repeated every second.
+	Awaited()
+	// Progressed reports that the fence has returned, or that the server has responded to a command up to
+	// it. The server has read all commands that were sent before read, which may be zero.
+	Progressed(read time.Time)
+}
+
+// beatCounter is the Heartbeats of the first fence, and the default for the others. It counts ticks rather
+// than time, so that a pause of this process is not blamed on the server.
+type beatCounter struct {
+	beats int
+	end   func(error)
+}
+
+func (b *beatCounter) Progressed(time.Time) { b.beats = 0 }
+
+func (b *beatCounter) Awaited() {
+	b.beats++
+	if b.beats > silentBeats {
+		b.end(ErrSilent)
+	}
+}
+
 // fences are those of one client.
 type fences struct {
 	prefix      string
@@ -34,7 +60,7 @@ type fences struct {
 	id          string // of the outstanding one; empty: there is none
 	sent        time.Time
 	accepted    bool // the server has responded to it
-	beats       int  // since then, or else since the last response
+	judge       Heartbeats
 	outstanding []func(error)
 	next        []func(error) // wait for the fence after it
 	tags        []Word        // of that one
@@ -72,7 +98,8 @@ func (c *Client) Fence(tag Word, passed func(error)) error {
 func (c *Client) sendFence() {
 	f := &c.fences
 	f.count++
-	f.id, f.sent, f.accepted, f.beats = f.prefix+strconv.Itoa(f.count), time.Now(), false, 0
+	f.id, f.sent, f.accepted = f.prefix+strconv.Itoa(f.count), time.Now(), false
+	f.judge.Awaited()
 	lines := Phrase("sendevent CUSTOM\nEvent-Subclass: "+fenceClass+"\n"+fenceHeader+": %s", Name(f.id))
 	for i, tag := range f.tags {
 		if i == 0 {
@@ -109,7 +136,6 @@ func (c *Client) startFences(ctx context.Context) error {
 	}
 }
 
-// beat counts ticks rather than time, so that a pause of this process is not blamed on the server.
 func (c *Client) beat() {
 	ticker := time.NewTicker(beat)
 	defer ticker.Stop()
@@ -122,8 +148,8 @@ func (c *Client) beat() {
 		c.mu.Lock()
 		if c.fences.id == "" {
 			c.sendFence()
-		} else if c.fences.beats++; c.fences.beats >= silentBeats {
-			c.end(ErrSilent)
+		} else {
+			c.fences.judge.Awaited()
 		}
 		c.mu.Unlock()
 	}
@@ -136,6 +162,8 @@ func (c *Client) takeEvent(e Event) error {
 	f := &c.fences
 	if f.unfenced++; f.id != "" && e[fenceHeader] == f.id && e.Name() == fenceClass {
 		passed, f.outstanding, f.id, f.unfenced, f.roundTrip = f.outstanding, nil, "", 0, time.Since(f.sent)
+		f.judge = cmp.Or(c.o.Heartbeats, f.judge)
+		f.judge.Progressed(f.sent)
 	}
 	// A fence that is sent early keeps a burst from counting as a loss.
 	if f.id == "" && (len(f.next) > 0 || f.unfenced > maxUnfenced/16) {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -16,10 +18,11 @@ import (
 // set only where an event is needed: behind lists, for a timer that is due, and to prove that a
 // quiet stream still delivers events. Every node receives every fence.
 const (
-	beat   = time.Second
-	silent = 5 * time.Second  // the link is closed if a heartbeat is unanswered for this long
-	quiet  = 30 * time.Second // without an event for this long, the leader's heartbeat is a fence
-	// maxListing replaces silent while lists keep arriving ahead of the response.
+	beat  = time.Second
+	quiet = 30 * time.Second // without an event for this long, the leader's heartbeat is a fence
+	// standbyLag is how much longer a standby waits.
+	standbyLag = 5 * time.Second
+	// maxListing is how long lists that arrive ahead of a heartbeat's response excuse it.
 	maxListing = 30 * time.Second
 	// membersEvery is how often queue members are listed. "queue reload members" and realtime
 	// changes produce no event.
@@ -76,7 +79,7 @@ func (c *Conn) heartbeat(passed func(error)) error {
 		c.Tick()
 		limit := quiet
 		if c.Sink == nil {
-			limit += silent
+			limit += standbyLag
 		} else {
 			c.guardTaps()
 		}
@@ -122,9 +125,10 @@ func (c *Conn) checkRefusal(passed func(error)) {
 func (c *Conn) beat() {
 	for range c.Every(beat) {
 		passed := make(chan error, 1)
+		sent := time.Now()
 		err := c.heartbeat(func(err error) { passed <- err })
 		if err == nil {
-			err = c.awaitHeartbeat(passed)
+			err = c.awaitHeartbeat(sent, passed)
 		}
 		if errors.Is(err, ami.ErrClosed) {
 			return // the link ends after the messages in its inbox
@@ -136,26 +140,39 @@ func (c *Conn) beat() {
 	}
 }
 
-func (c *Conn) awaitHeartbeat(passed <-chan error) error {
-	began := time.Now()
-	for limit := silent; ; limit = beat {
-		select {
-		case err := <-passed:
+func (c *Conn) awaitHeartbeat(sent time.Time, passed <-chan error) error {
+	watch, began := graphlink.SilenceOf(c.link), time.Now()
+	watch.Probed()
+	select {
+	case err := <-passed:
+		if errors.Is(err, ami.ErrRefused) {
+			return fmt.Errorf("%w: %w", driver.ErrRefusesWork, err)
+		}
+		if err == nil {
 			c.Took(time.Since(began))
-			if errors.Is(err, ami.ErrRefused) {
-				return fmt.Errorf("%w: %w", driver.ErrRefusesWork, err)
-			}
-			return nil
-		case <-c.Done():
-			return ami.ErrClosed
-		case <-time.After(limit):
+			watch.Responded(time.Now())
+			watch.Delivered(sent)
 		}
-		isBehind := c.inbox.size.Load() > 0 || c.server.throttled.isRecent() // the response may have arrived
-		isListing := c.server.listed.isRecent() && time.Since(began) < maxListing
-		if !isBehind && !isListing && len(passed) == 0 {
-			return driver.ErrSilent
-		}
+		return nil
+	case <-c.Done():
+		return ami.ErrClosed
 	}
+}
+
+func (c *Conn) watchSilence() {
+	graphlink.WatchSilence(c.link, graphlink.SharedSocket{
+		Socket: silence.Socket{Conn: c.server.socket, Behind: c.isBehind},
+		Retire: c.server.retire,
+		Reset:  func() { c.server.disconnect(silence.ErrUndelivered) },
+	})
+}
+
+// isBehind is silence.Socket.Behind.
+func (c *Conn) isBehind() bool {
+	if c.inbox.size.Load() > 0 || c.server.throttled.isRecent() {
+		return true
+	}
+	return c.server.listed.isRecent() && time.Since(graphlink.SilenceOf(c.link).State().Heard) < maxListing
 }
 
 // moment is the last time at which something has delayed the connection's responses.
@@ -165,5 +182,5 @@ func (m *moment) note() { m.at.Store(new(time.Now())) }
 
 func (m *moment) isRecent() bool {
 	at := m.at.Load()
-	return at != nil && time.Since(*at) < silent
+	return at != nil && time.Since(*at) < beat
 }

@@ -82,6 +82,7 @@ func (c *Conn) Lead(sink driver.Sink) {
 func (c *Conn) start(ctx context.Context) error {
 	c.Go(c.drain)
 	c.Go(c.beat)
+	c.Go(c.watchSilence)
 	switch err := c.Start(ctx); {
 	case err == nil:
 	case c.Err() != nil:
@@ -156,7 +157,7 @@ func (c *Conn) ask(a ami.Action, answered func(ami.Answer, error)) error {
 
 // Abilities names the optional interfaces of the connection, for package links.
 func (c *Conn) Abilities() contract.Abilities {
-	return contract.Abilities{Conn: c, Adviser: c, Arrivals: graphlink.ArrivalsOf(c.link), Keeper: c, Server: c}
+	return contract.Abilities{Conn: c, Adviser: c, Arrivals: graphlink.ArrivalsOf(c.link), Keeper: c, Server: c, Silence: graphlink.SilenceOf(c.link)}
 }
 
 // Close implements driver.Conn.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -57,7 +58,7 @@ func newConsoleOf(t *testing.T, state contract.State) *console {
 	})
 	conn, err := open(t.Context(), &driver.Link{
 		Name: "a", Logger: hclog.NewNullLogger(), State: state, Password: func() (string, error) { return "x", nil },
-		Limits: driver.Limits{MaxOutstanding: 8, RequestTimeout: silent},
+		Limits: driver.Limits{MaxOutstanding: 8, RequestTimeout: 5 * time.Second},
 		Dial:   func(context.Context, string) (net.Conn, error) { return here, nil },
 		MayOverhear: func(_ string, _ bool, devices []string) bool {
 			k.mu.Lock()

@@ -62,7 +62,11 @@ func (r *request) execute() {
 	}
 	for _, a := range actions {
 		done := make(chan struct{})
+		answered := r.Sending()
 		if err := c.ask(a, func(_ ami.Answer, err error) {
+			if !errors.Is(err, ami.ErrClosed) {
+				answered()
+			}
 			r.answered(err, limit)
 			close(done)
 		}); err != nil {

@@ -72,7 +72,12 @@ func (r *request) do(actions ...ami.Action) error {
 		if err := r.BeforeWrite(); err != nil {
 			return err
 		}
-		if _, err := r.query(a); err != nil {
+		answered := r.Sending()
+		_, err := r.query(a)
+		if err == nil || errors.Is(err, ami.ErrRefused) {
+			answered()
+		}
+		if err != nil {
 			return err
 		}
 	}

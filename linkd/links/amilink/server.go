@@ -51,6 +51,7 @@ type server struct {
 	retire  func()        // makes later links open a new connection
 	reached atomic.Bool   // the dial has succeeded
 	opened  chan struct{} // closed once client or failure is set
+	socket  net.Conn
 	client  *ami.Client
 	failure error
 	cause   atomic.Pointer[error] // of the connection's end
@@ -132,6 +133,7 @@ func (s *server) login(ctx context.Context, l *driver.Link, o ami.Options) error
 		return err
 	}
 	s.reached.Store(true)
+	s.socket = nc
 	o.Trace = s.trace
 	s.client, err = ami.Open(ctx, flushingConn{nc, s}, o)
 	if err == nil {

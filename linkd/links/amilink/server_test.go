@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -217,7 +218,7 @@ func TestStalledTenantDelaysNoOther(t *testing.T) {
 		acme, beta := h.tenant("acme"), h.tenant("beta")
 		resume := acme.pause()
 		h.play(slices.Concat(g.call(0, 2))...)
-		time.Sleep(2 * silent)
+		time.Sleep(2 * silence.Limit)
 		oneCall := beta.events()
 		resume()
 		if got := acme.events(); len(got) == 0 || !slices.Equal(got, oneCall) {
@@ -242,7 +243,7 @@ func TestStalledTenantDelaysNoOther(t *testing.T) {
 }
 
 func TestFullInboxAloneEndsNoLink(t *testing.T) {
-	for neighbours, stall := range []time.Duration{2 * silent, maxStall / 2} {
+	for neighbours, stall := range []time.Duration{2 * silence.Limit, maxStall / 2} {
 		synctest.Test(t, func(t *testing.T) {
 			h := newHost(t)
 			acme := h.tenant("acme")
@@ -262,12 +263,48 @@ func TestFullInboxAloneEndsNoLink(t *testing.T) {
 	}
 }
 
+func TestTenantWithAnotherLinkLeavesASilentConnectionAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHost(t)
+		acme, beta := h.tenant("acme"), h.tenant("beta")
+		h.locked(func() { h.mute = true })
+		time.Sleep(4 * time.Second)
+		acme.conn.Abilities().Silence.OtherResponded(0, time.Hour)
+		time.Sleep(4 * time.Second)
+		if acme.conn.Err() != driver.ErrSilent || beta.conn.Err() != nil || beta.conn.Info().Silent == 0 {
+			t.Errorf("the links have the errors %v and %v", acme.conn.Err(), beta.conn.Err())
+		}
+		h.locked(func() { h.mute = false })
+		if h.tenant("acme").conn.server == beta.conn.server {
+			t.Error("the new link shares the silent connection")
+		}
+	})
+}
+
+func TestHangThatDropsAHeartbeatIsAGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHost(t)
+		acme := h.tenant("acme")
+		watch := acme.conn.Abilities().Silence
+		h.locked(func() { h.mute = true })
+		time.Sleep(8 * time.Second)
+		watch.NoneResponds()
+		h.locked(func() { h.mute = false })
+		watch.Scouted("")
+		h.tenant("beta") // its fence is an event
+		<-acme.conn.Done()
+		if !slices.ContainsFunc(acme.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() }) {
+			t.Errorf("the link ended without a gap: %v", acme.conn.Err())
+		}
+	})
+}
+
 func TestSilentConnectionEndsAllTenants(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHost(t)
 		acme, beta := h.tenant("acme"), h.tenant("beta")
 		h.locked(func() { h.mute = true })
-		time.Sleep(silent + 2*beat)
+		time.Sleep(silence.Limit + 2*beat)
 		if acme.conn.Err() != driver.ErrSilent || beta.conn.Err() != driver.ErrSilent {
 			t.Errorf("the links ended with %v and %v", acme.conn.Err(), beta.conn.Err())
 		}

@@ -135,15 +135,14 @@ func TestKeepalive(t *testing.T) {
 			id := f.expect(`<RequestSystemStatus NS/>`)
 			f.say(id, `<RequestSystemStatusResponse NS><systemStatus>normal</systemStatus></RequestSystemStatusResponse>`)
 		}
+		f.expect(`<RequestSystemStatus NS/>`)
 		began := time.Now()
-		f.expect(`<RequestSystemStatus NS/>`)
-		f.expect(`<RequestSystemStatus NS/>`)
-		<-c.Done()
+		f.hang()
 		if !errors.Is(c.Err(), driver.ErrSilent) {
 			t.Errorf("error %v", c.Err())
 		}
 		if d := time.Since(began); d != 30*time.Second {
-			t.Errorf("given up after %v, want three times 10s", d)
+			t.Errorf("given up after %v, want 30s after the first keepalive", d)
 		}
 	})
 }

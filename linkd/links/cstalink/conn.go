@@ -46,6 +46,7 @@ func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 	c.routers = newRouters(c.wire)
 	c.snapshots = newSnapshots(c.wire)
 	c.pulse = newPulse(c.wire, c.monitors, c.routers, c.snapshots)
+	c.Gate(c.hold)
 	c.Go(c.read)
 	c.Go(c.Serve)
 	ctx, cancel := context.WithTimeoutCause(ctx, o.Associate, errAssociation)
@@ -55,6 +56,7 @@ func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 		c.Wait()
 		return nil, fmt.Errorf("associate on link %s: %w", o.Link, c.associationError(err))
 	}
+	c.Go(c.watchSilence)
 	if o.Keepalive > 0 {
 		c.Go(c.keepAlive)
 	}
@@ -66,7 +68,7 @@ func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 
 // Abilities names the optional interfaces of the connection, for package links.
 func (c *Conn) Abilities() contract.Abilities {
-	return contract.Abilities{Conn: c, Adviser: &c.window, Querier: c, TickReader: c}
+	return contract.Abilities{Conn: c, Adviser: &c.window, Querier: c, Silence: c.silence, TickReader: c}
 }
 
 // Close ends the connection and waits for its goroutines. An explicit
@@ -99,7 +101,7 @@ func (c *Conn) farewell() {
 // Info implements driver.Conn.
 func (c *Conn) Info() driver.Info {
 	n := c.Line.Info()
-	n.Status, n.Edition, n.Monitors, n.Unknown, n.Silent = c.Status(), c.spoken().String(), c.monitors.Count(), c.unknown.Load(), c.silent()
+	n.Status, n.Edition, n.Monitors, n.Unknown, n.Silent = c.Status(), c.spoken().String(), c.monitors.Count(), c.unknown.Load(), c.silence.State().Silent
 	if c.ber != nil {
 		n.Edition = "BER"
 	}
@@ -120,8 +122,10 @@ func (c *Conn) execute(class driver.Class, intent uint64, order func() (*driver.
 	var o *driver.Order
 	var began uint64 // the last fact before a relayed request was written
 	var slow driver.Timer
+	delivered := func() {}
 	r := &request{class: class, once: true}
 	outcome := func(m csta.Message) bool {
+		delivered()
 		if o.Request.Relay != nil {
 			return c.relayResponse(o, began, m)
 		}
@@ -135,6 +139,7 @@ func (c *Conn) execute(class driver.Class, intent uint64, order func() (*driver.
 		if o, err = order(); err != nil {
 			return nil, err
 		}
+		delivered = c.silence.Sent(o.Deadline)
 		if o.Request.Service != fsmpb.Service_RELAYED { // a switch may ignore a service that it does not know
 			slow = c.probeIfSlow()
 		}
@@ -155,18 +160,18 @@ func (c *Conn) execute(class driver.Class, intent uint64, order func() (*driver.
 	r.answered = func(m csta.Message, err error) {
 		slow.Stop()
 		switch {
+		case !driver.Written(err):
+			delivered()
 		case err != nil:
 		case r.oneWay:
+			delivered() // it cannot time out
 			c.Tell(driver.OutcomeFact(&fsmpb.Outcome{Intent: intent, Result: fsmpb.OutcomeResult_DONE}))
 		case !outcome(m):
 			err = driver.ErrTimeout // the response is of another service
 		}
 		done(err)
 	}
-	r.late = func(m csta.Message) {
-		c.missed = false
-		outcome(m)
-	}
+	r.late = func(m csta.Message) { outcome(m) }
 	c.ask(r)
 }
 

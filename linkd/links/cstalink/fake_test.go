@@ -69,6 +69,9 @@ func (f *fake) say(invoke, body string) {
 // event writes an event.
 func (f *fake) event(body string) { f.t.Helper(); f.say("9999", body) }
 
+// hang drops all that the link sends, until it closes.
+func (f *fake) hang() { _, _ = io.Copy(io.Discard, f.r) }
+
 // quiet fails if the link sends something within d.
 func (f *fake) quiet(d time.Duration) {
 	f.t.Helper()

@@ -2,6 +2,7 @@ package cstalink
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,18 +21,23 @@ type pulse struct {
 	snapshots *snapshots
 
 	began  time.Time
-	heard  atomic.Int64 // last frame, after began
-	asks   atomic.Int64 // the first probe since then, if it is later
 	probed atomic.Int64 // the last probe, after began
 	lively atomic.Bool  // events have arrived since the last keepalive
 
 	reportsStatus bool // the switch responds to RequestSystemStatus
 	device        bool // it does not, so probes request a device snapshot
-	missed        bool // a probe has timed out, and nothing has arrived since it was sent
 	polled        bool // status is from a response, which may have overtaken the switch's own report of it
 
-	// Probes are numbered from 1. overdue is one that has timed out while other messages arrived, or 0.
-	lastSent, lastResponded, overdue uint64
+	// lastSent numbers the probes from 1. lastOvertaking is the last one whose response shows earlier ones to be lost.
+	lastSent, lastOvertaking uint64
+	// lastReported is lastOvertaking as of the last gap, which covers all earlier probes.
+	lastReported uint64
+	// overdue has the probes that have timed out, and may still get a response.
+	overdue []uint64
+	// hasOverdue is for the reader, which does not have the turn.
+	hasOverdue atomic.Bool
+	// takesProbes is true once the switch has responded to a probe.
+	takesProbes atomic.Bool
 
 	mu     sync.Mutex
 	status string
@@ -114,9 +120,10 @@ type statusProbe struct {
 	*pulse
 	passed func()
 	number uint64
-	sent   int64        // after began
-	other  driver.Timer // sends the device snapshot instead
-	over   bool
+	// inSilence is true if it was sent to a silent switch, which may later handle its backlog in any order.
+	inSilence bool
+	other     driver.Timer // sends the device snapshot instead
+	over      bool
 }
 
 // AskStatus implements driver.Conn. The response counts like an unsolicited status.
@@ -132,10 +139,8 @@ func (p *pulse) AskStatus(passed func()) {
 // first returns the probe's first request.
 func (q *statusProbe) first() csta.Message {
 	q.lastSent++
-	q.number, q.sent = q.lastSent, q.now()
-	if q.asks.Load() <= q.heard.Load() {
-		q.asks.Store(max(q.now(), q.heard.Load()+1))
-	}
+	q.number, q.inSilence = q.lastSent, q.silence.IsSilent()
+	q.silence.Probed()
 	if q.device {
 		if m := q.aboutDevice(); m != nil {
 			return m
@@ -154,10 +159,7 @@ func (q *statusProbe) first() csta.Message {
 }
 
 func (q *statusProbe) put(build func() (csta.Message, error)) {
-	q.ask(&request{class: driver.Urgent, once: true, build: build, answered: q.answer, late: func(m csta.Message) {
-		q.missed = false // it was slow: nothing was lost
-		q.answer(m, nil)
-	}})
+	q.ask(&request{class: driver.Urgent, once: true, build: build, answered: q.answer, late: func(m csta.Message) { q.answer(m, nil) }})
 }
 
 // askDevice sends the SnapshotDevice, and reports whether there was a device for it.
@@ -222,28 +224,51 @@ func (p *pulse) aboutDevice() csta.Message {
 	return &csta.SnapshotDevice{SnapshotObject: csta.DeviceID{Value: d}}
 }
 
-// timedOut handles a probe without a response. If the switch has sent anything since, it has either lost
-// the probe in a hang, or is slow. The response to a later probe decides: a slow switch keeps their order.
+// maxOverdue bounds pulse.overdue on a switch that ignores probes.
+const maxOverdue = 64
+
+// timedOut handles a probe without a response. The switch has either lost it in a hang, or is late. The
+// response to a later probe decides: a switch that is only late keeps their order.
 func (q *statusProbe) timedOut() {
-	switch {
-	case q.lastResponded > q.number:
-		q.reportHang()
-	case q.heard.Load() <= q.sent:
-		q.missed = true
-	case q.overdue == 0:
-		q.overdue = q.number
+	if q.lastOvertaking > q.number {
+		if q.number > q.lastReported {
+			q.reportHang()
+		}
+		return
+	}
+	isFirst := len(q.overdue) == 0
+	if len(q.overdue) < maxOverdue {
+		q.setOverdue(append(q.overdue, q.number))
+	}
+	if isFirst || q.number == q.lastSent && q.takesProbes.Load() {
 		q.AskStatus(nil)
 	}
 }
 
 // responded handles any response to the probe, even a late one.
 func (q *statusProbe) responded() {
-	q.lastResponded = max(q.lastResponded, q.number)
-	switch {
-	case q.overdue == q.number:
-		q.overdue = 0
-	case q.overdue != 0 && q.overdue < q.number:
+	q.takesProbes.Store(true)
+	q.setOverdue(slices.DeleteFunc(q.overdue, func(n uint64) bool { return n == q.number }))
+	if q.inSilence {
+		return
+	}
+	q.lastOvertaking = max(q.lastOvertaking, q.number)
+	if len(q.overdue) > 0 && slices.Min(q.overdue) < q.number {
 		q.reportHang()
+	}
+}
+
+func (p *pulse) setOverdue(probes []uint64) {
+	p.overdue = probes
+	p.hasOverdue.Store(len(probes) > 0)
+}
+
+// received takes the arrival of any frame. After a silence, it sends the probe that decides about the overdue ones.
+func (p *pulse) received(at time.Time) {
+	resumes := p.hasOverdue.Load() && p.silence.IsSilent()
+	p.silence.Responded(at)
+	if resumes {
+		p.AskStatus(nil)
 	}
 }
 
@@ -264,53 +289,11 @@ func (p *pulse) probeIfSlow() driver.Timer {
 
 // reportHang reports a gap, because the switch has lost a probe and may have lost events with it.
 func (p *pulse) reportHang() {
-	p.missed = false
-	p.overdue = 0
+	p.lastReported = p.lastOvertaking
+	p.setOverdue(nil)
 	p.snapshots.doubt()
 	p.log.Warn("the switch responds again after a silence: events may be lost")
 	p.Tell(driver.LostFact("", "the switch did not respond to a keepalive"))
 }
 
 func (p *pulse) now() int64 { return int64(time.Since(p.began)) }
-
-// slowAnswer is how long a probe may wait before operators see the link as silent.
-const slowAnswer = 2 * time.Second
-
-// silent returns the time since the last message if a probe has waited for slowAnswer, and otherwise 0.
-func (p *pulse) silent() time.Duration {
-	asked, heard, now := p.asks.Load(), p.heard.Load(), p.now()
-	if asked <= heard || time.Duration(now-asked) < slowAnswer {
-		return 0
-	}
-	return time.Duration(now - heard)
-}
-
-// lull is the silence after events from which a probe does not wait for the keepalive. Only a lost probe
-// reveals a short hang.
-const lull = time.Second
-
-// keepAlive probes a silent switch, and ends the connection if the silence lasts.
-func (p *pulse) keepAlive() {
-	asked, heard := 0, int64(0) // how many keepalives this silence has had, since when
-	for wait := min(p.o.Keepalive, lull); p.Pause(wait); {
-		now := p.heard.Load()
-		idle := time.Duration(p.now() - now)
-		if p.Busy() != 0 {
-			idle = 0 // this node is slow, not the switch
-		}
-		if now != heard {
-			heard, asked = now, 0
-		}
-		due := int(idle / p.o.Keepalive)
-		if due > p.o.KeepaliveMisses {
-			p.End(driver.ErrSilent)
-			return
-		}
-		if due > asked || idle >= lull && p.lively.Load() {
-			asked = due
-			p.lively.Store(false)
-			p.AskStatus(nil)
-		}
-		wait = min(lull-idle%lull, p.o.Keepalive-idle%p.o.Keepalive)
-	}
-}

@@ -30,7 +30,7 @@ func (c *Conn) read() {
 			return
 		}
 		c.understood.Store(true)
-		c.heard.Store(int64(now.Sub(c.began)))
+		c.received(now)
 		ref, sum, isEvent := relay.SumEvent(f.Body)
 		buffered := isEvent && c.tellUnread(ref, driver.Unread{At: now, Sum: sum, Text: f.Body, Reader: &c.late})
 		c.reader.deferred = buffered && r.Buffered() == 0
@@ -52,9 +52,6 @@ func (c *Conn) read() {
 			if !c.vendorsResponse(f.InvokeID, m) && !c.relayOther(f.InvokeID, m, sum) {
 				c.dispatch(f.InvokeID, m, info, sum)
 			}
-			if c.missed {
-				c.reportHang()
-			}
 		})
 		if c.Err() != nil {
 			return
@@ -67,7 +64,7 @@ func (c *Conn) tellUnread(ref string, u driver.Unread) (taken bool) {
 	c.Hear(func() {
 		if devices := c.monitors.Devices(ref); len(devices) == 1 {
 			u.Device = devices[0]
-			taken = !c.missed && c.TellUnread(u)
+			taken = c.TellUnread(u)
 		}
 	})
 	if taken {

@@ -2,6 +2,7 @@ package cstalink
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,10 +42,9 @@ func TestAssociateWithoutSystemStatus(t *testing.T) {
 			for range 5 { // and its keepalive is that question alone
 				f.say(f.expect(askDevice), noCalls)
 			}
+			f.expect(askDevice)
 			began := time.Now()
-			f.expect(askDevice)
-			f.expect(askDevice)
-			<-r.c.Done()
+			f.hang()
 			if d := time.Since(began); !errors.Is(r.c.Err(), driver.ErrSilent) || d != 30*time.Second {
 				t.Errorf("refuses %v: %v after %v", refuses, r.c.Err(), d)
 			}
@@ -117,17 +117,27 @@ func TestLongSilenceThatLosesEvents(t *testing.T) {
 		f.expect(askDevice)
 		want(t, s.told())
 		f.event(dndOn)
+		f.say(f.expect(askStatus), normalNow)
 		want(t, s.told(), dndFact, eventsLost)
 	})
 }
 
-// A switch that answers late has lost nothing.
-func TestSlowAnswerLosesNothing(t *testing.T) {
+// A paused switch sends its events first, and then its responses in any order.
+func TestPauseLosesNothingAndHoldsRequests(t *testing.T) {
 	telling(t, func(f *fake, c *Conn, s *sink) {
-		id := f.expect(askStatus)
-		time.Sleep(6 * time.Second)
-		f.say(id, normalNow)
+		first, second := f.expect(askStatus), f.expect(askStatus)
+		c.Execute(9, answerOrder("77"), func(error) {})
+		device := f.expect(askDevice)
+		f.quiet(time.Second)
 		f.event(dndOn)
+		decisive := f.expect(askStatus)
+		if _, request := f.read(); !strings.HasPrefix(request, "<AnswerCall") {
+			t.Errorf("the link sent %s instead of the held request", request)
+		}
+		f.say(second, normalNow)
+		f.say(device, noCalls)
+		f.say(first, normalNow)
+		f.say(decisive, normalNow)
 		want(t, s.told(), dndFact)
 	})
 }

@@ -14,6 +14,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 )
@@ -34,6 +35,7 @@ type wire struct {
 	reader  tickedReader      // of nc
 	ber     *cstaber.Endpoint // nil: the link speaks XML
 	window  window
+	silence *silence.Watch
 	unknown atomic.Uint64 // messages that nobody asked for
 
 	answered       *lru.Cache[string, struct{}] // call IDs: see hideDigits
@@ -53,6 +55,7 @@ func newWire(nc net.Conn, o Options) *wire {
 	w := &wire{
 		Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link), nc: nc,
 		ber:            relay.Endpoint(o.Encoding, o.Framing, o.DeviceIDs),
+		silence:        silence.New(o.tolerance()),
 		cutter:         o.newCutter(),
 		sessionDevices: newSessionDevices(&o.Settings),
 		edition:        o.Edition, pending: make(map[uint16]*request),
@@ -61,7 +64,6 @@ func newWire(nc net.Conn, o Options) *wire {
 	w.reader = tickedReader{from: nc, expectsResponse: w.expectsResponse, closed: w.Done(), wake: make(chan struct{}, 1)}
 	w.Reserve()
 	w.window.configured, w.window.size = o.MaxOutstanding, o.MaxOutstanding
-	w.Gate(w.window.hold)
 	w.Go(func() {
 		<-w.Done()
 		_ = nc.Close()
@@ -221,6 +223,9 @@ func (w *wire) take(id uint16) *request {
 	defer w.mu.Unlock()
 	r := w.pending[id]
 	delete(w.pending, id)
+	if r != nil {
+		w.silence.Delivered(r.at)
+	}
 	if r != nil && !r.expired {
 		r.timer.Stop()
 		w.Took(time.Since(r.at))

@@ -177,6 +177,8 @@ type Order struct {
 	Calls []string
 	// Askers wait for the response to a relayed request: several, if identical queries were merged.
 	Askers []Asker
+	// Deadline is when the client's wait ends. The request must not reach the switch later; zero: it may.
+	Deadline time.Time
 }
 
 // Asker is an intent and the session that it belongs to.

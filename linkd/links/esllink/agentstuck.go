@@ -188,6 +188,9 @@ func (r *request) onAnyServer(a *agent, test agentTest) (bool, error) {
 	defer cancel()
 	untested := r.tenant.state.ReachableServers()
 	for _, peer := range r.peers.others(r.Conn) {
+		if peer.Info().Silent > 0 { // it stays untested until it is lost
+			continue
+		}
 		holds, err = test.on(ctx, peer, a)
 		if holds {
 			return true, nil

@@ -66,6 +66,7 @@ func newConn(l *driver.Link, own *Settings) *Conn {
 // start returns once the first picture is drawn.
 func (c *Conn) start(ctx context.Context) error {
 	c.Go(c.drain)
+	c.Go(c.watchSilence)
 	if err := c.Start(ctx); err != nil {
 		return fmt.Errorf("read FreeSWITCH's lists: %w", err)
 	}
@@ -179,7 +180,7 @@ func (c *Conn) compareServers() {
 
 // Abilities names the optional interfaces of the connection, for package links.
 func (c *Conn) Abilities() contract.Abilities {
-	return contract.Abilities{Conn: c, Adviser: c, Arrivals: graphlink.ArrivalsOf(c.link), Keeper: c, Server: c}
+	return contract.Abilities{Conn: c, Adviser: c, Arrivals: graphlink.ArrivalsOf(c.link), Keeper: c, Server: c, Silence: graphlink.SilenceOf(c.link)}
 }
 
 // Close implements driver.Conn.

@@ -87,6 +87,7 @@ func (r *request) write(settles bool, commands ...esl.Command) error {
 		return err
 	}
 	result := make(chan error, 1)
+	answered := r.Sending()
 	last := r.inPlace(func(err error) {
 		if errors.Is(err, esl.ErrRefused) {
 			r.o.Logger.Info("request refused", "link", r.o.Name, "intent", r.Intent, "error", err)
@@ -102,6 +103,7 @@ func (r *request) write(settles bool, commands ...esl.Command) error {
 		traceCommand(r.o.Trace, command)
 		if err := r.server.client.Send(command, func(_ string, err error) {
 			if i == len(commands)-1 {
+				answered()
 				last(err)
 			}
 		}); err != nil {

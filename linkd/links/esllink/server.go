@@ -29,12 +29,13 @@ type slot struct {
 
 // server is a shared connection.
 type server struct {
+	socket  net.Conn
 	client  *esl.Client
 	reading chan struct{} // held while lists are read
 
 	mu      sync.Mutex
-	links   []*Conn // never changed in place
-	closed  bool
+	links   []*Conn     // never changed in place
+	closed  bool        // to further links
 	headers esl.Headers // never changed in place
 	names   []string    // of headers
 	next    *reading
@@ -73,9 +74,10 @@ func (c *Conn) join(ctx, setup context.Context, password string) error {
 	if secure != nil {
 		nc = tls.Client(nc, secure)
 	}
-	opened := &server{reading: make(chan struct{}, 1), names: slices.Clip(headers), headers: esl.NewHeaders(headers...)}
+	opened := &server{socket: nc, reading: make(chan struct{}, 1), names: slices.Clip(headers), headers: esl.NewHeaders(headers...)}
 	opened.client, err = esl.Open(ctx, nc, esl.Options{
 		Password: password, WriteTimeout: c.o.WriteTimeout, Setup: setup, Interests: interests, Headers: opened.wanted, Event: opened.deliver,
+		Heartbeats: opened,
 	})
 	if err != nil {
 		return err
@@ -108,7 +110,7 @@ func (s *server) remove(c *Conn) {
 	s.mu.Lock()
 	s.links = slices.DeleteFunc(slices.Clone(s.links), func(x *Conn) bool { return x == c })
 	last := len(s.links) == 0
-	s.closed = last
+	s.closed = s.closed || last
 	s.mu.Unlock()
 	if last {
 		s.client.Close()
@@ -121,11 +123,21 @@ func (s *server) wanted() esl.Headers {
 	return s.headers
 }
 
-func (s *server) deliver(e esl.Event) {
+// retire makes later links open a new connection.
+func (s *server) retire() {
 	s.mu.Lock()
-	links := s.links
-	s.mu.Unlock()
-	for _, c := range links {
+	defer s.mu.Unlock()
+	s.closed = true
+}
+
+func (s *server) tenants() []*Conn {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.links
+}
+
+func (s *server) deliver(e esl.Event) {
+	for _, c := range s.tenants() {
 		c.post(func() { c.event(e) })
 	}
 }

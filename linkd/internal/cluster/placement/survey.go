@@ -19,6 +19,10 @@ type Survey struct {
 	LogMS int64 `json:",omitempty"`
 	// Switches has the latest that any node has received from each switch.
 	Switches map[string]Activity `json:",omitempty"`
+	// ServersHeard is the least Path.ServersHeard of any node.
+	ServersHeard map[string]time.Duration `json:",omitempty"`
+	// WithExpected requests the entry Expected, which release 0.16 would take for a switch.
+	WithExpected bool `json:",omitempty"`
 	// Probe lists the switches whose links the recipient should probe.
 	Probe []string `json:",omitempty"`
 	// Needed lists the switches whose active link is lost or in doubt. Only their reports have
@@ -67,10 +71,16 @@ const Never = 1000 * time.Hour
 type Activity struct {
 	Event time.Duration
 	Heard time.Duration // an event, or the response to a probe
+	// Steady is how long a link has been open without a silence; 0: unknown.
+	Steady time.Duration `json:",omitempty"`
 }
 
 // Report is a member's response: its working links, by switch.
 type Report map[string]Path
+
+// Expected is the key of an entry in a Report that is no switch. Its Links are silent, but may still resume
+// with all events.
+const Expected = ""
 
 // Path describes a node's links to one switch.
 type Path struct {
@@ -80,6 +90,8 @@ type Path struct {
 	Links []string `json:",omitempty"`
 	// Servers has the links of the separate servers that the node reads, or could read without a gap.
 	Servers []string `json:",omitempty"`
+	// ServersHeard has how long ago each separate server that is not silent last responded, by link.
+	ServersHeard map[string]time.Duration `json:",omitempty"`
 	// Starting says that the hot standby is still starting its monitors.
 	Starting bool `json:",omitempty"`
 	// Standby is how long a hot standby has had its monitors; 0: there is none.

@@ -126,6 +126,10 @@ func (r *requests) send(ctx context.Context, id uint64, d *delivery, execute fun
 				return nil, errNoSecret
 			}
 		}
+		if !i.Request.Relay.GetQuery() {
+			left := time.Duration(i.DueMs-offset)*time.Millisecond - l.node.Clock.Boottime()
+			o.Deadline = time.Now().Add(left)
+		}
 		merged, ok := t.write()
 		if !ok {
 			return nil, driver.ErrNotNow

@@ -35,6 +35,9 @@ func (c *adaptedConn) Abilities() Abilities {
 	a.Server, _ = c.Conn.(Server)
 	a.TickReader, _ = c.Conn.(TickReader)
 	_, a.ReportsGaps = c.Conn.(interface{ ReportsGaps() })
+	if own, ok := c.Conn.(Conn); ok {
+		a.Silence = own.Abilities().Silence
+	}
 	return a
 }
 

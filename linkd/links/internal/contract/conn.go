@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 )
 
 // Conn is all that package links uses of a connection.
@@ -31,6 +32,7 @@ type Abilities struct {
 	Querier    driver.Querier
 	Readier    driver.Readier
 	Server     Server
+	Silence    *silence.Watch
 	TickReader TickReader
 
 	// ReportsGaps is true for a Keeper that reports its own gaps, for less than the whole switch.

@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 )
 
 // Picture is a graph with a driver's translation of events E. P is the implementing type.
@@ -88,6 +89,8 @@ type Conn[E, L any, P Picture[E, P]] struct {
 func New[E, L any, P Picture[E, P]](l *driver.Link, pbx PBX[E, L, P], empty P, t Traits) *Conn[E, L, P] {
 	c := &Conn[E, L, P]{Line: driver.NewLine(l.Limits), pbx: pbx, traits: t, o: l, log: l.Logger.With("link", l.Name), monitors: driver.NewMonitors()}
 	c.Tasks = Tasks{line: c.Line, timeout: l.RequestTimeout, turns: make(map[string]chan struct{})}
+	c.Tasks.silence = silence.New(silence.Tolerance{SinceProbe: heartbeatTolerance})
+	c.Gate(c.Tasks.silence.Hold)
 	c.state = contract.StateOf(l.State)
 	c.Notebook = c.state
 	if c.state.IsSeparateServer() {
@@ -134,6 +137,7 @@ func (c *Conn[E, L, P]) Start(ctx context.Context) error {
 	c.InTurn(func() { c.Look(func(err error) { drawn <- err }) })
 	select {
 	case err := <-drawn:
+		c.Tasks.silence.Establish()
 		return err
 	case <-c.Done():
 		return c.Err()
@@ -149,6 +153,7 @@ func (c *Conn[E, L, P]) Handle(event E, moves bool) {
 		r.span = append(r.span, event)
 	}
 	c.Heard = time.Now()
+	c.Tasks.silence.Received()
 	facts := c.FactsOf(event)
 	occurred := c.follow(event)
 	driver.Received(occurred, facts...)
@@ -271,6 +276,6 @@ func (c *Conn[E, L, P]) Watches(device string) bool { return c.monitors.Watches(
 // Info implements driver.Conn.
 func (c *Conn[E, L, P]) Info() driver.Info {
 	n := c.Line.Info()
-	n.Monitors = c.monitors.Count()
+	n.Monitors, n.Silent = c.monitors.Count(), c.Tasks.silence.State().Silent
 	return n
 }

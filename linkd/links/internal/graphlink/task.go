@@ -8,11 +8,13 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 )
 
 // Tasks are a connection's requests.
 type Tasks struct {
 	line     *driver.Line
+	silence  *silence.Watch
 	timeout  time.Duration
 	turns    map[string]chan struct{} // by call: closed when its last script has ended
 	watchers []*watcher
@@ -147,6 +149,9 @@ func (t *Task) BeforeWrite() error {
 	t.Written = t.Written || err == nil
 	return err
 }
+
+// Sending must directly precede such a command too. The driver calls answered when the server has responded.
+func (t *Task) Sending() (answered func()) { return t.of.silence.Sent(t.Deadline) }
 
 // Receive waits for a result, until the script's deadline or the end of the connection.
 func (t *Task) Receive(result <-chan error) error {

@@ -2,7 +2,8 @@
 //
 // A [Health] collects the evidence:
 //
-//   - Probes show whether the path to the switch is alive (probes.go).
+//   - Probes show whether the path to the switch is alive (probes.go). Package silence decides how long
+//     a connection without responses is kept.
 //   - The responses to monitors, and exams of a few devices, show whether the switch does its work
 //     (examiner.go, exam.go). Until that is decided, the facts that would cause a gap are delayed (delayed.go).
 //   - The hot standby's progress and its proof show whether a takeover would lose events.

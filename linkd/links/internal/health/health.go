@@ -235,12 +235,13 @@ func (h *Health) describeCover(s *Status, detail Detail) {
 	if detail&WithDevices != 0 {
 		s.Covered, s.ReceivesEvents = h.o.Proof.Covered(v)
 	}
-	switch {
-	case !s.May(StandBy):
-		s.Covered = 0
-	case detail&WithCover != 0:
-		s.Covers = s.Role == Draining || h.o.Proof.Continues(v)
+	covers := func() bool { return detail&WithCover != 0 && (s.Role == Draining || h.o.Proof.Continues(v)) }
+	if s.May(StandBy) {
+		s.Covers = covers()
+		return
 	}
+	s.Covered = 0
+	s.CoversIfResumed = s.Stage == Working && h.Probes.silence.State().Expected && covers()
 }
 
 // awaitsCover is placement.Path.AwaitsCover.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
@@ -40,7 +41,8 @@ type Events interface {
 // no response while another link does. The evidence is counted in surveys instead of time, so a stalled
 // process accuses no link.
 type Probes struct {
-	o Options
+	o       Options
+	silence *silence.Watch // may be nil
 
 	mu     sync.Mutex
 	events Events // nil: no sink receives the connection's events
@@ -60,7 +62,9 @@ type Probes struct {
 	behindSince time.Time
 }
 
-func newProbes(o Options) *Probes { return &Probes{o: o, answered: time.Now()} }
+func newProbes(o Options) *Probes {
+	return &Probes{o: o, silence: o.Conn.Abilities().Silence, answered: time.Now()}
+}
 
 // Watch takes the arrival of events from a new sink.
 func (p *Probes) Watch(events Events) {
@@ -75,10 +79,7 @@ func (p *Probes) activity() (event, heard time.Time) {
 	if p.events != nil {
 		event = p.events.LastEvent()
 	}
-	heard = p.answered
-	if event.After(heard) {
-		heard = event
-	}
+	heard = latest(p.answered, event, p.silence.State().Resumed)
 	if heard.After(p.asked) {
 		p.asked = time.Time{}
 	}
@@ -110,12 +111,15 @@ func (p *Probes) describe(s *Status) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	event, heard := p.activity()
-	s.Probe = p.state()
-	s.Path.Activity = placement.Activity{Event: age(event), Heard: age(heard)}
+	keepalives := p.silence.State()
+	s.Probe, s.Quiet, s.Silent = p.state(), age(heard), keepalives.Silent > 0
+	s.Path.Activity = placement.Activity{Event: age(event), Heard: age(latest(heard, keepalives.Heard)), Steady: keepalives.Steady}
 	if !p.o.Proof.Traits().CostlyProbes { // those are sent in a failover, whose round trips are not typical
 		s.Path.RTT = p.rtt()
 	}
 }
+
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
 func age(t time.Time) time.Duration {
 	if t.IsZero() {
@@ -167,7 +171,8 @@ func (p *Probes) AskStatus(f func(responded bool)) {
 }
 
 // Compare takes one survey's evidence of what other links have received, and sends a probe if one is
-// due. The path is dead if only other links have responded in so many surveys in a row.
+// due. The path is dead if only other links have responded in so many surveys in a row, unless it is
+// expected to resume after an outage of all links.
 func (p *Probes) Compare(others placement.Activity, surveys int) (dead bool) {
 	dead, suspect := p.count(others, surveys)
 	if p.keeperLags(others) && p.o.Proof.Continues(p.o.Owner.View()) { // otherwise it may be another server
@@ -220,7 +225,7 @@ func (p *Probes) count(others placement.Activity, surveys int) (dead, suspect bo
 	read := p.events == nil || !p.events.Backlogged()
 	p.lagging = streak(p.lagging, read && lags)
 	p.unanswered = streak(p.unanswered, read && othersRespond)
-	dead = p.unanswered >= surveys && state == Overdue
+	dead = p.unanswered >= surveys && state == Overdue && !p.silence.State().Expected
 	suspect = p.lagging >= surveysToProbe || state != Answered
 	return dead, suspect
 }

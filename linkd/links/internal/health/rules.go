@@ -33,6 +33,7 @@ func (s Status) Obstacle(use Use) string {
 		{s.Stage == UnderExam, StandBy | TakeOver | ChangeOver | FailBack, "it must first pass an exam"},
 		{s.Stage == NotReady, StandBy | TakeOver | ChangeOver | FailBack, "the switch does not report a normal status on it"},
 		{s.Probe == Overdue, StandBy | FailBack, "the response to a probe is overdue"},
+		{s.Silent, StandBy | ChangeOver | FailBack, "it is silent"},
 		{s.Role == Selected, TakeOver | ChangeOver | FailBack, "it is already selected"},
 		{s.Unwanted != nil, ChangeOver | FailBack, "its configuration has changed"},
 		{s.Eventless, FailBack, "it has sent no events while another link has"},
@@ -53,6 +54,9 @@ func (s Status) May(use Use) bool { return s.Obstacle(use) == "" }
 // lacksMonitors reports whether the active link can still deliver events from before this connection's monitors.
 func (s Status) lacksMonitors() bool { return s.NeedsMonitors && s.MonitorsAge < standbyproof.Trusted }
 
+// IsUnresponsive reports whether links that respond are preferred.
+func (s Status) IsUnresponsive() bool { return s.Probe >= Late || s.Silent }
+
 // Mature reports whether the connection works, and has had any monitors that it needs for long enough.
 func (s Status) Mature() bool { return s.Stage == Working && !s.lacksMonitors() }
 
@@ -71,9 +75,9 @@ func (s Status) Availability() selection.Availability {
 // last active link, whose standby spares the cluster a change of link.
 func (s Status) Rank(inUse bool) int {
 	switch {
-	case s.Probe >= Late && s.Established && !s.Eventless: // this decides if the switch is slow on all links
+	case s.IsUnresponsive() && s.Established && !s.Eventless: // this decides if the switch is slow on all links
 		return 1
-	case s.Probe >= Late, s.Stage < UnderExam, s.Stage == UnderExam && s.Role.StandsBy():
+	case s.IsUnresponsive(), s.Stage < UnderExam, s.Stage == UnderExam && s.Role.StandsBy():
 		return 0
 	case !s.Mature(), s.Eventless:
 		return 1

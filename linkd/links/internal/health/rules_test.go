@@ -25,6 +25,7 @@ func TestDesignHasTheTableOfObstacles(t *testing.T) {
 		func(s *Status) { s.Stage = UnderExam },
 		func(s *Status) { s.Stage = NotReady },
 		func(s *Status) { s.Probe = Overdue },
+		func(s *Status) { s.Silent = true },
 		func(s *Status) { s.Role = Selected },
 		func(s *Status) { s.Unwanted = errors.New("moved") },
 		func(s *Status) { s.Eventless = true },

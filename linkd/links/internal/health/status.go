@@ -19,6 +19,11 @@ type Status struct {
 	Age   time.Duration
 	Role  Role
 	Probe Probe
+	// Quiet is the time since the last event or response to a probe. Unlike Path.Heard it ignores the driver's
+	// heartbeats, so that one just before a failure does not spare the link its probe.
+	Quiet time.Duration
+	// Silent is true while package silence waits for the switch.
+	Silent bool
 	// Eventless is true if the switch sends no events on the link although it does on another. Such a
 	// link covers nothing, and is the last resort.
 	Eventless bool
@@ -47,6 +52,8 @@ type Status struct {
 
 	// Covers is true if a takeover is proved to leave no gap. It needs WithCover.
 	Covers bool
+	// CoversIfResumed replaces Covers while a silent connection is expected to resume.
+	CoversIfResumed bool
 	// Covered counts the devices that a takeover would leave without a gap. ReceivesEvents is false
 	// for a standby without monitors. Both need WithDevices.
 	Covered        int

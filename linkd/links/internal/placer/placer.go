@@ -39,6 +39,8 @@ type Local interface {
 	LogMS() int64
 	// Links returns a snapshot of all links. Those of the needed switches have health.WithBacklog.
 	Links(needed []string) Links
+	// Expected lists the links that have health.Status.CoversIfResumed.
+	Expected() []string
 	// Apply does what a survey asks of the links.
 	Apply(placement.Survey)
 	// Retry ends the pauses of a switch's links between two attempts.
@@ -80,13 +82,14 @@ func (p *Placer) Leads() bool { return p.term.Load() != nil }
 
 // Consult returns after a new survey and its consequences, for a switch that is about to be claimed with
 // a gap. ctx has ended if leadership moved. planned is true if the last leader gave leadership away.
-func (p *Placer) Consult(ctx context.Context, sw *fsm.Switch, planned bool) error {
+// It waits for silent standbys on the given links.
+func (p *Placer) Consult(ctx context.Context, sw *fsm.Switch, planned bool, links []string) error {
 	t := p.term.Load()
 	if t == nil {
 		return ctx.Err()
 	}
 	t.abandoned.Store(sw.Name, abandonment{sw.Epoch, planned})
-	return t.awaitDecision(ctx)
+	return t.awaitExpected(ctx, links)
 }
 
 // ConsultAbout is Consult for one of a switch's separate servers. It reports whether leadership moved.
@@ -97,7 +100,7 @@ func (p *Placer) ConsultAbout(link string) (moved bool) {
 	}
 	t.returning.Store(link, nil)
 	defer t.returning.Delete(link)
-	return t.awaitDecision(t.leading) != nil
+	return t.awaitExpected(t.leading, []string{link}) != nil
 }
 
 // AwaitedCover returns the node to which leadership will move once its standby covers a switch, or "".

@@ -1,6 +1,7 @@
 package placer
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -14,7 +15,12 @@ func (p *Placer) Answer(s placement.Survey) placement.Report {
 		return placement.Report{} // its links are not the cluster's
 	}
 	p.o.Local.Apply(s)
-	return p.Report(p.o.Local.Links(s.Needed))
+	expected := p.o.Local.Expected() // first, so that a link which resumes now is in one of the two
+	r := p.Report(p.o.Local.Links(s.Needed))
+	if s.WithExpected && len(expected) > 0 {
+		r[placement.Expected] = placement.Path{Links: expected}
+	}
+	return r
 }
 
 // Report combines the links that may stand by into one path for each switch.
@@ -66,7 +72,22 @@ func best(p, o placement.Path) placement.Path {
 }
 
 func latest(a, b placement.Activity) placement.Activity {
-	return placement.Activity{Event: min(a.Event, b.Event), Heard: min(a.Heard, b.Heard)}
+	return placement.Activity{Event: min(a.Event, b.Event), Heard: min(a.Heard, b.Heard), Steady: max(a.Steady, b.Steady)}
+}
+
+// serversHeard returns placement.Survey.ServersHeard.
+func serversHeard(members []placement.Member) map[string]time.Duration {
+	least := make(map[string]time.Duration)
+	for _, m := range members {
+		for _, path := range m.Report {
+			for link, heard := range path.ServersHeard {
+				if known, ok := least[link]; !ok || heard < known {
+					least[link] = heard
+				}
+			}
+		}
+	}
+	return least
 }
 
 // aged returns a report as it reads after some time without news.
@@ -74,6 +95,10 @@ func aged(r placement.Report, by time.Duration) placement.Report {
 	out := make(placement.Report, len(r))
 	for sw, p := range r {
 		p.Event, p.Heard = p.Event+by, p.Heard+by
+		p.ServersHeard = maps.Clone(p.ServersHeard)
+		for link := range p.ServersHeard {
+			p.ServersHeard[link] += by
+		}
 		if p.Standby > 0 {
 			p.Standby += by
 		}

@@ -68,6 +68,8 @@ type source struct {
 	report placement.Report
 	at     time.Time
 	rtts   []time.Duration
+	// expected has the links of placement.Expected, which is removed from report.
+	expected []string
 }
 
 func (s *source) fresh() bool {
@@ -193,6 +195,8 @@ func (t *term) ask(ctx context.Context, r route, from *source, s placement.Surve
 	defer t.mu.Unlock()
 	from.busy, from.silent = false, failed
 	if !failed {
+		from.expected = report[placement.Expected].Links
+		delete(report, placement.Expected)
 		// Ages count from the request, so a slow response makes nothing look recent.
 		from.report, from.at = report, began
 		from.rtts = append(from.rtts[max(0, len(from.rtts)+1-peerSamples):], time.Since(began))
@@ -204,6 +208,7 @@ func (t *term) request(c *placement.Cluster, links Links) placement.Survey {
 	s := placement.Survey{Switches: make(map[string]placement.Activity), Driven: t.activeLinks(links), LogMS: t.o.Local.LogMS()}
 	s.Standbys = t.planner.standbys(t.layoutToPlan(c, links), c)
 	all := append([]placement.Member{c.Leader}, c.Others...)
+	s.ServersHeard, s.WithExpected = serversHeard(all), true
 	for _, m := range all {
 		for sw, path := range m.Report {
 			if known, ok := s.Switches[sw]; ok {
@@ -221,7 +226,7 @@ func (t *term) request(c *placement.Cluster, links Links) placement.Survey {
 		probe, t.measured = true, time.Now()
 	}
 	for _, sw := range c.Switches {
-		doubted := links.any(sw.Name, func(l Link) bool { return l.Probe != health.Answered })
+		doubted := links.any(sw.Name, func(l Link) bool { return l.Probe != health.Answered || l.Silent && l.Role == health.Selected })
 		// The link may be closed and replaced between two surveys, so the standbys report beforehand.
 		if !sw.Served || doubted {
 			s.Needed = append(s.Needed, sw.Name)

@@ -22,6 +22,7 @@ import (
 type pair struct {
 	*linktest.Rig
 	east, west *switchsim.Switch
+	westPort   *pausingPort
 }
 
 func withPair(t *testing.T, test func(t *testing.T, p pair)) {
@@ -32,14 +33,15 @@ func withPair(t *testing.T, test func(t *testing.T, p pair)) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		westPort := &pausingPort{Listener: port}
 		o := switchsim.Options{Options: model.Options{Seed: 7, Agents: 12, Queues: 2, Manual: 10}}
-		o.AMI.Ports, o.AMI.User = []net.Listener{port}, "cti"
+		o.AMI.Ports, o.AMI.User = []net.Listener{westPort}, "cti"
 		west, err := switchsim.New(o)
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.Work.Go(func() { _ = west.Run(r.Context) })
-		p := pair{r, r.Sim, west}
+		p := pair{r, r.Sim, west, westPort}
 		p.editLink("l2", func(l *fsmpb.Link) { l.Address = "west:1" })
 		r.Configure("separate_servers", "true")
 		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: "sw"}}}}})

@@ -138,7 +138,7 @@ func (c *Conn) Uncommitted() (oldest time.Time) {
 // Continued lists the links whose servers this connection reads, or could read without a gap.
 func (c *Conn) Continued() (links []string) {
 	for _, m := range c.all() {
-		if m.continues() {
+		if m.continues() && !m.isSilent() {
 			links = append(links, m.link)
 		}
 	}
@@ -211,7 +211,7 @@ func (c *Conn) Snapshot(device string, ask driver.Ask, done func(ok bool)) {
 		ok := true
 		for _, m := range c.awaitCurrent() {
 			answered := c.snapshot(m, device, ask)
-			ok = ok && (answered || m.Err() != nil)
+			ok = ok && (answered || c.isLost(m))
 		}
 		c.InTurn(func() {
 			ok = ok && c.Err() == nil
@@ -226,7 +226,7 @@ func (c *Conn) Snapshot(device string, ask driver.Ask, done func(ok bool)) {
 // snapshot commits one server's view of a device, and reports whether that has succeeded.
 func (c *Conn) snapshot(m *member, device string, ask driver.Ask) bool {
 	ask.Continuous = ask.Continuous && !c.server(m.link).GetGap()
-	ok := m.await(func(done func(bool)) { m.Snapshot(device, ask, done) })
+	ok := c.awaitUnlessLost(m, func(done func(bool)) { m.Snapshot(device, ask, done) })
 	if ok {
 		m.Watch(device, func(bool) {}) // which reports its service state
 	}

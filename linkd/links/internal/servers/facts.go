@@ -129,6 +129,7 @@ func (s memberSink) Fact(f *fsmpb.Fact) {
 	f = Qualify(s.m.link, f)
 	driver.Received(time.Now(), f)
 	s.c.InTurn(func() {
+		s.c.beforeFact(s.m)
 		if snapshot := f.GetDeviceSnapshot(); snapshot != nil {
 			snapshot.Began = s.c.Last() // only other servers' facts can have come since
 		}

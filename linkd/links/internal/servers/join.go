@@ -95,6 +95,9 @@ func (c *Conn) join(e *epoch, m *member, report *fsmpb.ServerReport) {
 // has ended or is halted, and the next epoch then starts again.
 func (c *Conn) catchUp(e *epoch, m *member) {
 	ok := c.resync(e, m)
+	if !ok && c.isLost(m) && m.Err() == nil { // its return starts another
+		c.setJoined(e, m)
+	}
 	if s := c.server(m.link); ok && (s.GetGap() || s.GetBehind()) {
 		ok = c.repeatAgentRequests(m)
 	}

@@ -153,11 +153,20 @@ func (c *Conn) commitRemnants() {
 	c.remnants = nil
 }
 
-// compare finds the older members that lead to a new one's server. A silent one delays that until its heartbeat fails.
+// wasSeparate reports whether a member's link has been read as a server of its own.
+func (c *Conn) wasSeparate(m *member) bool {
+	s := c.server(m.link)
+	return s.GetSession() != 0 && s.SameAs == ""
+}
+
+// compare finds the older members that lead to a new one's server.
 func (c *Conn) compare(m *member, older []*member) {
 	defer c.poke()
 	var sameServer []*member
 	for _, other := range older {
+		if other.isSilent() && c.wasSeparate(m) {
+			continue
+		}
 		same, known := m.SameServer(other.Connection)
 		if !known && other.fence() { // so the failure was the new member's
 			m.End(errNotCompared)
@@ -175,7 +184,7 @@ func (c *Conn) compare(m *member, older []*member) {
 	}
 }
 
-// review has the members join that may, and returns the reports about the other servers. It runs in turn.
+// review has the members join that may, and returns the reports about the other servers, of which some may be nil. It runs in turn.
 func (c *Conn) review() (reports []*fsmpb.Fact) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -184,8 +193,13 @@ func (c *Conn) review() (reports []*fsmpb.Fact) {
 		return nil
 	}
 	for _, m := range c.ranked() {
-		delete(e.absences, m.link)
-		if e.stages[m] == joined && c.server(m.link).GetBehind() {
+		if c.isAbsent(m) {
+			continue
+		}
+		if !m.isSilent() {
+			reports = append(reports, c.endAbsence(e, m))
+		}
+		if e.stages[m] == joined && needsCatchUp(c.server(m.link)) {
 			e.stages[m] = current
 			c.Go(func() { c.catchUp(e, m) })
 		}
@@ -204,6 +218,9 @@ func (c *Conn) review() (reports []*fsmpb.Fact) {
 	return append(reports, c.reviewAbsent(e)...)
 }
 
+// needsCatchUp reports whether a server has missed a request, or has returned.
+func needsCatchUp(s *fsmpb.Server) bool { return s.GetBehind() || s.GetReachable() && s.LostMs != 0 }
+
 // originalOf returns the link through which a member's server is read instead; empty if there is none.
 func (c *Conn) originalOf(m *member) string {
 	own := c.server(m.link)
@@ -220,7 +237,7 @@ func (c *Conn) originalOf(m *member) string {
 	return ""
 }
 
-// absence is a server's time without a connection.
+// absence is a server's time without a connection that responds.
 type absence struct {
 	since    time.Time
 	kind     fsmpb.ServerReport_Kind
@@ -241,7 +258,7 @@ func (c *Conn) reviewAbsent(e *epoch) (reports []*fsmpb.Fact) {
 	}
 	for _, link := range slices.Sorted(maps.Keys(kinds)) {
 		switch a := e.absences[link]; {
-		case c.members[link] != nil: // it is not absent
+		case c.members[link] != nil && !c.isAbsent(c.members[link]):
 		case a == nil || a.kind != kinds[link]:
 			e.absences[link] = &absence{since: time.Now(), kind: kinds[link]}
 		case !a.reported && time.Since(a.since) >= c.o.Grace:

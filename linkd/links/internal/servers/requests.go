@@ -68,13 +68,13 @@ func (c *Conn) target(v *fsm.State, r *fsmpb.Request) (*member, *fsmpb.Outcome) 
 	return candidates[0], nil
 }
 
-// serving returns the members that take requests by priority, but those of returning servers last.
+// serving returns the members that take requests by priority, but those of returning and silent servers last.
 func (c *Conn) serving() []*member {
 	var steady, returning []*member
 	for _, m := range c.all() {
 		switch s := c.server(m.link); {
-		case s.GetSameAs() != "":
-		case s.GetLostMs() != 0:
+		case s.GetSameAs() != "", c.isLost(m):
+		case s.GetLostMs() != 0, m.isSilent():
 			returning = append(returning, m)
 		default:
 			steady = append(steady, m)

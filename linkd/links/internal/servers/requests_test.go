@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
 )
 
 // registrar is a server at which only some phones are registered.
@@ -13,6 +14,8 @@ type registrar struct {
 	Connection
 	phones []string
 }
+
+func (registrar) Info() driver.Info { return driver.Info{} }
 
 func (registrar) Err() error                      { return nil }
 func (r registrar) Registered(device string) bool { return slices.Contains(r.phones, device) }

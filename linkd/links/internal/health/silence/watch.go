@@ -1,0 +1,225 @@
+package silence
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+const (
+	// A Watch checks its connection every idleStep, and every step while anything is outstanding.
+	step     = 100 * time.Millisecond
+	idleStep = time.Second
+)
+
+// Forever is a tolerance with which silence never ends a connection.
+const Forever = 100_000 * time.Hour
+
+// ErrProbeLost ends a connection that delivers messages again after an outage, but not the response to its
+// probe. The switch may have dropped events too.
+var ErrProbeLost = fmt.Errorf("%w, although it sends events again", driver.ErrSilent)
+
+// Tolerance is how long a driver keeps a silent connection although another one works. The later time counts.
+type Tolerance struct{ SinceResponse, SinceProbe time.Duration }
+
+// Watch applies the rule to one connection. It is safe for concurrent use, and only Run waits.
+type Watch struct {
+	tolerance Tolerance
+	noticed   chan struct{}
+
+	mu sync.Mutex
+	// socket is zero before Run.
+	socket Socket
+	// established is false while the connection is being set up, and so has no events to lose.
+	established bool
+	// heard is the time of the last response, and resumed that of the last one that ended a silence. Both
+	// begin with the connection.
+	heard, resumed time.Time
+	// wait is nil unless a probe is outstanding.
+	wait *wait
+	// requests are those that may not have reached the switch.
+	requests map[*request]bool
+}
+
+// New returns the Watch of a connection that has just been opened.
+func New(t Tolerance) *Watch {
+	return &Watch{tolerance: t, noticed: make(chan struct{}, 1), heard: time.Now(), resumed: time.Now(), requests: make(map[*request]bool)}
+}
+
+// Establish ends the set-up, during which only the tolerance applies.
+func (w *Watch) Establish() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.established = true
+}
+
+// Probed notes that a probe is outstanding.
+func (w *Watch) Probed() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.wait == nil {
+		tolerance := max(w.tolerance.SinceResponse-time.Since(w.heard), w.tolerance.SinceProbe)
+		w.wait = &wait{began: time.Now(), tolerance: tolerance}
+	}
+}
+
+// Responded ends the wait for all probes.
+func (w *Watch) Responded(at time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.wait.isSilent() {
+		w.resumed = at
+	}
+	w.heard, w.wait = at, nil
+}
+
+// Received notes an event that does not count as a response.
+func (w *Watch) Received() {
+	w.duringWait(func(x *wait) {
+		if x.others == recovered && x.delivery == 0 && w.socket.sendQueue() != unacknowledged {
+			x.delivery = x.age()
+		}
+	})
+}
+
+// OtherResponded takes from a survey how long ago the switch last responded on any connection, and the
+// longest State.Steady.
+func (w *Watch) OtherResponded(ago, steady time.Duration) {
+	w.duringWait(func(x *wait) {
+		switch {
+		case x.age()-ago <= inFlight:
+		case steady > x.age(): // even if there were no surveys, as during an election
+			x.others, x.delivery = working, 0
+		default:
+			x.otherResponded()
+		}
+	})
+}
+
+// NoneResponds notes that no connection to the switch is known to work.
+func (w *Watch) NoneResponds() { w.duringWait((*wait).noneResponds) }
+
+// Scouted notes that a new connection has worked. instance is its State.Instance if it has the same address.
+func (w *Watch) Scouted(instance string) {
+	w.duringWait(func(x *wait) {
+		if !x.isSilent() { // the scout belongs to an earlier wait
+			return
+		}
+		x.scouted = true
+		x.otherResponded()
+		if instance != "" && instance != w.socket.Instance {
+			x.others = restarted
+		}
+	})
+}
+
+func (w *Watch) duringWait(change func(*wait)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.wait != nil {
+		change(w.wait)
+	}
+}
+
+// State describes a connection at one moment.
+type State struct {
+	// Heard is the time of the last response, and Resumed that of the last one that ended a silence.
+	Heard, Resumed time.Time
+	// Steady is the time since Resumed.
+	Steady time.Duration
+	// Instance is Socket.Instance.
+	Instance string
+	// Silent is the time since Heard if the connection is silent. Otherwise it is zero, and so is the rest.
+	Silent time.Duration
+	// Expected is true while the connection may resume with events that no other has.
+	Expected bool
+	// NeedsScout is true if a new connection should test whether the switch works.
+	NeedsScout bool
+}
+
+// State returns the zero value for a nil Watch.
+func (w *Watch) State() State {
+	if w == nil {
+		return State{}
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s := State{Heard: w.heard, Resumed: w.resumed, Steady: time.Since(w.resumed), Instance: w.socket.Instance}
+	if x := w.wait; x.isSilent() {
+		s.Silent = time.Since(w.heard)
+		s.Expected = x.age() < x.expectedBy()
+		s.NeedsScout = x.needsScout()
+	}
+	return s
+}
+
+// IsSilent reports whether a probe has waited for After.
+func (w *Watch) IsSilent() bool { return w.State().Silent > 0 }
+
+// Noticed signals one receiver repeatedly while the connection is silent.
+func (w *Watch) Noticed() <-chan struct{} { return w.noticed }
+
+// Hold is a gate for driver.Queue that lets only probes and responses onto a silent connection.
+func (w *Watch) Hold(class driver.Class) time.Duration {
+	if class > driver.Urgent && w.IsSilent() {
+		return step
+	}
+	return 0
+}
+
+// Run returns why the connection must end, or driver.ErrClosed once ctx has ended.
+func (w *Watch) Run(ctx context.Context, s Socket) error {
+	w.mu.Lock()
+	w.socket = s
+	w.mu.Unlock()
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		began, pause := time.Now(), w.nextPause()
+		timer.Reset(pause)
+		select {
+		case <-timer.C:
+		case <-ctx.Done():
+			return driver.ErrClosed
+		}
+		if took := time.Since(began); s.Behind() || took > pause+inFlight { // the response may have arrived
+			w.duringWait(func(x *wait) { x.began = x.began.Add(min(took, x.age())) })
+		}
+		if err := w.check(); err != nil {
+			return err
+		}
+	}
+}
+
+func (w *Watch) nextPause() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.wait == nil && len(w.requests) == 0 {
+		return idleStep
+	}
+	return step
+}
+
+func (w *Watch) check() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.forgetDelivered()
+	switch x := w.wait; {
+	case w.hasLateRequest():
+		return ErrUndelivered
+	case !x.isSilent():
+		return nil
+	case x.age() >= x.end() && x.delivery > 0:
+		return ErrProbeLost
+	case x.age() >= x.end(), x.age() >= x.tolerance && !w.established:
+		return driver.ErrSilent
+	}
+	select {
+	case w.noticed <- struct{}{}:
+	default:
+	}
+	return nil
+}
