@@ -20,6 +20,7 @@ func (l *link) hold(ctx context.Context, c *connection) error {
 	}
 	stopComparing := c.compareByID()
 	defer stopComparing()
+	ownPath := c.awaitOwnPath(ctx)
 	var reopen <-chan time.Time // runs while the connection is outdated
 	for {
 		statusChanged := c.conn.StatusChanged()
@@ -47,6 +48,11 @@ func (l *link) hold(ctx context.Context, c *connection) error {
 				return nil
 			}
 			reopen = nil
+		case <-ownPath:
+			if c.mayLeaveTunnel() {
+				l.m.log.Info("switch reachable again: reopening a spare link without its tunnel", "link", l.name)
+				return nil
+			}
 		case <-c.conn.Done():
 			return c.failure()
 		case <-statusChanged:

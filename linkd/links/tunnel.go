@@ -7,6 +7,10 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"time"
+
+	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
 // A tunnel forwards a link's bytes through another node. The driver, the epoch and the requests stay on the leader.
@@ -30,6 +34,50 @@ func (m *Manager) dialSiblingsThrough(node string, c *config) func(context.Conte
 		}
 		return m.dial(ctx, address)
 	}
+}
+
+// awaitOwnPath signals while a spare could do without its tunnel. It tries this node's own path every
+// restart_delay, until the connection ends.
+func (c *connection) awaitOwnPath(ctx context.Context) <-chan struct{} {
+	if c.via == "" || c.config.sw.Island != "" || c.link.isServer {
+		return nil
+	}
+	works := work.NewSignal()
+	c.link.m.wg.Go(func() {
+		for {
+			select {
+			case <-time.After(c.link.config.Load().settings.RestartDelay):
+			case <-c.conn.Done():
+				return
+			}
+			if c.mayLeaveTunnel() && c.hasOwnPath(ctx) {
+				works.Raise()
+			}
+		}
+	})
+	return works
+}
+
+// hasOwnPath allows the dial as long as open does.
+func (c *connection) hasOwnPath(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, c.config.settings.ConnectTimeout/2)
+	defer cancel()
+	nc, err := c.link.m.dial(ctx, c.config.Address)
+	if err == nil {
+		nc.Close()
+	}
+	return err == nil
+}
+
+// mayLeaveTunnel reports whether the connection is a spare beside an active link that works, and so has
+// no events of its own.
+func (c *connection) mayLeaveTunnel() bool {
+	m := c.link.m
+	if m.isTarget(c.link) || !c.health.Role().StandsBy() {
+		return false
+	}
+	inUse := m.connection(c.link.config.Load().sw.Link)
+	return inUse != nil && inUse.duty.Load().state == Active && inUse.health.Status(health.Brief).May(health.StandBy)
 }
 
 // tunnelled is a connection through another node. It names the switch as its peer, because a driver may
