@@ -14,7 +14,12 @@ func blip(ctx context.Context, m *machine, _ int) {
 	n := m.w.net
 	defer n.cut(m.allRoutes()...)()
 	<-ctx.Done()
-	n.each(both(m.ip, append(m.peers(), switchIP)...), func(c *conn) {
+	n.backOff(both(m.ip, append(m.peers(), switchIP)...))
+}
+
+// backOff delays the data that a cut has held until TCP's next retransmission.
+func (n *network) backOff(routes []route) {
+	n.each(routes, func(c *conn) {
 		if len(c.in) == 0 {
 			return
 		}
@@ -22,5 +27,6 @@ func blip(ctx context.Context, m *machine, _ int) {
 		for timeout := retransmit + 2*n.delays[c.inbound()]; first.due.Before(time.Now()); timeout *= 2 {
 			first.due = first.due.Add(timeout)
 		}
+		c.retransmission = first.due
 	})
 }

@@ -168,7 +168,7 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	if c.delaysReceipt(want) || slices.ContainsFunc(w.o.Episodes, func(e Episode) bool { return e.has(ClockStep) }) {
 		t.Skew = math.MaxInt64
 	}
-	if !covered || e.slowsFailover() { // the switch can be without a link for long enough to be reported
+	if !covered || e.slowsFailover() || e.mayLeaveNoLink() { // the switch can be without a link for long enough to be reported
 		t.Ignored = streams.SwitchStream
 	}
 	if o.HasGap() && !covered || c.reordersForSeconds(want) {
@@ -190,7 +190,7 @@ func (c *control) reordersForSeconds(want *expectation) bool {
 // or over one that was cut too briefly for a failover.
 func (c *control) delaysReceipt(want *expectation) bool {
 	e := want.episode
-	return !c.w.promise(want).NoNotice || e.has(Latency, Bandwidth) || want.leaderStayed.Load() && e.has(SwitchCut, Isolation, Cut)
+	return !c.w.promise(want).NoNotice || e.has(Latency, Bandwidth) || e.silencesSwitch() || want.leaderStayed.Load() && e.has(SwitchCut, Isolation, Cut)
 }
 
 // disagreement says how a client differs from its counterpart; empty: none does.

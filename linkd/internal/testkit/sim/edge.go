@@ -69,6 +69,7 @@ func (e *edgeClient) settings(*machine) string {
 }
 
 func (e *edgeClient) record(device string, _ int, event []byte) {
+	e.w.meter.edgeReceived(device, event)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.received[device] = append(e.received[device], eventKey(string(rootElement.FindSubmatch(event)[1])))
@@ -118,6 +119,9 @@ func (e *edgeClient) ready() bool {
 }
 
 func (e *edgeClient) disturb() {
+	if e.w.o.Measured {
+		return
+	}
 	kind := edgeFaults[e.rnd.IntN(len(edgeFaults))]
 	if e.killed = kind == Crash || kind == Wipe; kind == "" {
 		return

@@ -132,6 +132,10 @@ var kinds = map[Kind]kind{
 	SlowResponse:    {inject: slowResponse, gap: planned, harmless: true, apart: true},
 	QuorumLoss:      {inject: loseQuorum, shared: true, apart: true},
 
+	SwitchPause:       {inject: pauseSwitch, harmless: true, apart: true},
+	SwitchUnreachable: {inject: cutOffSwitch, harmless: true, apart: true},
+	ServerSilent:      {inject: silenceServer, gap: timedOut, harmless: true, apart: true},
+
 	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},
 	Comeback:  {inject: comeback, gap: detected + planned, apart: true},
 

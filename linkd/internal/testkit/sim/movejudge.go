@@ -62,15 +62,26 @@ func (j moveListener) Hear(events []*model.Event) {
 }
 
 func (j *moveJudge) Received(device string, _ int, body []byte) {
-	n, err := xmltree.Parse(body)
+	move := moveOf(device, body)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.got++; err != nil {
-		return // the T-Server has parsed it
-	}
-	if move := strings.ToLower(strings.TrimSuffix(n.Name, "Event")); moveSubjects[move] != "" && n.Value(moveSubjects[move], "deviceIdentifier") == device {
+	j.got++
+	if move != "" {
 		j.received[device] = append(j.received[device], move)
 	}
+}
+
+// moveOf returns the move of a device that an event reports, or "".
+func moveOf(device string, body []byte) string {
+	n, err := xmltree.Parse(body)
+	if err != nil {
+		return "" // the T-Server has parsed it
+	}
+	move := strings.ToLower(strings.TrimSuffix(n.Name, "Event"))
+	if moveSubjects[move] == "" || n.Value(moveSubjects[move], "deviceIdentifier") != device {
+		return ""
+	}
+	return move
 }
 
 func (j *moveJudge) MessagesLost(int) {

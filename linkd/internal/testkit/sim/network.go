@@ -21,6 +21,8 @@ const (
 	// keepalive is how long a connection survives without a path, as with the TCP keepalive
 	// settings of the Raft port.
 	keepalive = 20 * time.Second
+	// switchKeepalive is that time for a link, with Go's default settings.
+	switchKeepalive = 150 * time.Second
 	// retransmit is how often a dial or a blocked connection tries its path again.
 	retransmit = 200 * time.Millisecond
 )
@@ -258,14 +260,24 @@ type conn struct {
 	busy     time.Time // until when a throttled route carries earlier segments to this end
 	blocked  time.Time // since when nothing can arrive
 	silenced bool
+	resets   bool // its close discards the data that has not arrived
 	broken   error
 	wake     chan struct{}
 	timer    *time.Timer // of the one reader
 
 	writeDeadline time.Time
+	// retransmission is when the data that a past cut has held arrives at this end.
+	retransmission time.Time
 }
 
 func (c *conn) inbound() route { return route{c.far.owner.ip, c.owner.ip} }
+
+func (c *conn) keepalive() time.Duration {
+	if c.far.owner.ip == switchIP || c.owner.ip == switchIP && c.owner.conns[c.far] {
+		return switchKeepalive
+	}
+	return keepalive
+}
 
 func (c *conn) poke() {
 	select {
@@ -303,7 +315,23 @@ func (c *conn) Write(b []byte) (int, error) {
 func (c *conn) Unacknowledged() int {
 	c.owner.mu.Lock()
 	defer c.owner.mu.Unlock()
+	if c.far.owner.ip == switchIP && !c.far.awaitsRetransmission() { // its kernel acknowledges what it does not read
+		return 0
+	}
 	return c.inFlight
+}
+
+// awaitsRetransmission reports whether data for this end has been lost on the way.
+func (c *conn) awaitsRetransmission() bool {
+	return c.silenced || c.owner.cuts[c.inbound()] > 0 || time.Now().Before(c.retransmission)
+}
+
+// SetLinger is that of net.TCPConn.
+func (c *conn) SetLinger(seconds int) error {
+	c.owner.mu.Lock()
+	defer c.owner.mu.Unlock()
+	c.resets = seconds == 0 && c.far.owner.ip == switchIP
+	return nil
 }
 
 func (c *conn) Read(b []byte) (int, error) {
@@ -337,7 +365,7 @@ func (c *conn) receive(b []byte) (n int, until time.Time, err error) {
 		c.blocked = time.Time{}
 	case c.blocked.IsZero():
 		c.blocked = now
-	case now.Sub(c.blocked) >= keepalive && c.broken == nil:
+	case now.Sub(c.blocked) >= c.keepalive() && c.broken == nil:
 		c.broken = syscall.ETIMEDOUT
 	}
 	switch {
@@ -346,7 +374,7 @@ func (c *conn) receive(b []byte) (n int, until time.Time, err error) {
 	case !c.deadline.IsZero() && !now.Before(c.deadline):
 		return 0, until, &net.OpError{Op: "read", Net: "tcp", Err: os.ErrDeadlineExceeded}
 	case !c.blocked.IsZero():
-		until = c.blocked.Add(keepalive)
+		until = c.blocked.Add(c.keepalive())
 	case len(c.in) == 0:
 	case c.in[0].due.After(now):
 		until = c.in[0].due
@@ -377,6 +405,9 @@ func (c *conn) close() {
 		delete(c.owner.conns, c)
 		c.broken, c.in = net.ErrClosed, nil
 		c.poke()
+		if c.resets && c.far.awaitsRetransmission() {
+			c.far.in = nil
+		}
 		c.send(nil)
 	}
 }

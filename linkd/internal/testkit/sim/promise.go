@@ -53,10 +53,10 @@ func (want *expectation) movesChannel() bool { return !want.episode.only(Nothing
 
 // spares reports whether the faults leave a node and its paths to its clients and a quorum alone.
 func (want *expectation) spares(ip string) bool {
-	if want.episode.stallsElections() {
+	if want.episode.stallsElections() || want.episode.mayLeaveNoLink() {
 		return false
 	}
-	if want.episode.only(Transfer, LinkDrop, LinkMute, LinkRefuses, LinkStopsEvents, SlowResponse, LinkReset, SwitchCut, Nothing) {
+	if want.episode.only(Transfer, SwitchPause, LinkDrop, LinkMute, LinkRefuses, LinkStopsEvents, SlowResponse, LinkReset, SwitchCut, Nothing) {
 		return true
 	}
 	return !slices.Contains(want.targets, ip) && !want.episode.has(Reconnect, Partial, Cut, Firewall, Outage, QuorumLoss, SlowStorage, StalledStorage)
@@ -74,9 +74,9 @@ func (e Episode) oneFailure() bool {
 	return len(e) == 1 && !e.has(Outage, QuorumLoss, Firewall, SwitchRestart, ChannelFault) && (e[0].Kind != Cut || bits.OnesCount(uint(e[0].Variant)) <= 1)
 }
 
-// switchFails reports whether the switch restarts or loses events, or a link fails beside another fault.
+// switchFails reports whether the switch restarts, falls silent or loses events, or a link fails beside another fault.
 func (e Episode) switchFails() bool {
-	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && !e.impaired() && e.has(LinkDrop, LinkMute, LinkRefuses, LinkStopsEvents, SiteReset, SiteSilent)
+	return e.has(SwitchRestart, ChannelFault) || e.silencesSwitch() || len(e) > 1 && !e.impaired() && e.has(LinkDrop, LinkMute, ServerSilent, LinkRefuses, LinkStopsEvents, SiteReset, SiteSilent)
 }
 
 // stallsCommits reports whether a request may time out although there is a quorum: a leader whose disk
@@ -140,6 +140,8 @@ func (d *domain) promise(want *expectation) streams.Promise {
 		p.NoLoss, p.NoNotice = true, true
 	case e.only(QuorumLoss) && e[0].Node == 0 && e[0].Variant%2 == 0 && d.o.hot() && d.protocol.csta && d.lag == 0 && !island:
 		p.NoLoss = true // the deposed leader reads on
+	case d.outlastsSilence(e) && want.quorum:
+		p.NoLoss, p.NoNotice = true, true
 	case !want.quorum, want.uncovered, island, e.switchFails(), len(want.lostServers) > 0:
 	case want.promised && !d.outlastsRedelivery(e):
 		p.NoLoss, p.NoNotice = true, true
@@ -164,7 +166,7 @@ func (d *domain) outlastsRedelivery(e Episode) bool {
 	if d.o.has(SlowHeartbeat) && e.has(SwitchCut, LinkMute, Isolation, Cut) {
 		return true
 	}
-	return d.o.Protocol == BroadWorks && e.has(SiteSilent)
+	return d.o.Protocol == BroadWorks && e.has(SiteSilent, ServerSilent)
 }
 
 // lostPathToBroadWorks reports whether events may have gone from channel to channel for seconds. None
@@ -172,7 +174,7 @@ func (d *domain) outlastsRedelivery(e Episode) bool {
 // longer than requests wait for it.
 func (d *domain) lostPathToBroadWorks(want *expectation) bool {
 	e := want.episode
-	return d.o.Protocol == BroadWorks && (e.has(SwitchCut, LinkMute, SiteSilent) || want.leaderStayed.Load() && e.has(Isolation, Cut))
+	return d.o.Protocol == BroadWorks && (e.has(SwitchCut, LinkMute, ServerSilent, SiteSilent) || want.leaderStayed.Load() && e.has(Isolation, Cut))
 }
 
 // boundsGap reports whether Episode.allowedGap applies. Without a standby's monitors, only the

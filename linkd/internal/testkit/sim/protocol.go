@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"net"
@@ -47,15 +48,17 @@ type protocol struct {
 	request func(number string) (service, parameters string)
 	// requestService is the switch's name for that request.
 	requestService string
+	// plain runs a client that keeps one connection to a link, and reports each event. It may be nil.
+	plain func(ctx context.Context, c plainClient)
 	// restart has the switch lose calls, and be unavailable for a time.
 	restart func(d *domain, down time.Duration, variant int) error
 }
 
 var protocols = map[Protocol]*protocol{
-	XML: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, requestService: "SetForwarding", restart: restartCSTA},
+	XML: {csta: true, plain: plainCSTA, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, requestService: "SetForwarding", restart: restartCSTA},
 	BER: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, requestService: "SetForwarding", restart: restartCSTA},
 	Asterisk: {
-		channels: true, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
+		channels: true, plain: plainAMI, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
 		setUp: setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, requestService: "Originate", restart: restartAsterisk,
 	},
 	BroadWorks: {
@@ -63,7 +66,7 @@ var protocols = map[Protocol]*protocol{
 		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, requestService: "CallForwardingBusy", restart: failApplicationServer,
 	},
 	FreeSWITCH: {
-		channels: true, noRoutes: true, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
+		channels: true, noRoutes: true, plain: plainESL, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
 		setUp: setUpFreeSWITCH, truth: freeSWITCHTruth, standbys: sessions, request: callTo, requestService: "originate", restart: restartFreeSWITCH,
 	},
 }
@@ -214,7 +217,7 @@ func broadWorksTruth(s *switchsim.Switch) (all []model.Party) {
 // associations lists those that have all monitors.
 func associations(d *domain) (all []standby) {
 	for _, a := range d.pbx.CSTA.Associations() {
-		if ip, _, _ := strings.Cut(a.Peer, ":"); a.Monitors >= len(d.monitored) && ip != controlIP {
+		if ip, _, _ := strings.Cut(a.Peer, ":"); a.Monitors >= len(d.monitored) && ip != controlIP && ip != plainIP {
 			all = append(all, standby{a.ID, ip})
 		}
 	}

@@ -123,6 +123,8 @@ func (d *domain) checkRequests(want *expectation) {
 		case o.err != nil && !errors.Is(o.err, unknownOutcome) && r.Executed:
 			d.w.fail("%s executed the request for %s at %.3f, but the client received at %.3f: %v",
 				d.name, number, r.At.Sub(d.w.began).Seconds(), o.at.Sub(d.w.began).Seconds(), o.err)
+		case o.err != nil && r.At.After(o.at) && o.sent.After(want.began) && d.withdrawsRequests(want.episode):
+			d.w.fail("the request for %s failed at %.3f, and reached %s at %.3f", number, o.at.Sub(d.w.began).Seconds(), d.name, r.At.Sub(d.w.began).Seconds())
 		case o.err != nil && (r.Order == 0 || errors.Is(o.err, unknownOutcome)) && d.mustSucceed(o, want):
 			d.w.fail("the request for %s of %.3f failed at %.3f because of the failover: %v", number, o.sent.Sub(d.w.began).Seconds(), o.at.Sub(d.w.began).Seconds(), o.err)
 		}
@@ -139,7 +141,7 @@ func (d *domain) mustSucceed(o outcome, want *expectation) bool {
 	if !d.promise(want).NoNotice || o.sent.Before(want.began) || o.node == edgeIP || !want.spares(o.node) || o.at.Sub(o.sent) >= requestLife {
 		return false
 	}
-	if d.lostPathToBroadWorks(want) || want.mayMeetRefusal(o.sent) {
+	if d.lostPathToBroadWorks(want) || want.mayMeetRefusal(o.sent) || want.episode.silencesSwitch() {
 		return false
 	}
 	strikesAtOnce := want.episode.only(Crash, Wipe, Isolation, Partition, LinkDrop, LinkReset)

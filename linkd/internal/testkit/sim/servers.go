@@ -85,7 +85,7 @@ func (w *world) lostServers(e Episode, target func(node int) *machine) (links []
 		switch f.Kind {
 		case LinkDrop, LinkRefuses, LinkStopsEvents:
 			links = append(links, w.linkName(f.Variant%2))
-		case LinkMute, SwitchRestart:
+		case LinkMute, ServerSilent, SwitchRestart:
 			links = append(links, w.linkName(0))
 		case SiteReset, SiteSilent:
 			if site := slices.Index(w.machines, target(f.Node)); site < len(w.servers) {

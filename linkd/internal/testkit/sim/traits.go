@@ -103,6 +103,9 @@ func (o *Options) switchKinds() (all []Kind) {
 	if o.Protocol == BroadWorks {
 		all = append(all, ChannelFault, ChannelFault, ChannelFault)
 	}
+	if o.Protocol != BroadWorks {
+		all = append(all, SwitchPause, SwitchPause, SwitchUnreachable, SwitchUnreachable)
+	}
 	if o.has(Restarts) {
 		all = append(all, SwitchRestart, SwitchRestart)
 	}

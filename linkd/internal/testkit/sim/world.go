@@ -67,6 +67,8 @@ type Options struct {
 	// Control adds a control node, with whose clients those of the first switch are compared. It
 	// needs random calls, no island and no vendor's habits.
 	Control bool
+	// Measured fills in Result.Edge and Result.Plain. It needs the trait Edge, and spares the edge its own faults.
+	Measured bool
 	// Planted are defects in the daemons that the run should detect.
 	Planted linkd.Faults
 	// Trace adds the first switch's changes and the feed's records to the history.
@@ -102,6 +104,7 @@ type Result struct {
 	Reordered    int                    // episodes in which they were equal only in number and kind
 	Duplicates   int                    // those that a client received again
 	Requests     int                    // that reached the switch
+	Edge, Plain  Service                // with Options.Measured
 	LongestGap   map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
 }
 
@@ -115,6 +118,7 @@ type world struct {
 	machines  []*machine // the voters
 	edge      *machine   // nil without the trait Edge
 	control   *control   // nil without one
+	meter     *meter     // nil unless Options.Measured
 	trueClock clock.Clock
 	oracle    oracle
 	settled   atomic.Pointer[time.Time] // when the last episode was checked; nil during one
@@ -140,6 +144,7 @@ func Run(o Options) Result {
 	} else {
 		w.play()
 	}
+	w.count(w.meter.read)
 	var result Result
 	w.count(func(r *Result) { result = *r }) // what stopping causes is not part of it
 	time.Sleep(step)                         // for watch to collect the last entries
@@ -157,6 +162,7 @@ func (w *world) play() {
 		}
 	}
 	w.settle(nil)
+	w.meter.placeLeader()
 	for i, e := range w.o.Episodes {
 		if i == 0 || !w.o.Hurried {
 			time.Sleep(restTime)
@@ -184,6 +190,7 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 		w.machines = append(w.machines, m)
 	}
 	w.layOut()
+	w.meter = startMeter(ctx, w, running)
 	w.makeClients()
 	for _, d := range w.domains {
 		d.start(ctx, running)
