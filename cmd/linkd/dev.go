@@ -42,6 +42,7 @@ func devCommand() *cli.Command {
 			o := drill.DevOptions{Out: c.App.Writer, Drill: c.Bool("drill"), Keep: c.Bool("keep"), SceneOptions: drill.SceneOptions{
 				Protocol: c.String("protocol"), BER: c.Bool("ber"), Plant: c.String("plant"), Seed: c.Uint64("seed"), Sites: c.Int("sites") == 3, Rate: c.Float64("calls-per-second"), Agents: c.Int("agents"),
 			}}
+			o.HotStandby = o.Protocol == drill.BroadWorks
 			if !o.Drill && !c.IsSet("calls-per-second") && !c.IsSet("agents") {
 				demo.Calm(&o.SceneOptions)
 			}

@@ -59,6 +59,7 @@ func switchFlags(o *linkd.InitOptions) []cli.Flag {
 		listFlag(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, in order of priority"),
 		listFlag(&o.BroadWorks, "broadworks", "`HOST[:PORT]` of each XSP; port 443 implies --tls"),
 		&cli.BoolFlag{Name: "probe", Usage: "connect to the switch without confirmation, to test the login, discover DNs or choose CSTA settings; --probe=false never connects", DisableDefaultText: true},
+		&cli.BoolFlag{Name: "hot-standby", Usage: "give each node its own BroadWorks subscriptions, so that a failover needs no redelivery", DisableDefaultText: true, Destination: &o.HotStandby},
 		textFlag(&o.Profile, "profile", "`NAME` of a CSTA switch's profile"),
 		textFlag(&o.Standby, "standby", "`MODE` of the standby links: hot, warm or cold"),
 	), group("Trial beside a live system",

@@ -136,6 +136,8 @@ func (s *Switch) unmetInBlock(name string) *unmet {
 		return &unmet{"together with tls_ca", "remove one of them"}
 	case name == "call_audit_rate" && s.block().(*xsilink.Settings).Audit == 0:
 		return needs("audit")
+	case name == "hot_standby" && s.Standby != "hot":
+		return needs(`standby = "hot"`)
 	}
 	return nil
 }

@@ -18,8 +18,8 @@ func TestTokenFileStaysOnTheNode(t *testing.T) {
 	if got := c.TokenFile(c.Switches[0].Name); got != "/run/token" || c.TokenFile("other") != "" {
 		t.Errorf("token file %q", got)
 	}
-	// Neither is stored unless set, so nodes of earlier releases can read the switch.
-	if stored := fmt.Sprint(setting.Options(&c.Switches[0])); strings.Contains(stored, "token") || strings.Contains(stored, "call_audit_rate") {
+	// None is stored unless set, so nodes of earlier releases can read the switch.
+	if stored := fmt.Sprint(setting.Options(&c.Switches[0])); strings.Contains(stored, "token") || strings.Contains(stored, "call_audit_rate") || strings.Contains(stored, "hot_standby") {
 		t.Errorf("stored settings: %s", stored)
 	}
 }

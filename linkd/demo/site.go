@@ -42,9 +42,7 @@ func (d *Demo) loseSite(ctx context.Context, index int) {
 		return
 	}
 	breakLink("refuse")
-	for _, kind := range d.silentFaults() {
-		breakLink(kind)
-	}
+	breakLink(d.silentFault())
 	d.set(func() { d.last.What, d.last.Object = "site", n.Site })
 	d.measure(ctx, began, func(s *apipb.StatusResponse) bool {
 		sw := s.Switches[0]
@@ -79,13 +77,10 @@ func (d *Demo) powerOn(ctx context.Context, hosts []*drill.Process) {
 	d.back(ctx, hosts...)
 }
 
-// silentFaults are the simulator's faults for a dead link.
-func (d *Demo) silentFaults() []string {
-	switch d.scene.Sides().Protocol {
-	case drill.Asterisk: // it can only close connections
-		return []string{"drop"}
-	case drill.BroadWorks: // the Application Server loses the XSP too, and stops using its channels
-		return []string{"blackhole", "detach"}
+// silentFault is the simulator's fault for a dead link.
+func (d *Demo) silentFault() string {
+	if d.scene.Sides().Protocol == drill.Asterisk { // it can only close connections
+		return "drop"
 	}
-	return []string{"blackhole"}
+	return "blackhole"
 }

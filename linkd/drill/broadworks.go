@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"connectrpc.com/connect"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/xsiface"
 )
@@ -157,4 +159,35 @@ func (n *Process) unverified(ctx context.Context) (devices int, err error) {
 		devices += int(sw.Unverified)
 	}
 	return devices, nil
+}
+
+// awaitOwnCover waits until the followers' own subscriptions cover every device, if they have any.
+func (s *Scene) awaitOwnCover(ctx context.Context) error {
+	if !s.o.HotStandby {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	defer cancel()
+	poll(ctx, func() bool { return s.coveringStandbys(ctx) >= 2 })
+	if err := ctx.Err(); err != nil {
+		return fmt.Errorf("wait for the hot standbys: %w", err)
+	}
+	return nil
+}
+
+func (s *Scene) coveringStandbys(ctx context.Context) (n int) {
+	leader, err := s.Cluster.Leader(ctx)
+	if err != nil {
+		return 0
+	}
+	status, err := leader.operator.Status(ctx, connect.NewRequest(new(apipb.StatusRequest)))
+	if err != nil {
+		return 0
+	}
+	for _, l := range status.Msg.Links {
+		if l.CoversAll {
+			n++
+		}
+	}
+	return n
 }

@@ -135,6 +135,9 @@ func (s *Scene) drill(ctx context.Context, say func(string, ...any)) error {
 	if err := sleep(ctx, 4*time.Second); err != nil {
 		return nil
 	}
+	if err := s.awaitOwnCover(ctx); err != nil {
+		return err
+	}
 	if s.oracle != nil {
 		s.oracle.Check(time.Now().Add(-underWayTime))
 	}

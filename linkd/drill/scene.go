@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -29,6 +30,7 @@ const BERListener = "ber"
 type SceneOptions struct {
 	Linkd, Dir    string // the program; data, configuration and logs of the nodes
 	Protocol      string // CSTA, which is the default, BroadWorks or Asterisk
+	HotStandby    bool   // each node has its own BroadWorks subscriptions
 	ResyncRate    int    // devices a second; 0: 2000
 	Rate          float64
 	Agents        int
@@ -129,6 +131,9 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		own, err := fixture.BroadWorksSettings(o.Dir)
 		if err != nil {
 			return nil, err
+		}
+		if o.HotStandby {
+			own = strings.Replace(own, "broadworks {", "broadworks {\nhot_standby = true", 1)
 		}
 		o.Settings = own + o.Settings
 	}

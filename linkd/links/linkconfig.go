@@ -14,6 +14,8 @@ type config struct {
 	settings Settings
 	siblings []*fsm.Link // all links of the switch, including this one
 	island   islandNode
+	// ownSubscriptions is contract.Host.Wanted, which also depends on the feature level and the members.
+	ownSubscriptions bool
 }
 
 // configure sets the link's configuration. A standby is reopened for a new address or new settings. The
@@ -21,6 +23,7 @@ type config struct {
 func (l *link) configure(sw *fsm.Switch, stored *fsm.Link, siblings []*fsm.Link) {
 	before := l.config.Load()
 	c := &config{Link: stored, sw: sw, siblings: siblings, island: l.m.islandNodeOf(sw)}
+	c.ownSubscriptions = subscriptionHost{l.m, sw.Name}.Wanted()
 	sameSettings := before != nil && sameOptions(before.sw.Settings, sw.Settings) && sameOptions(before.Settings, stored.Settings)
 	if sameSettings {
 		c.settings = before.settings
@@ -36,7 +39,7 @@ func (l *link) configure(sw *fsm.Switch, stored *fsm.Link, siblings []*fsm.Link)
 	case before != nil && before.island != c.island:
 		l.hurry(soon)
 		l.wake.Raise()
-	case !sameSettings || before.Address != c.Address || before.Disabled != c.Disabled:
+	case !sameSettings || before.Address != c.Address || before.Disabled != c.Disabled, before.ownSubscriptions != c.ownSubscriptions:
 		l.wake.Raise()
 	}
 }

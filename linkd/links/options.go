@@ -111,6 +111,8 @@ type Options struct {
 	Advancing func(node string) bool
 	// Detoured reports whether this node reaches another only through a third. May be nil.
 	Detoured func(node string) bool
+	// Voters counts the voters. May be nil.
+	Voters func() int
 	// Votes reports whether a node is a voter. May be nil: all are.
 	Votes func(node string) bool
 	// Unheard reports whether the last leader has been silent for as long as its followers allow. May be nil.

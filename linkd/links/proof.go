@@ -122,6 +122,10 @@ func (m *Manager) logProbe(r *placement.Round) {
 		if t == nil || c.config.Switch != r.Switch {
 			continue
 		}
+		if set := c.conn.Abilities().OwnSet; set != nil {
+			set.ServeRound(r.Number, r.Devices)
+			continue
+		}
 		c.health.Probes.AskStatus(func(responded bool) {
 			if responded && !c.health.Examiner.HasDelayedFacts() { // the Raft log would lack events from before the probe
 				t.sink.FactIfOpen(&fsmpb.Fact{Body: &fsmpb.Fact_Probe{Probe: &fsmpb.Probe{Round: r.Number}}})

@@ -26,3 +26,13 @@ func TestFreeSWITCHIsNotAppliedBelowItsLevel(t *testing.T) {
 		t.Errorf("got %v, want the level that it needs", err)
 	}
 }
+
+func TestHotStandbyIsNotAppliedDuringAHeldUpgrade(t *testing.T) {
+	m := fsm.New()
+	store(t, m, &fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Settings: fsm.DefaultSettings(), Level: fsm.LevelOwnSubscriptions - 1}}})
+	sw := &fsm.Switch{Name: "pbx", Protocol: "broadworks", Settings: []*fsmpb.Option{{Name: "hot_standby", Value: "true"}}}
+	plan := []step{{{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: sw}}}}}
+	if err := checkLevel(m.View(), plan); err == nil || !strings.Contains(err.Error(), "feature level 17 for hot_standby") {
+		t.Errorf("got %v, want the level that it needs", err)
+	}
+}

@@ -71,6 +71,10 @@ func checkLevel(v *fsm.State, steps []step) error {
 		if sw := c.GetPutSwitch().GetSwitch(); sw != nil && fsm.Needs(c) > v.Level() {
 			return fmt.Errorf("switch %s needs feature level %d for its protocol %s, its island or separate_servers: upgrade all nodes first", sw.Name, fsm.Needs(c), sw.Protocol)
 		}
+		isHotStandby := func(o *fsmpb.Option) bool { return o.Name == "hot_standby" }
+		if sw := c.GetPutSwitch().GetSwitch(); v.Level() < fsm.LevelOwnSubscriptions && slices.ContainsFunc(sw.GetSettings(), isHotStandby) {
+			return fmt.Errorf("switch %s needs feature level %d for hot_standby: finish the upgrade first", sw.Name, fsm.LevelOwnSubscriptions)
+		}
 	}
 	return nil
 }

@@ -122,7 +122,7 @@ func (f *planeFactory) linkOptions(p *dataPlane) links.Options {
 		// The other nodes, and the placement of the leader.
 		Ended: f.node.Ended, Vital: f.node.Vital, Unheard: f.node.Unheard, Unplanned: f.node.Unplanned,
 		Relay: f.peers.tunnelToSwitch, Reach: f.peers.reachableSwitches, Survey: f.peers.survey, HandOver: f.peers.transferLeadership,
-		Votes: f.peers.isVoter, Advancing: f.peers.advancing, Detoured: f.peers.detoured,
+		Voters: f.peers.voters, Votes: f.peers.isVoter, Advancing: f.peers.advancing, Detoured: f.peers.detoured,
 		SlowDisk: f.slowDisk, Nearest: c.Cluster.Placement != "stay", PreferredSite: c.Cluster.PreferredSite,
 
 		// Diagnostics.

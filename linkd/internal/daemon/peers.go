@@ -60,6 +60,15 @@ func (p *peers) isVoter(id string) bool {
 	return slices.ContainsFunc(p.node.Configuration().Servers, func(s raft.Server) bool { return string(s.ID) == id && s.Suffrage == raft.Voter })
 }
 
+func (p *peers) voters() (n int) {
+	for _, s := range p.node.Configuration().Servers {
+		if s.Suffrage == raft.Voter {
+			n++
+		}
+	}
+	return n
+}
+
 func (p *peers) raftAddress(id string) (string, error) {
 	n, ok := p.node.Replica().View().Node(id)
 	if !ok || n.RaftAddress == "" {

@@ -35,17 +35,32 @@ func (r *Record) Match() {
 
 // Mismatch counts an event of the active link in whose place the standby has another, or nil for none.
 func (r *Record) Mismatch(active, standby *fsmpb.Fact) {
-	if r == nil {
-		return
+	if standby == nil {
+		r.Miss(describe(active, nil))
+	} else {
+		r.Differ(describe(active, standby))
 	}
+}
+
+// Miss counts an event without a copy. Its example must contain no call data.
+func (r *Record) Miss(example string) {
+	if r != nil {
+		r.count(&r.missing, example)
+	}
+}
+
+// Differ is Miss for an event whose copy differs.
+func (r *Record) Differ(example string) {
+	if r != nil {
+		r.count(&r.differed, example)
+	}
+}
+
+func (r *Record) count(counter *uint64, example string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if standby == nil {
-		r.missing++
-	} else {
-		r.differed++
-	}
-	r.example, r.exampleAt = describe(active, standby), time.Now()
+	*counter++
+	r.example, r.exampleAt = example, time.Now()
 }
 
 // Compare calls Match or Mismatch.

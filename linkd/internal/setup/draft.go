@@ -136,6 +136,9 @@ func (d *draft) checkFlagsApply() error {
 	if err := d.checkTrialFlags(); err != nil {
 		return err
 	}
+	if d.HotStandby && (d.protocol != broadworks || cmp.Or(d.Standby, "hot") != "hot") {
+		return invalid("--hot-standby applies only with --broadworks, and not with --standby warm or cold")
+	}
 	if d.SameServer && !d.listsDNs() {
 		return invalid("--same-server applies only with --asterisk or --freeswitch")
 	}

@@ -83,7 +83,7 @@ func (d *draft) switchValues() (map[string]any, error) {
 	return map[string]any{
 		"Name": d.name, "Protocol": d.protocol, "Settings": slices.Concat(d.switchSettings(), d.trialSettings()), "TLS": d.TLS, "CAFile": d.CAFile,
 		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": domain,
-		"Links": links, "Ranges": d.ranges, "DNs": d.dns, "Dialplan": d.dialplan,
+		"Links": links, "Ranges": d.ranges, "DNs": d.dns, "Dialplan": d.dialplan, "HotStandby": d.HotStandby,
 		"PhoneContexts":   d.protocol == asterisk && d.loggedIn, // only a login reports a module that it lacks
 		"SeparateServers": d.hasSeparateServers(), "Site": d.site, "Island": d.island,
 	}, nil

@@ -46,6 +46,9 @@ type Seed struct {
 	SameServer bool
 	// Island requests one switch for each site, which that site's node keeps serving in a partition.
 	Island bool
+	// HotStandby is the setting hot_standby of a BroadWorks.
+	HotStandby bool
+
 	// Trial, TrialAssociations and TrialMonitors are the switch's settings of those names.
 	Trial                            bool
 	TrialAssociations, TrialMonitors int

@@ -219,6 +219,7 @@ func TestMistakesWriteNothing(t *testing.T) {
 		"needs a password":          {Seed: Seed{BroadWorks: "xsp", User: "cti@example"}},
 		"specify --domain":          {Seed: Seed{BroadWorks: "xsp", User: "cti"}},
 		"only with --asterisk":      csta(Seed{Context: "acme"}),
+		"--hot-standby applies":     csta(Seed{HotStandby: true}),
 		"no profile":                csta(Seed{Profile: "avaya"}),
 		"login is unknown":          csta(Seed{User: "cti"}),
 		"no such file":              csta(Seed{CAFile: "ca.pem"}),
@@ -260,8 +261,8 @@ func TestInterviewRepeatsAQuestionAfterABadAnswer(t *testing.T) {
 	h.answer("Nodes", "2", "Nodes", "192.0.2.1 192.0.2.2 192.0.2.3", "Edges", "", "Switch", "sip", "Switch", "BroadWorks", "address", "xsp1, xsp2", "CA", "",
 		"User", "cti", "User", "cti@pbx.example", "Password", "", "Password", "pw", "clients", "crm=192.0.2.7,crm=[2001:db8::7]", "protocols", "app,cisco",
 		"phones", "1-20", "phones", "1000-1019", "queues", "7000")
-	h.must(Options{})
-	contains(t, h.load("holdline/n3/linkd.hcl").String(), `protocol = "broadworks"`, "tls = true", `domain = "pbx.example"`, `address = "xsp1:443" priority = 2`,
+	h.must(Options{Seed: Seed{HotStandby: true}})
+	contains(t, h.load("holdline/n3/linkd.hcl").String(), `protocol = "broadworks"`, "hot_standby = true", "tls = true", `domain = "pbx.example"`, `address = "xsp1:443" priority = 2`,
 		`addresses = ["192.0.2.7", "2001:db8::7"]`, "app_listener", "cisco_listener", `from = "1000" to = "1019"`, `dn "7000" { kind = "acd" }`)
 }
 

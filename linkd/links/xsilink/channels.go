@@ -195,12 +195,17 @@ func (c *channels) preferred() *xsi.EventChannel {
 	return nil
 }
 
+// noteEnd notes that a slot's channel is no longer open.
+func (c *channels) noteEnd(priority int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.slots[priority].alive = false
+}
+
 // reopen opens a channel in the place of one that ended for a reason. If it can't, or no
 // other one is open, the connection is over, and it returns nil.
 func (c *channels) reopen(priority int, why error) *xsi.EventChannel {
-	c.mu.Lock()
-	c.slots[priority].alive = false
-	c.mu.Unlock()
+	c.noteEnd(priority)
 	for try := range reopenTries {
 		if final(why) || len(c.alive()) == 0 {
 			break

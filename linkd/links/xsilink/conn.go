@@ -20,8 +20,8 @@ import (
 
 var _ contract.Conn = (*Conn)(nil)
 
-// Conn is a link to one XSP. Until Lead it stands by: it holds a channel that gets
-// nothing as long as another node leads.
+// Conn is a link to one XSP. Until Lead it stands by. It either has channels in the cluster's shared set, or
+// reads its node's own subscriptions (standby.go).
 type Conn struct {
 	*link
 	*requests
@@ -34,40 +34,68 @@ type Conn struct {
 	readied  atomic.Bool // the application controller was set to ready
 	leads    atomic.Bool // Lead has given it a sink
 	closed   driver.Once
+
+	// shared is o with the names of the cluster's shared set and application.
+	shared Options
+	// replaceable is true once an active link on the shared set need not wait for its node's own any longer.
+	replaceable atomic.Bool
 }
 
-// Open opens a channel to stand by with.
+// Open opens a connection that stands by.
 func Open(ctx context.Context, o Options) (*Conn, error) {
+	if o.hasHost() && o.state().Host().Wanted() {
+		return openOwn(ctx, o)
+	}
 	c := newConn(o)
-	var err error
-	if c.client, err = xsi.NewClient(c.clientOptions(o.Self)); err != nil {
-		c.End(err)
-		c.Wait()
-		return nil, fmt.Errorf("link %s: %w", o.Link, err)
-	}
-	first, err := c.channels.open(ctx, standbyPriority)
+	var first *xsi.EventChannel
+	err := c.connect(func() (err error) {
+		if first, err = c.channels.open(ctx, standbyPriority); err != nil {
+			return c.openError(err)
+		}
+		if err = c.checkService(ctx); err != nil {
+			first.Close()
+		}
+		return err
+	})
 	if err != nil {
-		c.End(err)
-		c.Wait()
-		c.client.Close()
-		return nil, fmt.Errorf("open a channel on link %s: %w%s", o.Link, c.loginError(err), schemeHint(o.Servers[o.Self], err))
-	}
-	if err := c.checkService(ctx); err != nil {
-		first.Close()
-		c.End(err)
-		c.Wait()
-		c.client.Close()
 		return nil, err
+	}
+	c.Go(c.watchActive)
+	c.Go(c.channels.check)
+	c.channels.keep(standbyPriority, first)
+	c.Go(c.watchSilence)
+	if o.hasHost() {
+		c.Go(c.followSetting)
+	}
+	return c, nil
+}
+
+// connect makes the connection's first requests, and starts the work that every connection has. After an
+// error, the connection has ended.
+func (c *Conn) connect(firstRequests func() error) (err error) {
+	if c.client, err = xsi.NewClient(c.clientOptions(c.o.Self)); err != nil {
+		c.End(err)
+		c.Wait()
+		return fmt.Errorf("link %s: %w", c.o.Link, err)
+	}
+	if err := firstRequests(); err != nil {
+		c.End(err)
+		c.Close()
+		return err
 	}
 	c.opened.Store(true)
 	c.Go(c.watchPassword)
 	c.Go(c.Serve)
 	c.Go(c.watchService)
-	c.Go(c.watchActive)
-	c.Go(c.channels.check)
-	c.channels.keep(standbyPriority, first)
-	c.Go(c.watchSilence)
-	return c, nil
+	return nil
+}
+
+// openError adds the remedy to the error of a connection's first request, which may be nil.
+func (c *Conn) openError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("open a channel on link %s: %w%s", c.o.Link, c.loginError(err), schemeHint(c.o.Servers[c.o.Self], err))
 }
 
 // schemeHint is the remedy for an error that suggests HTTPS at an HTTP port, or the reverse.
@@ -89,7 +117,7 @@ func newConn(o Options) *Conn {
 		o.Throttle = new(xsi.Throttle)
 	}
 	o.State = o.state() // adapts it once
-	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}, created: time.Now()}
+	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}, created: time.Now(), shared: o}
 	c.desks = desks{guests: make(map[string]guest), hosts: make(map[string]string), changing: make(map[string]bool)}
 	c.service.doubts = make(chan struct{}, 1)
 	c.password = newPassword(o.User, o.Password)
@@ -116,25 +144,36 @@ func (c *Conn) Lead(sink driver.Sink) {
 			if len(c.views.byDevice) > 0 { // an earlier leader has had subscriptions
 				c.inbox.expectBacklog()
 			}
+			if s := c.standby.Load(); s != nil && c.readsOwnSet {
+				c.claimOwnSet(s)
+			}
 		}
 		c.inbox.releaseHeld()
 	})
 	if begins {
 		c.Go(c.takeLead)
+	} else if sink != nil && c.readsOwnSet {
+		c.endIfSuperseded()
 	}
 }
 
 // takeLead makes this node's link the one that events come to, and learns which
 // subscriptions the server has.
 func (c *Conn) takeLead() {
-	if c.channels.lead() && c.subs.learn() {
-		close(c.subs.learnt)
-		c.Go(c.subs.renew)
-		c.Go(c.subs.audit)
-		c.Go(c.views.watchDrift)
-		c.Go(c.views.watchMergers)
-		c.Go(c.views.auditCalls)
-		c.Go(c.guardTaps)
+	receives := c.readsOwnSet || c.channels.lead()
+	if !receives || !c.subs.learn() {
+		return
+	}
+	close(c.subs.learnt)
+	c.Go(c.subs.renew)
+	c.Go(c.subs.audit)
+	c.Go(c.views.watchDrift)
+	c.Go(c.views.watchMergers)
+	c.Go(c.views.auditCalls)
+	c.Go(c.guardTaps)
+	if c.o.hasHost() {
+		c.Go(c.publishTargets)
+		c.Go(c.purgeApplications)
 	}
 }
 
@@ -175,13 +214,18 @@ const goodbye = time.Second
 
 // Abilities names the optional interfaces of the connection, for package links.
 func (c *Conn) Abilities() contract.Abilities {
-	return contract.Abilities{Conn: c, Adviser: c, Readier: c}
+	a := contract.Abilities{Conn: c, Adviser: c, Readier: c}
+	if c.o.hasHost() {
+		a.OwnSet = ownSetOf{c}
+	}
+	return a
 }
 
 // Close ends the connection. BroadWorks is told that the channels end, so that it
 // delivers elsewhere what was not answered here.
 func (c *Conn) Close() {
 	c.closed.Do(func() {
+		c.leaveStandby(c.Err())
 		if c.Err() == nil {
 			ctx, cancel := context.WithTimeout(context.Background(), goodbye)
 			defer cancel()
@@ -191,6 +235,7 @@ func (c *Conn) Close() {
 	})
 	c.End(driver.ErrClosed)
 	c.Wait()
+	c.leaveStandby(nil) // followSetting may have joined it meanwhile
 	c.client.Close()
 }
 
@@ -244,9 +289,14 @@ func (c *Conn) Redelivers() bool { return true }
 
 // AskStatus implements driver.Conn: BroadWorks has no status to ask for. passed is
 // called once this node leads: then the channel is open, the channels of leaders
-// before it are ended and the server's subscriptions are known.
+// before it are ended and the server's subscriptions are known. With the node's own
+// subscriptions, it follows the response to a probe instead.
 func (c *Conn) AskStatus(passed func()) {
 	if passed == nil {
+		return
+	}
+	if c.readsOwnSet {
+		c.Go(func() { c.probePath(passed) })
 		return
 	}
 	c.Go(func() {
@@ -264,5 +314,8 @@ func (c *Conn) Info() driver.Info {
 	n.Edition, n.Monitors, n.Unknown = c.o.Version, c.subs.Count(), c.unknown.Load()
 	n.Lacks = c.subs.describeSecondIDs()
 	n.Silent = c.silence.reported()
+	if ch := c.ownChannelHere(); ch != nil && c.readsOwnSet {
+		n.Silent = max(n.Silent, ch.silence.reported())
+	}
 	return n
 }

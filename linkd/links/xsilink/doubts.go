@@ -77,7 +77,12 @@ func (i *inbox) observe(device string, e *xsi.SubscriptionEvent, restarted bool)
 	if resyncs(kind) {
 		is, what = is|signResync, string(kind)
 	}
-	if is == 0 || !i.signs.note(device, is, now) {
+	return i.noteSign(device, is, what)
+}
+
+// noteSign is observe for the signs that an event has, which may be none.
+func (i *inbox) noteSign(device string, is sign, what string) *fsmpb.Fact {
+	if is == 0 || !i.signs.note(device, is, time.Now()) {
 		return nil
 	}
 	reason := fmt.Sprintf("an Application Server failed: %d users affected within %v, most recently %s: %s", signUsers, signWithin, device, what)

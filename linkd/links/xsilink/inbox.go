@@ -11,7 +11,7 @@ import (
 
 // arrival is an event that came on a channel.
 type arrival struct {
-	channel *xsi.EventChannel
+	channel *xsi.EventChannel // nil: it is from the node's own set, and has been acknowledged
 	event   *xsi.SubscriptionEvent
 	at      time.Time
 	claim   uint64 // of the switch when it came
@@ -70,16 +70,25 @@ func newInbox(l *link, s *subscriptions, v *views) *inbox {
 
 // deliver takes what came on a channel.
 func (i *inbox) deliver(channel *xsi.EventChannel, d xsi.Delivery) {
+	doc := i.eventOf(channel, d)
+	if doc == nil {
+		return
+	}
+	i.subs.checkTarget(doc)
+	i.deadlines.start(channel, doc.EventID)
+	claim, _ := i.o.State.Led()
+	i.take(arrival{channel: channel, event: doc, at: time.Now(), claim: claim})
+}
+
+// eventOf returns a delivery's event. It handles any other document, and then returns nil.
+func (i *inbox) eventOf(channel *xsi.EventChannel, d xsi.Delivery) *xsi.SubscriptionEvent {
 	switch doc := d.Document.(type) {
 	case *xsi.SubscriptionEvent:
 		if d.Info.Leniencies != 0 {
 			i.odd("lenient")
 		}
 		i.service.served()
-		i.subs.checkTarget(doc)
-		i.deadlines.start(channel, doc.EventID)
-		claim, _ := i.o.State.Led()
-		i.take(arrival{channel: channel, event: doc, at: time.Now(), claim: claim})
+		return doc
 	case *xsi.ErrorEvent:
 		i.odd("error event")
 		i.log.Warn("the switch sent an error event", "code", doc.ErrorCode, "message", doc.ErrorMessage)
@@ -91,6 +100,7 @@ func (i *inbox) deliver(channel *xsi.EventChannel, d xsi.Delivery) {
 		}
 		i.log.Warn("cannot decode an event", "error", d.Err)
 	}
+	return nil
 }
 
 // take deals with an event now, or keeps it while another node leads.

@@ -36,7 +36,14 @@ type link struct {
 	password *password
 	opened   atomic.Bool   // Open has succeeded
 	unknown  atomic.Uint64 // what was forgiven or skipped
+	// readsOwnSet is true if the events come from the node's own subscriptions, which o then names. It never changes.
+	readsOwnSet bool
+	// standby is the node's own subscriptions, while the connection offers them its path.
+	standby atomic.Pointer[standby]
 }
+
+// hasStandbys reports whether nodes pair their own events with this connection's facts.
+func (l *link) hasStandbys() bool { return l.readsOwnSet || l.standby.Load() != nil }
 
 // clientOptions are those of a client of one of the servers.
 func (l *link) clientOptions(server int) xsi.Options {

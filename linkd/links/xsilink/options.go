@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"sync"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -97,4 +98,10 @@ type Options struct {
 	Trace  *trace.Source // keeps what is said; nil: nobody does
 	// Odd, if set, counts what was forgiven or skipped, by what it was.
 	Odd func(what string)
+
+	// node is driver.Link.Shared.
+	node *sync.Map
 }
+
+// hasHost reports whether the connection belongs to a node that can have its own subscriptions.
+func (o *Options) hasHost() bool { return o.node != nil && o.state().Host() != nil }

@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/ownset"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -482,7 +483,12 @@ func (i *inbox) commit(device string, a arrival, facts []*fsmpb.Fact, restarted 
 	driver.Received(a.at, facts...)
 	id := strings.Clone(a.event.EventID)
 	subscription := strings.Clone(a.event.SubscriptionID)
+	var sum uint32
+	if i.hasStandbys() {
+		sum = ownset.Sum(a.event.Data)
+	}
 	for n, f := range facts {
+		f.TextSum = sum
 		f.Event, f.Part, f.Last, f.Target, f.Restarted = id, uint32(n+1), n == len(facts)-1, device, restarted || a.afterGap
 		i.views.parties.note(f.GetCall())
 		if !a.extra {
@@ -491,6 +497,9 @@ func (i *inbox) commit(device string, a arrival, facts []*fsmpb.Fact, restarted 
 	}
 	for _, f := range i.withNotes(device, facts) {
 		i.Tell(f)
+	}
+	if i.readsOwnSet { // the event was acknowledged on arrival
+		return
 	}
 	i.known.set(id, eventPending)
 	mark := new(commitMark)

@@ -69,6 +69,7 @@ func (s *subscriptions) putExtra(x extra, made *xsi.Subscription) {
 	s.mu.Lock()
 	s.extras[x] = made.SubscriptionID
 	s.mu.Unlock()
+	s.retargeted.add(x.device)
 	s.granted(x.key(), made)
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// Protocol is BroadWorks' Xsi-Events and Xsi-Actions. standby = hot is warm there:
-// BroadWorks delivers again what was not committed.
+// Protocol is BroadWorks' Xsi-Events and Xsi-Actions. Without Settings.HotStandby, a failover relies on
+// the server to redeliver the events that were not committed.
 func Protocol() driver.Protocol {
 	return driver.Protocol{Name: "broadworks", Level: 2, Forgets: true, Settings: (*Settings)(nil), Open: open, TestLogin: testLogin, Said: said}
 }
@@ -57,6 +57,8 @@ type Settings struct {
 	// GenesysConnector presents hot desking, queue joins and the causes of Stop as Genesys documents
 	// them for its CSTA Connector.
 	GenesysConnector bool `hcl:"genesys_connector"`
+	// HotStandby gives each node its own subscriptions, so that a failover does not depend on redelivery.
+	HotStandby bool `hcl:"hot_standby"`
 }
 
 var defaultPackages = []xsi.Package{
@@ -88,7 +90,7 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 		// "/" in IDs.
 		SetID:         strings.ReplaceAll("holdline:"+l.Cluster+":"+l.Switch, "/", "_"),
 		ApplicationID: l.Application, State: l.State, Odd: l.Odd, Logger: l.Logger, Trace: l.Trace, MayOverhear: l.MayOverhear, Overheard: l.Overheard,
-		Siblings: l.Siblings, ReadPassword: l.Password,
+		node: l.Shared, Siblings: l.Siblings, ReadPassword: l.Password,
 	}
 	if l.Relay != nil {
 		o.Keep = l.Relay.Keep

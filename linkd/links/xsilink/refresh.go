@@ -120,7 +120,7 @@ var errOther = errors.New("the device's subscription has been replaced")
 // renewNow gives a subscription its time anew.
 func (s *subscriptions) renewNow(ctx context.Context, device, id string) error {
 	began := time.Now()
-	x, err := s.client.RefreshSubscription(ctx, id, *s.expires())
+	x, err := s.source.refresh(ctx, id)
 	switch err = s.took(began, err); {
 	case !s.is(device, id):
 		return errors.Join(err, errOther)
@@ -172,7 +172,7 @@ func (s *subscriptions) audit() {
 	if s.o.Audit > 0 {
 		for range s.Every(s.o.Audit) {
 			s.auditNow()
-			s.retryRefused()
+			s.source.retryRefused()
 		}
 	}
 }
@@ -202,7 +202,7 @@ func (s *subscriptions) auditNow() {
 		if s.is(device, x.SubscriptionID) || !s.Watches(device) && s.o.State.Wanted(device) {
 			continue
 		}
-		if err := s.client.Unsubscribe(s.Context(), x.SubscriptionID); err != nil && !errors.Is(err, xsi.ErrSubscriptionGone) {
+		if err := s.source.unsubscribe(s.Context(), x.SubscriptionID); err != nil && !errors.Is(err, xsi.ErrSubscriptionGone) {
 			s.log.Warn("cannot delete an unused subscription", "device", device, "error", err)
 			continue
 		}

@@ -85,6 +85,9 @@ func (s *subscriptions) isNeeded(x extra) bool {
 	if x.event == s.packages(x.device)[0] {
 		return s.dn(x.device) != "" && !s.Watches(x.device)
 	}
+	if s.readsOwnSet { // its subscriptions only appear combined, and are refused before the device is monitored
+		return s.o.State.Wanted(x.device)
+	}
 	return s.Watches(x.device) && !s.isCombined(x.device)
 }
 
@@ -143,7 +146,7 @@ func (c *Conn) Advice() (all []driver.Advice) {
 			Remedy: "if those users have the service, have the server's limit on subscriptions raised, or shorten the packages setting",
 		})
 	}
-	return all
+	return append(all, c.standbyAdvice()...)
 }
 
 // someOf names the first devices of a list.

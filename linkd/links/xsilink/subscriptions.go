@@ -19,6 +19,10 @@ type subscriptions struct {
 	*driver.Monitors
 	learnt chan struct{} // closed once this node leads and knows the server's
 
+	// source does not change once learnt is closed.
+	source     source
+	retargeted *changedDevices
+
 	extraReplaced func(device, reason string) // called in turn
 
 	refusals  refusedPackages
@@ -39,12 +43,15 @@ type subscriptions struct {
 }
 
 func newSubscriptions(l *link) *subscriptions {
-	return &subscriptions{
+	s := &subscriptions{
 		link: l, Monitors: driver.NewMonitors(), learnt: make(chan struct{}), listed: make(map[string]xsi.Subscription),
 		combined: make(map[string]bool), extras: make(map[extra]string), lapsed: make(map[extra]bool),
 		changed: make(chan struct{}, 1), asked: make(map[string][]*ask), askedAt: make(map[string]time.Time),
 		overdue: make(map[string]*ask), refusals: refusedPackages{last: make(map[extra]packageRefusal)},
 	}
+	s.source = &sharedSource{subs: s}
+	s.retargeted = newChangedDevices()
+	return s
 }
 
 // is tells whether a device has that subscription.
@@ -59,6 +66,7 @@ func (s *subscriptions) put(device string, x *xsi.Subscription) {
 	s.Put(x.SubscriptionID, device)
 	s.combined[device] = len(x.Packages) > 1
 	s.mu.Unlock()
+	s.retargeted.add(device)
 	s.granted(device, x)
 	s.subscribeExtras(device)
 }
@@ -81,6 +89,7 @@ func (s *subscriptions) drop(device string) {
 	defer s.mu.Unlock()
 	id, _ := s.Name(device)
 	s.Drop(id)
+	s.retargeted.add(device)
 	delete(s.combined, device)
 	s.renewals.Forget(device)
 }
@@ -115,7 +124,7 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 	x, ok := s.adopt(device)
 	users := s.targets(device)
 	if len(users) == 0 {
-		return notMonitored(device), true
+		return s.notMonitored(device), true
 	}
 	for _, user := range users {
 		if ok || !s.single {
@@ -133,14 +142,14 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 	}
 	if ok && s.device(x.TargetID) == device && s.brings(device, x) { // its user_id may have changed since
 		s.put(device, &x)
-		up.GetMonitor().Incomplete = s.isReplacement(device, x.SubscriptionID)
+		up.GetMonitor().Incomplete = !s.source.continues(device, x.SubscriptionID)
 		return up, true
 	}
 	s.InTurn(func() { s.askedAt[device] = time.Now() }) // a snapshot follows
 	var made *xsi.Subscription
 	var err error
 	for _, user := range users {
-		if made, err = s.subscribeTo(ctx, device, user); err == nil {
+		if made, err = s.source.subscribe(ctx, device, user); err == nil {
 			s.accept(device, user)
 		}
 		if !refused(err) {
@@ -157,13 +166,14 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 		return up, true
 	case refused(err):
 		s.log.Warn("subscription refused", "device", device, "error", err)
-		return notMonitored(device), true
+		return s.notMonitored(device), true
 	}
 	s.log.Warn("cannot subscribe", "device", device, "error", err)
 	return nil, false
 }
 
-func notMonitored(device string) *fsmpb.Fact {
+func (s *subscriptions) notMonitored(device string) *fsmpb.Fact {
+	s.retargeted.add(device)
 	return driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Category: "operation", Value: "invalidMonitorObject"})
 }
 
@@ -217,8 +227,8 @@ func (s *subscriptions) end(ctx context.Context, device string) {
 	if !ok {
 		return
 	}
+	s.drop(device) // first, or a refresh that fails meanwhile would report a gap
 	s.unsubscribe(ctx, device, id)
-	s.drop(device)
 	for _, p := range s.o.Packages {
 		s.setLapsed(extra{device, p}, false)
 		if id := s.dropExtra(extra{device, p}); id != "" {
@@ -228,7 +238,7 @@ func (s *subscriptions) end(ctx context.Context, device string) {
 }
 
 func (s *subscriptions) unsubscribe(ctx context.Context, device, id string) {
-	if err := s.took(time.Now(), s.client.Unsubscribe(ctx, id)); err != nil && ctx.Err() == nil {
+	if err := s.took(time.Now(), s.source.unsubscribe(ctx, id)); err != nil && ctx.Err() == nil {
 		s.log.Info("cannot delete a subscription: the next audit retries", "device", device, "error", err)
 	}
 }
@@ -292,7 +302,7 @@ func tooLong(err error) bool {
 // list asks for our subscriptions to a user, or to all if it is empty, by device. One that
 // doesn't bring what is wanted is ended, so that it is made anew.
 func (s *subscriptions) list(user string) (list map[string]xsi.Subscription, extras map[extra]xsi.Subscription, err error) {
-	all, err := s.client.Subscriptions(s.Context(), xsi.SubscriptionQuery{ApplicationID: s.o.ApplicationID, TargetID: user})
+	all, err := s.source.list(user)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -311,7 +321,7 @@ func (s *subscriptions) list(user string) (list map[string]xsi.Subscription, ext
 			extras[extra{device, x.Event}] = x
 			continue
 		}
-		if err := s.client.Unsubscribe(s.Context(), x.SubscriptionID); err != nil {
+		if err := s.source.unsubscribe(s.Context(), x.SubscriptionID); err != nil {
 			s.log.Warn("cannot delete a subscription that has the wrong settings", "device", device, "error", err)
 		}
 	}

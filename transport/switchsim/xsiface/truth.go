@@ -1,6 +1,9 @@
 package xsiface
 
-import "time"
+import (
+	"maps"
+	"time"
+)
 
 // Truth is everything that is so at the switch at one moment, as Xsi speaks of it.
 type Truth struct {
@@ -10,8 +13,9 @@ type Truth struct {
 	Sessions      []SessionTruth      `json:"sessions"`
 	Sets          []SetTruth          `json:"sets"`
 	Subscriptions []SubscriptionTruth `json:"subscriptions"`
-	Waiting       int                 `json:"waiting"` // events that are not answered yet
-	Oldest        uint64              `json:"oldest"`  // the first of them, as Counters.Events counted it; 0 if there is none
+	Controllers   map[string]string   `json:"controllers,omitempty"` // the states of the application controllers
+	Waiting       int                 `json:"waiting"`               // events that are not answered yet
+	Oldest        uint64              `json:"oldest"`                // the first of them, as Counters.Events counted it; 0 if there is none
 	Counters      Counters            `json:"counters"`
 }
 
@@ -63,12 +67,13 @@ type SetTruth struct {
 
 // ChannelTruth is an open channel.
 type ChannelTruth struct {
-	ID       string    `json:"id"`
-	XSP      int       `json:"xsp"` // from 1
-	Priority int       `json:"priority"`
-	Weight   int       `json:"weight"`
-	Expires  time.Time `json:"expires"`
-	Waiting  int       `json:"waiting"` // events that it didn't answer yet
+	ID          string            `json:"id"`
+	XSP         int               `json:"xsp"` // from 1
+	Priority    int               `json:"priority"`
+	Weight      int               `json:"weight"`
+	Expires     time.Time         `json:"expires"`
+	Controllers map[string]string `json:"controllers,omitempty"` // the states of the application controllers
+	Waiting     int               `json:"waiting"`               // events that it didn't answer yet
 	// LongestBeatMS is the longest time between two heartbeats, in milliseconds.
 	LongestBeatMS int64 `json:"longest_beat_ms"`
 }
@@ -115,7 +120,7 @@ func (f *Face) Truth() (t Truth) {
 func (f *Face) truth() Truth {
 	t := Truth{
 		Seq: f.s.Model.Seq, Users: []UserTruth{}, Sessions: f.book.sessions.began.All(), Sets: []SetTruth{}, Subscriptions: []SubscriptionTruth{},
-		Waiting: len(f.messages.waiting), Counters: f.counts,
+		Waiting: len(f.messages.waiting), Controllers: maps.Clone(f.controllers.states), Counters: f.counts,
 	}
 	for _, m := range f.messages.waiting {
 		if t.Oldest == 0 || m.number < t.Oldest {

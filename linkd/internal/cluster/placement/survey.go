@@ -55,6 +55,8 @@ type Standby struct {
 type Round struct {
 	Switch string
 	Number uint64
+	// Devices are those whose fences a standby on BroadWorks needs. A CSTA probe serves all.
+	Devices []string `json:",omitempty"`
 }
 
 // Release asks hot standbys to stop their monitors on some devices of a switch, or on all.

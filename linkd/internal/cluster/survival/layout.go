@@ -75,6 +75,8 @@ const (
 type Switch struct {
 	Name     string
 	Recovery Recovery
+	// OneStandbyPerNode means that a node receives events on only one link, so the leader's spares cover nothing.
+	OneStandbyPerNode bool
 	// Island is the only node that may connect to the switch; empty: any may.
 	Island string
 	// Devices counts the monitored devices.
@@ -129,19 +131,30 @@ func Configured(v *fsm.State) *Layout {
 			continue
 		}
 		slices.SortStableFunc(own, func(a, b Link) int { return cmp.Compare(b.Priority, a.Priority) })
+		ownSubscriptions := AsksForOwnSubscriptions(v, sw) && len(layout.Nodes) > 1
 		layout.Switches = append(layout.Switches, Switch{
-			Name: sw.Name, Recovery: recoveryOf(sw), Island: sw.Island, Links: own, SeparateServers: fsm.SeparateServers(sw),
+			Name: sw.Name, Recovery: recoveryOf(sw, ownSubscriptions), OneStandbyPerNode: ownSubscriptions,
+			Island: sw.Island, Links: own, SeparateServers: fsm.SeparateServers(sw),
 		})
 	}
 	return layout
 }
 
-func recoveryOf(sw *fsm.Switch) Recovery {
+// AsksForOwnSubscriptions reports whether each node of a cluster is to have its own subscriptions to a switch,
+// which may be nil. A single node keeps the shared set, because only redelivery can bridge its restart.
+func AsksForOwnSubscriptions(v *fsm.State, sw *fsm.Switch) bool {
+	if sw.GetProtocol() != "broadworks" || v.Level() < fsm.LevelOwnSubscriptions {
+		return false
+	}
+	return option(sw.Settings, "hot_standby") == "true" && cmp.Or(option(sw.Settings, "standby"), "hot") == "hot"
+}
+
+func recoveryOf(sw *fsm.Switch, ownSubscriptions bool) Recovery {
 	standby := option(sw.Settings, "standby")
 	switch {
 	case standby == "cold":
 		return NoRecovery
-	case sw.Protocol == "broadworks":
+	case sw.Protocol == "broadworks" && !ownSubscriptions:
 		return FromSwitch
 	case sw.Protocol == "csta" && standby == "warm": // a softswitch sends its events without monitors
 		return NoRecovery

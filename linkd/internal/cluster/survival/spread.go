@@ -20,7 +20,7 @@ func (sw *Switch) Usual() (names []string) {
 			names = append(names, link.Name)
 		}
 	}
-	if slices.Contains(names, sw.Active.Link) {
+	if slices.Contains(names, sw.Active.Link) && !sw.OneStandbyPerNode {
 		return names
 	}
 	return []string{sw.Active.Link}

@@ -99,6 +99,9 @@ func (w *world) makeClients() {
 			w.attached = append(w.attached, attachments[kind](w))
 		}
 	}
+	if w.o.has(HotDesking) {
+		w.attached = append(w.attached, newHotDesk(w))
+	}
 	for i, o := range all {
 		c := &extraClient{Client: o, host: newClientHost(&stack{network: w.net, ip: extraClientIP(i)}), rnd: rand.New(rand.NewPCG(w.o.Seed, uint64(100+i)))}
 		if c.listener = listeners[c.rnd.IntN(len(listeners))]; o.Listener != "" {

@@ -162,7 +162,7 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	w, e := c.w, want.episode
 	t := streams.Tolerance{Replay: e.replay() + o.stall, Skew: maxSkew}
 	covered := w.promise(want).NoNotice
-	if w.o.Protocol == BroadWorks { // an event is received again only after the switch's timeout
+	if w.o.sharesChannels() { // an event is received again only after the switch's timeout
 		t.Skew += timedOut
 	}
 	if c.delaysReceipt(want) || slices.ContainsFunc(w.o.Episodes, func(e Episode) bool { return e.has(ClockStep) }) {
@@ -183,7 +183,7 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 // reordersForSeconds reports whether BroadWorks may have delivered several steps of a call with its users
 // in another order. That changes which events the call has: a hold can precede the answer.
 func (c *control) reordersForSeconds(want *expectation) bool {
-	return c.w.lostPathToBroadWorks(want) || c.w.o.Protocol == BroadWorks && (!want.quorum || want.episode.stallsElections())
+	return c.w.lostPathToBroadWorks(want) || c.w.o.sharesChannels() && (!want.quorum || want.episode.stallsElections())
 }
 
 // delaysReceipt reports whether events may have reached the cluster late: in a gap, over a slow path,

@@ -303,7 +303,7 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 	if !d.protocol.csta && want.episode.has(LinkMute) { // only CSTA links are compared, so a keepalive must time out
 		allowed += timedOut
 	}
-	if d.o.Protocol == BroadWorks && want.episode.has(SiteSilent) { // only the silent XSP can delete its channels
+	if d.o.sharesChannels() && want.episode.has(SiteSilent) { // only the silent XSP can delete its channels
 		allowed += timedOut
 	}
 	if d.o.Protocol == BroadWorks && want.episode.has(CutLine) { // only the heartbeat finds a tunnel over that line dead

@@ -33,6 +33,9 @@ func (row tableRow) options(p Protocol, run int) Options {
 		o.Traits = append(o.Traits, Sites)
 	}
 	o.Traits = p.Supported(append(o.Traits, SlowHeartbeat))
+	if p == BroadWorks {
+		o.Traits = append(o.Traits, OwnSubscriptions, LeastHelpful)
+	}
 	o.Settings = `failback_after = "5s"`
 	o.Switch = func(s *switchsim.Options) { s.Rate, s.Speed = 2, 4 }
 	var e Episode

@@ -138,7 +138,7 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	switch {
 	case e.only(SlowStorage, StalledStorage): // the leader stays, and buffers the events
 		p.NoLoss, p.NoNotice = true, true
-	case e.only(QuorumLoss) && e[0].Node == 0 && e[0].Variant%2 == 0 && d.o.hot() && d.protocol.csta && d.lag == 0 && !island:
+	case e.only(QuorumLoss) && e[0].Node == 0 && e[0].Variant%2 == 0 && d.o.hot() && (d.protocol.csta || d.o.has(OwnSubscriptions)) && d.lag == 0 && !island:
 		p.NoLoss = true // the deposed leader reads on
 	case d.outlastsSilence(e) && want.quorum:
 		p.NoLoss, p.NoNotice = true, true
@@ -166,7 +166,7 @@ func (d *domain) outlastsRedelivery(e Episode) bool {
 	if d.o.has(SlowHeartbeat) && e.has(SwitchCut, LinkMute, Isolation, Cut) {
 		return true
 	}
-	return d.o.Protocol == BroadWorks && e.has(SiteSilent, ServerSilent)
+	return d.o.sharesChannels() && e.has(SiteSilent, ServerSilent)
 }
 
 // lostPathToBroadWorks reports whether events may have gone from channel to channel for seconds. None
@@ -174,7 +174,7 @@ func (d *domain) outlastsRedelivery(e Episode) bool {
 // longer than requests wait for it.
 func (d *domain) lostPathToBroadWorks(want *expectation) bool {
 	e := want.episode
-	return d.o.Protocol == BroadWorks && (e.has(SwitchCut, LinkMute, ServerSilent, SiteSilent) || want.leaderStayed.Load() && e.has(Isolation, Cut))
+	return d.o.sharesChannels() && (e.has(SwitchCut, LinkMute, ServerSilent, SiteSilent) || want.leaderStayed.Load() && e.has(Isolation, Cut))
 }
 
 // boundsGap reports whether Episode.allowedGap applies. Without a standby's monitors, only the

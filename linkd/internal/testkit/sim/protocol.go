@@ -62,7 +62,7 @@ var protocols = map[Protocol]*protocol{
 		setUp: setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, requestService: "Originate", restart: restartAsterisk,
 	},
 	BroadWorks: {
-		traits: []Trait{Cold, TwoLinks, Restarts, SlowHeartbeat},
+		traits: []Trait{Cold, TwoLinks, Restarts, SlowHeartbeat, OwnSubscriptions, LeastHelpful, HotDesking},
 		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, requestService: "CallForwardingBusy", restart: failApplicationServer,
 	},
 	FreeSWITCH: {
@@ -157,6 +157,8 @@ func setUpBroadWorks(d *domain, o switchsim.Options, ports []net.Listener) error
 	if !d.o.has(SlowHeartbeat) {
 		settings = strings.Replace(settings, "broadworks {", "broadworks {\nheartbeat = \"3s\"", 1)
 	}
+	settings = strings.Replace(settings, "broadworks {", "broadworks {"+d.o.broadWorksSettings(), 1)
+	o.Xsi.LeastHelpful = d.o.has(LeastHelpful)
 	// A switch that awaits each user's acknowledgement interleaves the users differently for the control node.
 	oneByOne := d.o.Seed%2 == 0 && !d.o.Control
 	o.Xsi.XSPs, o.Xsi.OneByOne, o.Xsi.MaxChannels = ports, oneByOne, 2*d.w.o.Nodes*len(ports)
@@ -239,6 +241,9 @@ func sessions(d *domain) (all []standby) {
 // channels has one standby per node that has a channel, and the same for all its channels,
 // because BroadWorks redelivers an event on any of them.
 func channels(d *domain) []standby {
+	if d.o.has(OwnSubscriptions) {
+		return ownChannels(d)
+	}
 	all := sessions(d)
 	if x := d.pbx.Xsi(); len(x.Subscriptions) < len(d.monitored)*(1+d.ports()-d.o.links()) || x.Waiting > len(d.monitored) {
 		return nil // events are not delivered, or wait for their next delivery

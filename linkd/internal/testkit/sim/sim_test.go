@@ -86,7 +86,7 @@ func setting(t *testing.T, name string, otherwise int) int {
 // traits returns those that SIM_TRAITS lists, or else the seed's, without those that SIM_WITHOUT lists.
 func traits(t *testing.T, seed uint64) []Trait {
 	t.Helper()
-	known := slices.Concat(slices.Concat(choices...), VendorTraits(), []Trait{Servers, PacedCalls})
+	known := slices.Concat(slices.Concat(choices...), VendorTraits(), protocols[BroadWorks].traits, []Trait{Servers, PacedCalls})
 	list := func(variable string) (all []Trait) {
 		for name := range strings.FieldsSeq(os.Getenv(variable)) {
 			if !slices.Contains(known, Trait(name)) {

@@ -21,8 +21,14 @@ const (
 	promiseLimit = 45 * time.Second
 )
 
-// survival requests the leader's status as an operator does, and returns what it promises.
+// survival returns what the leader's status promises.
 func (w *world) survival() (*apipb.Survival, error) {
+	s, err := w.status()
+	return s.GetSurvival(), err
+}
+
+// status requests the leader's status as an operator does.
+func (w *world) status() (*apipb.StatusResponse, error) {
 	leader := w.leader()
 	if leader == nil {
 		return nil, errors.New("there is no leader")
@@ -36,7 +42,7 @@ func (w *world) survival() (*apipb.Survival, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Msg.Survival, nil
+	return r.Msg, nil
 }
 
 // loss is a node, link or site, as status names it.
@@ -98,7 +104,7 @@ func (w *world) requirePromise() {
 		s, err = w.survival()
 	}
 	namesException := strings.Contains(s.GetText(), "lost path to BroadWorks")
-	if !s.GetSurvives() || namesException != (w.o.Protocol == BroadWorks) {
+	if !s.GetSurvives() || namesException != w.o.sharesChannels() {
 		w.fail("the status of a healthy cluster on %d sites is %q (error: %v)", len(w.machines), s.GetText(), err)
 	}
 }

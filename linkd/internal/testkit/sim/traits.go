@@ -32,6 +32,10 @@ const (
 	Edge           Trait = "edge"           // an edge node with a client on its host
 	Servers        Trait = "servers"        // each of two links is a softswitch of its own: see servers.go
 	SlowHeartbeat  Trait = "slow-heartbeat" // BroadWorks' default, which finds a dead path after 37.5 s
+
+	OwnSubscriptions Trait = "own-subscriptions" // BroadWorks' hot_standby: see ownsubscriptions.go
+	LeastHelpful     Trait = "least-helpful"     // with it, a server that never sends an event again
+	HotDesking       Trait = "hot-desking"       // a BroadWorks agent logs on at another user's phone: see hotdesk.go
 )
 
 // choices are drawn independently. An empty trait is the default.

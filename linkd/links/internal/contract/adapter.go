@@ -176,3 +176,4 @@ func (absent) ReachableServers() []string               { return nil }
 func (absent) Node() string                             { return "" }
 func (absent) UnheardNodes() []string                   { return nil }
 func (absent) Responds(context.Context, string) bool    { return true }
+func (absent) Host() Host                               { return nil }

@@ -29,6 +29,7 @@ type Abilities struct {
 	Adviser    driver.Adviser
 	Arrivals   Arrivals
 	Keeper     driver.Keeper
+	OwnSet     OwnSet
 	Querier    driver.Querier
 	Readier    driver.Readier
 	Server     Server

@@ -57,6 +57,8 @@ type Nodes interface {
 	UnheardNodes() []string
 	// Responds probes a node, and waits briefly for the result.
 	Responds(ctx context.Context, node string) bool
+	// Host returns nil if the node cannot have subscriptions of its own.
+	Host() Host
 }
 
 // OtherServers gives a separate server the notes of the others, by link.

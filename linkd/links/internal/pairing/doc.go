@@ -24,5 +24,5 @@
 // Settings, such as do not disturb, are weaker. Their subscriptions have no snapshot, so they rely on the
 // fences of the user's others. A round discards their unpaired events, and reports no difference.
 //
-// The package does no I/O and reads no clock.
+// The package never does I/O or reads a clock.
 package pairing

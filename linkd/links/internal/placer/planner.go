@@ -137,6 +137,9 @@ func (t *term) layoutToPlan(c *placement.Cluster, links Links) *survival.Layout 
 
 // plannedSpares returns the leader's spares when all links work.
 func plannedSpares(sw survival.Switch, count int) (spares []survival.Connection) {
+	if sw.OneStandbyPerNode {
+		return nil
+	}
 	for _, link := range sw.Links {
 		if link.Name != sw.Active.Link && len(spares) < count {
 			spares = append(spares, survival.Connection{Node: sw.Active.Node, Link: link.Name})

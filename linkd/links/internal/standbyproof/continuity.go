@@ -149,7 +149,7 @@ type Node interface {
 }
 
 // kinds make the implementations. Each returns nil for a connection that it does not suit.
-var kinds = []func(Link) Continuity{newEventIDs, newRedelivery, newMirrored}
+var kinds = []func(Link) Continuity{newEventIDs, newOwnCopies, newRedelivery, newMirrored}
 
 // New returns the first kind of proof that suits a connection. Anchors suit all, because they need
 // only monitors and status requests.

@@ -7,6 +7,8 @@
 //	                        the Raft log agree, and the later ones are paired by count.
 //	eventIDs    softswitch  Every connection receives every event, with the same ID. One event that
 //	                        was received here and committed by the active link proves an overlap.
+//	ownCopies   BroadWorks  With hot_standby, each node has its own subscriptions. The driver pairs
+//	                        their events with the Raft log's.
 //	redelivery  BroadWorks  The switch resends an event until it is acknowledged, which follows its
 //	                        commit. Any connection continues any other.
 //	mirrored    CSTA        Below feature level 12, events are matched by content and time.

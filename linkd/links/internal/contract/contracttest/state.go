@@ -51,3 +51,4 @@ func (State) ReachableServers() []string               { return nil }
 func (State) Node() string                          { return "" }
 func (State) UnheardNodes() []string                { return nil }
 func (State) Responds(context.Context, string) bool { return true }
+func (State) Host() contract.Host                   { return nil }

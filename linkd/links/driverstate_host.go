@@ -1,0 +1,99 @@
+package links
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/linkd/internal/evidence"
+	"github.com/holdline/holdline/linkd/links/internal/contract"
+)
+
+// errOutgrown replaces a connection when the nodes begin or cease to have their own subscriptions.
+var errOutgrown = errors.New("the setting hot_standby has changed")
+
+func (c *connection) outgrown() bool {
+	set := c.conn.Abilities().OwnSet
+	return set != nil && set.Outgrown()
+}
+
+// subscriptionHost implements contract.Host.
+type subscriptionHost struct {
+	m  *Manager
+	sw string
+}
+
+// Host implements contract.Nodes.
+func (s driverState) Host() contract.Host { return subscriptionHost{s.m, s.sw} }
+
+// Wanted counts the voters too, because a new cluster's nodes register only after its first claim.
+func (h subscriptionHost) Wanted() bool {
+	v := h.m.o.Replica.View()
+	sw, _ := v.Switch(h.sw)
+	if !survival.AsksForOwnSubscriptions(v, sw) {
+		return false
+	}
+	return len(h.Nodes()) > 1 || h.m.o.Voters != nil && h.m.o.Voters() > 1
+}
+
+func (h subscriptionHost) Nodes() (ids []string) {
+	for n := range h.m.o.Replica.View().CoreNodes() {
+		ids = append(ids, n.Id)
+	}
+	return ids
+}
+
+func (h subscriptionHost) PlannedLink() string {
+	planned := h.m.planFor(h.sw).Links
+	if len(planned) == 0 || h.m.leads() {
+		return ""
+	}
+	return planned[0]
+}
+
+func (h subscriptionHost) Record(link string) *evidence.Record {
+	if l := h.m.link(link); l != nil {
+		return &l.evidence
+	}
+	return nil
+}
+
+func (h subscriptionHost) Go(task func(context.Context)) { h.m.wg.Go(func() { task(h.m.run) }) }
+
+func (h subscriptionHost) Watch(f func(*fsmpb.Fact)) (stop func()) {
+	return h.m.o.Applied(func(fact *fsmpb.Fact) {
+		from, _ := h.m.o.Replica.View().Link(fact.GetLink())
+		if fact == nil || from.GetSwitch() == h.sw {
+			f(fact)
+		}
+	})
+}
+
+func (h subscriptionHost) Notes() map[string]string { return driverState{m: h.m, sw: h.sw}.Notes() }
+
+func (h subscriptionHost) MayMirror() bool {
+	v := h.m.o.Replica.View()
+	sw, _ := v.Switch(h.sw)
+	if h.m.current.Load() == nil || !sw.GetReady() {
+		return false
+	}
+	const tolerated = 8 // a few devices that keep failing must not cost the others their cover
+	waiting := 0
+	for range v.Unwatched(h.sw) {
+		waiting++
+		if waiting > tolerated {
+			return false
+		}
+	}
+	return true
+}
+
+func (h subscriptionHost) RequestRound(ctx context.Context, number uint64, devices []string) bool {
+	active := lastActive(h.m.o.Replica.View(), h.sw)
+	if active == nil {
+		return false
+	}
+	return h.m.requestProbe(ctx, active.Node, &placement.Round{Switch: h.sw, Number: number, Devices: devices})
+}

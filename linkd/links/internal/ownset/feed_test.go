@@ -1,0 +1,127 @@
+package ownset
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/xsi"
+)
+
+// withCover runs each of these tests in a synctest bubble.
+
+var (
+	held      = &xsi.CallEvent{Type: xsi.CallWasHeld}
+	retrieved = &xsi.CallEvent{Type: xsi.CallRetrieved}
+	released  = &xsi.CallEvent{Type: xsi.CallWasReleased}
+)
+
+func TestBacklogFollowsTheLastCommittedOfEqualEvents(t *testing.T) {
+	withCover(t, func(r *rig) {
+		r.receive(held, retrieved, held, retrieved, released)
+		r.commit(held, retrieved, held)
+		r.wantItems(r.claim(), "Retrieved Released")
+	})
+}
+
+func TestLaggingStandbySkipsOwedCopiesAfterItsClaim(t *testing.T) {
+	withCover(t, func(r *rig) {
+		r.commit(held, retrieved)
+		feed := r.claim()
+		r.receive(held, retrieved, held)
+		r.must(feed.Refresh(r.Context(), target.User))
+		r.wantItems(feed, "Held Subscription")
+	})
+}
+
+func TestOwedCopyThatNeverComesIsAGap(t *testing.T) {
+	withCover(t, func(r *rig) {
+		r.commit(held)
+		feed := r.claim()
+		r.must(feed.Refresh(r.Context(), target.User))
+		r.receive(held)
+		r.wantItems(feed, "Subscription gap Held")
+	})
+}
+
+func TestPartlyCommittedEventKeepsItsID(t *testing.T) {
+	withCover(t, func(r *rig) {
+		r.set.applied(&fsmpb.Fact{Target: dn, Event: "partial", TextSum: Sum(held), Part: 1})
+		feed := r.claim()
+		r.receive(held, held)
+		items := feed.Take()
+		if len(items) != 2 || items[0].Event.EventID != "partial" || items[1].Event.EventID == "partial" {
+			r.Errorf("the feed has %+v, want two events, and only the first under the leader's ID", items)
+		}
+	})
+}
+
+func TestUncommittedEventsOfAClosedFeedStayInTheBacklog(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.receive(held, retrieved)
+		r.commit(held)
+		feed.Close()
+		r.wantItems(r.claim(), "Retrieved")
+	})
+}
+
+func TestDeviceWithoutCoverGetsNothingOlderThanANewSnapshot(t *testing.T) {
+	for name, endCover := range map[string]func(*rig){
+		"break":            func(r *rig) { r.set.applied(BreakFact(dn)) },
+		"leader's restart": func(r *rig) { r.set.applied(&fsmpb.Fact{Target: dn, TextSum: uncounted, Restarted: true}) },
+		"Raft snapshot":    func(r *rig) { r.set.applied(nil) },
+		"eviction":         func(r *rig) { r.set.applied(EvictionFact("s")) },
+		"resync":           func(r *rig) { r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscriptionResync}) },
+		"hole":             func(r *rig) { r.next(held) },
+		"new count":        func(r *rig) { r.number = 0 },
+		"full buffer": func(r *rig) {
+			for range maxUnpaired {
+				r.receive(held)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCover(t, func(r *rig) {
+				endCover(r)
+				r.receive(retrieved)
+				time.Sleep(2 * holeWait)
+				r.wantCover(false)
+				feed := r.claim()
+				r.receive(held)
+				r.must(feed.Subscribe(r.Context(), dn, target, r.Subscribe))
+				r.receive(released)
+				r.wantItems(feed, "start Subscription Released")
+			})
+		})
+	}
+}
+
+func TestCoverReturnsAfterAnInterruptionOnlyIfNothingWasLost(t *testing.T) {
+	for _, lost := range []bool{false, true} {
+		withCover(t, func(r *rig) {
+			r.set.Interrupt()
+			if lost {
+				r.next(held)
+			}
+			r.set.Resume(nil)
+			r.wantCover(false)
+			time.Sleep(3 * holeWait)
+			r.wantCover(!lost)
+		})
+	}
+}
+
+func TestFeedOrdersEventsAndDropsDuplicates(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		first, second, late, last := r.next(held), r.next(retrieved), r.next(held), r.next(released)
+		for _, e := range []*xsi.SubscriptionEvent{second, first, first, last} {
+			r.set.Receive(e)
+		}
+		r.wantItems(feed, "Held Retrieved")
+		time.Sleep(2 * holeWait)
+		r.set.Receive(late)
+		r.wantItems(feed, "gap Released")
+	})
+}

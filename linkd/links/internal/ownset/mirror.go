@@ -1,0 +1,122 @@
+package ownset
+
+import (
+	"context"
+	"time"
+)
+
+// limitPause is how long a standby makes no subscription after the server has refused one.
+const limitPause = 30 * time.Second
+
+// setTarget follows a change of a device's note. The caller holds the lock.
+func (s *Set) setTarget(name string, t Target) {
+	if t.User == "" {
+		delete(s.targets, name)
+	} else {
+		s.targets[name] = t
+	}
+	if d := s.devices[name]; d != nil {
+		s.subscriptionsChanged(d)
+	}
+}
+
+// loadTargets reads the targets from the state, if that is due. The caller holds the lock.
+func (s *Set) loadTargets() {
+	if s.targetsLoaded {
+		return
+	}
+	s.targets = Targets(s.o.Cluster.Notes())
+	s.targetsLoaded = true
+	for _, d := range s.devices {
+		s.subscriptionsChanged(d)
+	}
+}
+
+// mirror makes the subscriptions equal to those of the active link.
+func (s *Set) mirror(ctx context.Context) {
+	unwanted, incomplete := s.compareWithTargets()
+	each(unwanted, func(name string) { s.mirrorDevice(ctx, name) })
+	each(incomplete, func(name string) { s.mirrorDevice(ctx, name) })
+}
+
+// compareWithTargets lists the devices whose user is no longer a target, and those that lack a subscription.
+func (s *Set) compareWithTargets() (unwanted, incomplete []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.loadTargets()
+	for name, d := range s.devices {
+		if !d.mirrors && !d.fed && s.targets[name].User != d.user {
+			unwanted = append(unwanted, name)
+		}
+	}
+	for name := range s.targets {
+		if d := s.devices[name]; s.feed == nil && (d == nil || !d.mirrors) {
+			incomplete = append(incomplete, name)
+		}
+	}
+	if len(incomplete) == 0 {
+		s.limited = false
+	}
+	if !s.maySubscribe() {
+		return unwanted, nil
+	}
+	return unwanted, incomplete
+}
+
+// maySubscribe reports whether a standby may make subscriptions now. The caller holds the lock.
+func (s *Set) maySubscribe() bool {
+	if s.feed != nil || s.intactSince.IsZero() || time.Now().Before(s.pausedUntil) {
+		return false
+	}
+	return s.o.Cluster.MayMirror()
+}
+
+func (s *Set) mirrorDevice(ctx context.Context, name string) {
+	release, err := s.reserve(ctx, name)
+	if err != nil {
+		return
+	}
+	defer release()
+	t, ok := s.targetToMirror(name)
+	if !ok {
+		return
+	}
+	d := s.trim(ctx, name, t)
+	for _, p := range t.Packages {
+		if err := s.add(ctx, d, p, s.o.Server.Subscribe); err != nil {
+			s.noteFailure(name, err)
+			return
+		}
+	}
+}
+
+// targetToMirror returns what a device's subscriptions are to become, or false if they must stay as they are.
+func (s *Set) targetToMirror(name string) (Target, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	d, t := s.devices[name], s.targets[name]
+	switch holder := s.byUser[t.User]; {
+	case d != nil && d.fed:
+		return Target{}, false
+	case d != nil && d.user != t.User:
+		return Target{}, true
+	case holder != nil && holder != d: // a hoteling guest's own DN, whose note is about to be deleted
+		return Target{}, false
+	}
+	return t, s.maySubscribe()
+}
+
+// noteFailure pauses the subscriptions. The active link has the same one, so a refusal points to a limit.
+func (s *Set) noteFailure(name string, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.o.Server.Refused(err) {
+		s.pausedUntil = time.Now().Add(time.Second)
+		return
+	}
+	if !s.limited {
+		s.o.Logger.Warn("hot standby's subscription refused: check the server's limit on subscriptions", "device", name, "error", err)
+	}
+	s.limited = true
+	s.pausedUntil = time.Now().Add(limitPause)
+}

@@ -1,0 +1,196 @@
+package ownset
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/internal/evidence"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/pairing"
+	"github.com/holdline/holdline/transport/xsi"
+	"golang.org/x/sync/errgroup"
+)
+
+// Server sends requests for the node's own application. A class is the request's priority.
+type Server interface {
+	Subscribe(ctx context.Context, user string, p xsi.Package) (*xsi.Subscription, error)
+	Refresh(ctx context.Context, class driver.Class, id string) (*xsi.Subscription, error)
+	Unsubscribe(ctx context.Context, id string) error
+	List(ctx context.Context) ([]xsi.Subscription, error)
+	// Refused reports whether an error would recur however often its request were repeated.
+	Refused(error) bool
+}
+
+// Cluster is what a Set needs of its node.
+type Cluster interface {
+	// Watch calls f with the switch's applied facts, and with nil for a Raft snapshot. f must not wait.
+	Watch(f func(*fsmpb.Fact)) (stop func())
+	// Notes returns the switch's notes.
+	Notes() map[string]string
+	// MayMirror reports whether the node has caught up, and the active link has made its own subscriptions.
+	MayMirror() bool
+	// RequestRound has the active link commit a fence for each device, and reports whether it was asked.
+	RequestRound(ctx context.Context, number uint64, devices []string) bool
+}
+
+// Options describe a Set. All must be set, unless they say otherwise.
+type Options struct {
+	Server  Server
+	Cluster Cluster
+	// SnapshotWait is how long a snapshot may follow the response to its refresh.
+	SnapshotWait time.Duration
+	// Audit is the period of the comparison with the server's list; 0: only when a channel opens.
+	Audit  time.Duration
+	Logger hclog.Logger
+}
+
+const (
+	// sweepEvery is the pause between two searches for work.
+	sweepEvery = 250 * time.Millisecond
+	// atOnce is how many devices are subscribed or fenced at the same time.
+	atOnce = 32
+)
+
+// Set is a node's subscriptions to one switch. It is safe for concurrent use.
+type Set struct {
+	o Options
+	// listed is closed once the server's subscriptions are known.
+	listed chan struct{}
+
+	mu      sync.Mutex
+	devices map[string]*device
+	byUser  map[string]*device
+	byID    map[string]*subscription
+	// changing has a channel for each device whose subscriptions are being changed. It is closed afterwards.
+	changing map[string]chan struct{}
+	// unused has the subscriptions that the server lists, and that no device has.
+	unused   map[subject]xsi.Subscription
+	renewals xsi.Renewals
+	// auditAt is when the next audit is due.
+	auditAt time.Time
+
+	// targets are those of the active link, by device.
+	targets map[string]Target
+	// targetsLoaded is false until they have been read from the state, and again after a Raft snapshot.
+	targetsLoaded bool
+	// limited is Status.Limited.
+	limited bool
+	// pausedUntil is when a standby may make subscriptions again after a failure.
+	pausedUntil time.Time
+
+	// intactSince is since when all of the set's events come to this node; zero: some may go astray.
+	intactSince time.Time
+	arrivals    arrivals
+	epoch       uint64 // of the last applied fact
+	round       *round // nil: none is under way
+	feed        *Feed  // nil: this node has no active link
+
+	record     *evidence.Record // may be nil
+	difference Difference
+}
+
+// device is the subscriptions to one device's user.
+type device struct {
+	name, user string
+	// subscriptions begins with that of the calls.
+	subscriptions []*subscription
+	// mirrors is true if they are those of the device's Target.
+	mirrors bool
+
+	pairs pairing.Device[counted]
+	// partial is the last fact of an event whose other facts are not committed yet; nil: there is none.
+	partial *fsmpb.Fact
+	// fencedAt is the start of the last fence that succeeded. No earlier event is missing without notice.
+	fencedAt time.Time
+	// retry paces rounds that achieve nothing.
+	retry backOff
+
+	// fed is true if the Feed has the device's events. debt has the copies that it must skip.
+	fed  bool
+	debt pairing.Debt[counted]
+	// resumed is partial as of the claim, until the Feed has that event.
+	resumed *fsmpb.Fact
+}
+
+// counted is one side's copy of an event.
+type counted struct {
+	at time.Time
+	// event and arrival are set for a received event, and fact for a committed one.
+	event   *xsi.SubscriptionEvent
+	arrival uint64
+	fact    *fsmpb.Fact
+}
+
+// New returns an empty Set, which receives no events yet.
+func New(o Options) *Set {
+	return &Set{
+		o:        o,
+		listed:   make(chan struct{}),
+		devices:  make(map[string]*device),
+		byUser:   make(map[string]*device),
+		byID:     make(map[string]*subscription),
+		changing: make(map[string]chan struct{}),
+		targets:  make(map[string]Target),
+		arrivals: newArrivals(),
+	}
+}
+
+// Run maintains the subscriptions and their cover until ctx ends.
+func (s *Set) Run(ctx context.Context) {
+	unwatch := s.o.Cluster.Watch(s.applied)
+	defer unwatch()
+	var sweeps sync.WaitGroup
+	for _, sweep := range []func(context.Context){s.audit, s.renew, s.mirror, s.runRounds} {
+		sweeps.Go(func() {
+			for ctx.Err() == nil {
+				sweep(ctx)
+				clock.Sleep(ctx, sweepEvery)
+			}
+		})
+	}
+	sweeps.Wait()
+}
+
+// Interrupt notes that events may not reach this node. Positions stay known, but no device is covered until a
+// fence after Resume has shown that it lacks no event.
+func (s *Set) Interrupt() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.intactSince = time.Time{}
+}
+
+// Resume notes that the node's channel is the only one of its set. record counts the comparisons from now on.
+func (s *Set) Resume(record *evidence.Record) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.record = record
+	if s.intactSince.IsZero() {
+		s.intactSince = time.Now()
+		s.auditAt = time.Time{} // the subscriptions may have been lost with the channel
+	}
+}
+
+// isConfirmed reports whether a fence has shown that a device's events arrive. The caller holds the lock.
+func (s *Set) isConfirmed(d *device) bool {
+	return !s.intactSince.IsZero() && d.fencedAt.After(s.intactSince)
+}
+
+// covers reports whether a claim would leave a device without a gap. The caller holds the lock.
+func (s *Set) covers(d *device) bool { return d.mirrors && d.pairs.Covers() && s.isConfirmed(d) }
+
+// each calls f for all items, atOnce of them at a time.
+func each[T any](items []T, f func(T)) {
+	var calls errgroup.Group
+	calls.SetLimit(atOnce)
+	for _, item := range items {
+		calls.Go(func() error {
+			f(item)
+			return nil
+		})
+	}
+	_ = calls.Wait()
+}

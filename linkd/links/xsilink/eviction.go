@@ -1,0 +1,138 @@
+package xsilink
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdline/holdline/linkd/links/internal/ownset"
+	"github.com/holdline/holdline/transport/xsi"
+	"golang.org/x/sync/semaphore"
+)
+
+// At the server's limit on subscriptions, the active link's come first. It deletes those of other nodes
+// itself, because they may be dead.
+//
+// No error code tells that limit from a user who lacks a service. So the link first tries a subscription that
+// only a limit can prevent, and harms no standby if that succeeds.
+
+const (
+	// victimsFor is how long a list of other nodes' subscriptions is used.
+	victimsFor = 5 * time.Second
+	// maxFutile bounds the evictions for one subscription. A standby can take the room that one has made.
+	maxFutile = 3
+)
+
+// evictor makes the subscriptions of an active link. It is safe for concurrent use.
+type evictor struct {
+	c      *Conn
+	server ownServer
+	feed   *ownset.Feed
+	// access is shared by ordinary subscriptions. An eviction has all of it, so that none takes the room that it makes.
+	// That also guards the other fields.
+	access *semaphore.Weighted
+
+	// victims are subscriptions of another application, as of listedAt.
+	victims  []xsi.Subscription
+	listedAt time.Time
+	// futile counts how often the server has refused a subscription even after an eviction.
+	futile map[extra]int
+}
+
+func newEvictor(c *Conn, server ownServer, feed *ownset.Feed) *evictor {
+	return &evictor{c: c, server: server, feed: feed, access: semaphore.NewWeighted(math.MaxInt32), futile: make(map[extra]int)}
+}
+
+// subscribe implements ownset.Subscriber.
+func (e *evictor) subscribe(ctx context.Context, user string, p xsi.Package) (*xsi.Subscription, error) {
+	if err := e.access.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	made, err := e.server.Subscribe(ctx, user, p)
+	needsRoom := refused(err) && !errors.Is(err, xsi.ErrNotFound) && e.mayEvictFor(extra{user, p}) && e.isAtLimit(ctx)
+	e.access.Release(1)
+	if !needsRoom {
+		return made, err
+	}
+	for range maxFutile {
+		made, err = e.evictAndSubscribe(ctx, user, p)
+		if !refused(err) {
+			break
+		}
+	}
+	return made, err
+}
+
+func (e *evictor) mayEvictFor(x extra) bool {
+	noVictims := len(e.victims) == 0 && time.Since(e.listedAt) < victimsFor
+	return e.futile[x] < maxFutile && !noVictims
+}
+
+// evictAndSubscribe repeats a subscription in the place of another node's.
+func (e *evictor) evictAndSubscribe(ctx context.Context, user string, p xsi.Package) (*xsi.Subscription, error) {
+	if err := e.access.Acquire(ctx, math.MaxInt32); err != nil {
+		return nil, err
+	}
+	defer e.access.Release(math.MaxInt32)
+	e.listVictims(ctx)
+	if len(e.victims) == 0 {
+		return e.server.Subscribe(ctx, user, p)
+	}
+	victim := e.victims[0].SubscriptionID
+	e.victims = e.victims[1:]
+	if len(e.victims) == 0 {
+		e.listedAt = time.Time{} // the next application may have more
+	}
+	evictErr := e.server.Unsubscribe(ctx, victim)
+	made, err := e.server.Subscribe(ctx, user, p)
+	e.c.InTurn(func() { e.c.Tell(ownset.EvictionFact(victim)) })
+	if evictErr == nil && refused(err) {
+		e.futile[extra{user, p}]++
+	}
+	return made, err
+}
+
+// listVictims finds the first other application that has subscriptions: the shared one, that of a silent node,
+// or that of the last node. Its users lose their cover one after the other.
+func (e *evictor) listVictims(ctx context.Context) {
+	if time.Since(e.listedAt) < victimsFor {
+		return
+	}
+	state := e.c.o.state()
+	nodes := state.Host().Nodes()
+	slices.Reverse(nodes)
+	applications := []string{e.c.shared.ApplicationID}
+	for _, node := range slices.Concat(state.UnheardNodes(), nodes) {
+		if node != state.Node() {
+			applications = append(applications, e.c.shared.ofNode(node).ApplicationID)
+		}
+	}
+	for _, application := range applications {
+		e.victims, _ = e.c.ofThisSwitch(ctx, application) // after an error, the audit tries the subscription again
+		if len(e.victims) > 0 {
+			break
+		}
+	}
+	slices.SortFunc(e.victims, func(a, b xsi.Subscription) int { return strings.Compare(a.TargetID, b.TargetID) })
+	e.listedAt = time.Now()
+}
+
+// isAtLimit subscribes a monitored user to a second package of calls, and deletes that subscription again.
+func (e *evictor) isAtLimit(ctx context.Context) bool {
+	second := xsi.PackageBasicCall
+	if e.c.o.Packages[0] == second {
+		second = xsi.PackageStandardCall
+	}
+	user := e.feed.UserWith(e.c.o.Packages[0])
+	if user == "" {
+		return true
+	}
+	made, err := e.server.Subscribe(ctx, user, second)
+	if err == nil {
+		_ = e.server.Unsubscribe(ctx, made.SubscriptionID) // otherwise an audit deletes it
+	}
+	return refused(err)
+}

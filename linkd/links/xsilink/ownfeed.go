@@ -1,0 +1,98 @@
+package xsilink
+
+import (
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/ownset"
+	"github.com/holdline/holdline/transport/xsi"
+)
+
+// The events of a node's own subscriptions are acknowledged and in order before they reach the inbox. They only
+// get the numbers that follow the state's, and wait for their causes as all events do.
+
+// readFeed maps a feed's events until the connection ends.
+func (i *inbox) readFeed(feed *ownset.Feed) {
+	for {
+		for _, item := range feed.Take() {
+			i.Hear(func() { i.enterItem(item) })
+		}
+		select {
+		case <-feed.Ready():
+		case <-i.Done():
+			return
+		}
+	}
+}
+
+func (i *inbox) enterItem(item ownset.Item) {
+	if i.Sink == nil || i.Err() != nil {
+		return
+	}
+	device := item.Device
+	switch item.Kind {
+	case ownset.Event:
+		if i.subs.isTarget(device, item.User) {
+			i.enterOwn(item)
+		}
+	case ownset.Fence:
+		if o := i.orders[device]; o == nil || len(o.waiting) == 0 { // otherwise the standby asks again
+			i.Tell(ownset.FenceFact(item.Round, device))
+		}
+	case ownset.Start:
+		i.breakCover(device)
+	case ownset.Gap:
+		i.odd("gap")
+		i.log.Warn("events are missing: requesting a snapshot", "device", device, "reason", item.Reason)
+		i.reportGap(device, item.Reason)
+	case ownset.NewCount:
+		i.reportGap(device, "event sequence numbers restarted")
+		if failover := i.noteSign(device, signAnew, "event sequence numbers restarted"); failover != nil {
+			i.views.markOld()
+			i.Tell(failover)
+		}
+	case ownset.End:
+		i.breakCover(device)
+		if i.subs.is(device, ownPrefix+item.User) {
+			i.subs.ended(device)
+		}
+	}
+}
+
+// breakCover maps a device's waiting events, and marks that the next ones do not continue them.
+func (i *inbox) breakCover(device string) {
+	if o := i.orders[device]; o != nil {
+		i.drain(device, o)
+	}
+	i.Tell(ownset.BreakFact(device))
+}
+
+func (i *inbox) reportGap(device, reason string) {
+	i.breakCover(device)
+	i.views.noteGap(device)
+	i.Tell(driver.MissedFact(device, reason))
+}
+
+// enterOwn numbers an event, and maps it once its cause has come.
+func (i *inbox) enterOwn(item ownset.Item) {
+	o := i.ownOrder(item.Device, ownPrefix+item.User)
+	n := (o.last+uint32(len(o.waiting)))%lastNumber + 1
+	event := &xsi.SubscriptionEvent{
+		EventID: item.Event.EventID, SequenceNumber: int(n), SubscriptionID: o.subscription, TargetID: item.User, Data: item.Event.Data,
+	}
+	o.waiting[n] = arrival{event: event, at: item.At, ordinal: i.Last()}
+	i.noteVisit(item.Device, o, n)
+	i.advance(item.Device, o)
+}
+
+// ownOrder returns a device's order. One that the notes lack goes on from the state's last number.
+func (i *inbox) ownOrder(device, subscription string) *ordering {
+	old := i.orders[device]
+	if old != nil && old.subscription == subscription {
+		return old
+	}
+	if old != nil {
+		i.drain(device, old)
+	}
+	o := newOrdering(device, subscription, i.o.State.Last(device).Sequence)
+	i.orders[device] = o
+	return o
+}
