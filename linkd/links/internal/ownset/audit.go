@@ -18,6 +18,14 @@ const (
 	renewRetry = 30 * time.Second
 )
 
+// unusedSubscription is a listed one that no device has.
+type unusedSubscription struct {
+	xsi.Subscription
+	// inherited is true if it is from before the node's restart. Any other may have been listed while it was
+	// being made or deleted, and must not be adopted.
+	inherited bool
+}
+
 // audit compares the subscriptions with the server's list, if that is due.
 func (s *Set) audit(ctx context.Context) {
 	known, due := s.beginAudit()
@@ -60,7 +68,7 @@ func (s *Set) compareWithList(known map[string]*subscription, listed []xsi.Subsc
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.unused
-	s.unused = make(map[subject]xsi.Subscription)
+	s.unused = make(map[subject]unusedSubscription)
 	settled := s.o.Cluster.MayMirror() && s.mirrorsAll()
 	for _, x := range listed {
 		id, about := strings.Clone(x.SubscriptionID), subject{x.TargetID, x.Event}
@@ -69,8 +77,10 @@ func (s *Set) compareWithList(known map[string]*subscription, listed []xsi.Subsc
 			delete(known, id)
 		case settled && before[about].SubscriptionID == id:
 			abandoned = append(abandoned, id)
+		case before[about].SubscriptionID == id:
+			s.unused[about] = unusedSubscription{x, before[about].inherited}
 		default:
-			s.unused[about] = x
+			s.unused[about] = unusedSubscription{x, !work.IsClosed(s.listed)}
 		}
 	}
 	for id := range known {

@@ -68,7 +68,7 @@ type Set struct {
 	// changing has a channel for each device whose subscriptions are being changed. It is closed afterwards.
 	changing map[string]chan struct{}
 	// unused has the subscriptions that the server lists, and that no device has.
-	unused   map[subject]xsi.Subscription
+	unused   map[subject]unusedSubscription
 	renewals xsi.Renewals
 	// auditAt is when the next audit is due.
 	auditAt time.Time

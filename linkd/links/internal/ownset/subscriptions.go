@@ -163,12 +163,12 @@ func (s *Set) adopt(d *device, p xsi.Package) bool {
 	if slices.Contains(d.target().Packages, p) {
 		return true
 	}
-	listed, ok := s.unused[subject{d.user, p}]
-	if ok {
+	listed := s.unused[subject{d.user, p}]
+	if listed.inherited {
 		delete(s.unused, subject{d.user, p})
-		s.attach(d, p, &listed)
+		s.attach(d, p, &listed.Subscription)
 	}
-	return ok
+	return listed.inherited
 }
 
 // The rest of this file runs under the lock.
