@@ -33,3 +33,17 @@ func TestSubscriptionLimitIsNotedUntilItIsRaised(t *testing.T) {
 		}
 	})
 }
+
+func TestTimeWithoutASubscriptionAtTheLimitIsAGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.New(t, linktest.BroadWorks, "n1")
+		defer r.Close()
+		r.Begin("n1")
+		r.Fault(switchsim.Fault{Kind: "subscriptionlimit", Count: 1})
+		r.Fault(switchsim.Fault{Kind: "forgetsubscription", Device: "1900"})
+		time.Sleep(70 * time.Second)
+		if d, _ := r.State().Device("sw", "1900"); !d.GetMonitorDenied() {
+			t.Errorf("the device counts as unknown to the switch: %v", d)
+		}
+	})
+}

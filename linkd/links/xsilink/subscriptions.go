@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
@@ -166,7 +167,7 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 		return up, true
 	case refused(err):
 		s.log.Warn("subscription refused", "device", device, "error", err)
-		return s.notMonitored(device), true
+		return s.refusalFact(device, err), true
 	}
 	s.log.Warn("cannot subscribe", "device", device, "error", err)
 	return nil, false
@@ -175,6 +176,17 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 func (s *subscriptions) notMonitored(device string) *fsmpb.Fact {
 	s.retargeted.add(device)
 	return driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Category: "operation", Value: "invalidMonitorObject"})
+}
+
+// refusalFact does not report a user as unknown who may only have met the server's limit, because the state lists
+// no gap for an unknown device.
+func (s *subscriptions) refusalFact(device string, refusal error) *fsmpb.Fact {
+	fact := s.notMonitored(device)
+	hadEvents := s.o.State.Last(device).Subscription != ""
+	if hadEvents && !errors.Is(refusal, xsi.ErrNotFound) && s.o.state().Level() >= fsm.LevelOwnSubscriptions {
+		fact.GetMonitor().Value = "requestIncompatibleWithObject"
+	}
+	return fact
 }
 
 // subscribeTo subscribes to a device under one user ID.
