@@ -3,6 +3,7 @@ package sim
 import (
 	"os"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -37,7 +38,10 @@ func (row tableRow) options(p Protocol, run int) Options {
 		o.Traits = append(o.Traits, OwnSubscriptions, LeastHelpful)
 	}
 	o.Settings = `failback_after = "5s"`
-	o.Switch = func(s *switchsim.Options) { s.Rate, s.Speed = 2, 4 }
+	o.Switch = func(s *switchsim.Options) {
+		s.Rate, s.Speed = 2, 4
+		s.Xsi.AckTimeout = 30 * time.Second // its clock runs during a pause, and no client could acknowledge in time
+	}
 	var e Episode
 	for _, f := range row.faults {
 		f.At += 700 + 137*run
