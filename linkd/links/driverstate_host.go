@@ -11,12 +11,12 @@ import (
 	"github.com/holdline/holdline/linkd/links/internal/contract"
 )
 
-// errOutgrown replaces a connection when the nodes begin or cease to have their own subscriptions.
-var errOutgrown = errors.New("the setting hot_standby has changed")
+// errModeChanged replaces a connection when the nodes begin or cease to have their own subscriptions.
+var errModeChanged = errors.New("the setting hot_standby has changed")
 
-func (c *connection) outgrown() bool {
+func (c *connection) modeChanged() bool {
 	set := c.conn.Abilities().OwnSet
-	return set != nil && set.Outgrown()
+	return set != nil && set.ModeChanged()
 }
 
 // subscriptionHost implements contract.Host.
@@ -76,7 +76,7 @@ func (h subscriptionHost) Notes() map[string]string { return driverState{m: h.m,
 func (h subscriptionHost) MayMirror() bool {
 	v := h.m.o.Replica.View()
 	sw, _ := v.Switch(h.sw)
-	if h.m.current.Load() == nil || !sw.GetReady() {
+	if h.m.current.Load() == nil || !sw.GetReady() || h.m.o.Isolated() { // an isolated node may have been removed
 		return false
 	}
 	const tolerated = 8 // a few devices that keep failing must not cost the others their cover

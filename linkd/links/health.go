@@ -41,8 +41,8 @@ func (o healthOwner) Unwanted() error {
 		return errMoved
 	case !o.config.sameTLS(now):
 		return errNewTLS
-	case o.outgrown():
-		return errOutgrown
+	case o.modeChanged():
+		return errModeChanged
 	}
 	return o.wrongPath()
 }

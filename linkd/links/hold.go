@@ -120,7 +120,7 @@ func (c *connection) superfluous() bool {
 func (c *connection) outdated() bool {
 	l := c.link
 	// A target stays one until it is selected, so this order leaves no moment in between.
-	return !l.m.isTarget(l) && c.health.Role().StandsBy() && (!l.config.Load().sameConnection(c.config) || c.outgrown())
+	return !l.m.isTarget(l) && c.health.Role().StandsBy() && (!l.config.Load().sameConnection(c.config) || c.modeChanged())
 }
 
 // reopenDelay is how long an outdated standby stays open. The followers take turns, so that one of them

@@ -284,7 +284,7 @@ func (c *Conn) Snapshot(device string, _ driver.Ask, done func(ok bool)) {
 	c.subs.refresh(device, done)
 }
 
-// Redelivers implements driver.Conn.
+// Redelivers implements driver.Conn. With hot standby, the nodes' own subscriptions take the server's part.
 func (c *Conn) Redelivers() bool { return true }
 
 // AskStatus implements driver.Conn: BroadWorks has no status to ask for. passed is

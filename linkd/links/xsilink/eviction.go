@@ -78,7 +78,7 @@ func (e *evictor) evictAndSubscribe(ctx context.Context, user string, p xsi.Pack
 	}
 	defer e.access.Release(math.MaxInt32)
 	e.listVictims(ctx)
-	if len(e.victims) == 0 {
+	if len(e.victims) == 0 || !e.c.channels.commits() { // a deposed leader would evict its successor
 		return e.server.Subscribe(ctx, user, p)
 	}
 	victim := e.victims[0].SubscriptionID

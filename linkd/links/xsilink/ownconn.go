@@ -157,7 +157,7 @@ type ownSetOf struct{ c *Conn }
 
 func (o ownSetOf) InUse() bool { return o.c.readsOwnSet }
 
-func (o ownSetOf) Outgrown() bool {
+func (o ownSetOf) ModeChanged() bool {
 	switch wanted := o.c.o.state().Host().Wanted(); {
 	case o.c.readsOwnSet:
 		return !wanted

@@ -51,6 +51,7 @@ func (i *inbox) enterItem(item ownset.Item) {
 		}
 	case ownset.End:
 		i.breakCover(device)
+		i.subs.adopt(device) // so that a monitor which has yet to start subscribes again
 		if i.subs.is(device, ownPrefix+item.User) {
 			i.subs.ended(device)
 		}

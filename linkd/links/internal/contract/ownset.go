@@ -34,8 +34,8 @@ type Host interface {
 type OwnSet interface {
 	// InUse reports whether the connection reads those. That never changes.
 	InUse() bool
-	// Outgrown reports whether the connection must be replaced, because InUse is to change.
-	Outgrown() bool
+	// ModeChanged reports whether the connection must be replaced, because InUse is to change.
+	ModeChanged() bool
 	// ServeRound has a claimed connection commit the fences of a standby's round. It never waits.
 	ServeRound(number uint64, devices []string)
 	// Receipt and Cover describe the node's subscriptions. They need InUse.

@@ -15,12 +15,9 @@ type Difference struct {
 	At     time.Time // zero: there has been none
 }
 
-// IsRecent reports whether the device still does not count as covered.
-func (d Difference) IsRecent() bool { return time.Since(d.At) < differsFor }
-
 // Status is what a Set knows without looking at its devices.
 type Status struct {
-	// IntactSince is since when all of the set's events come to this node; zero: some may go astray.
+	// IntactSince is since when all of the set's events come to this node; zero: some may be lost.
 	IntactSince time.Time
 	// LastEvent is when the last counted event arrived; zero: none has.
 	LastEvent time.Time
@@ -50,8 +47,7 @@ func (s *Set) Cover(devices iter.Seq[string]) (c Cover) {
 	defer s.mu.Unlock()
 	for name := range devices {
 		d := s.devices[name]
-		differs := name == s.difference.Device && s.difference.IsRecent()
-		if d == nil || differs || !s.covers(d) {
+		if d == nil || !d.continues() || !s.isConfirmed(d) {
 			c.Gaps++
 			continue
 		}

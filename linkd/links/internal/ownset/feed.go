@@ -42,7 +42,11 @@ type Item struct {
 	Round  uint64                 // of a Fence
 }
 
-var errFeedClosed = errors.New("another link has become active")
+var (
+	errFeedClosed = errors.New("another link has become active")
+	// errEnded is no refusal: the user may well exist, and the next attempt replaces the subscription.
+	errEnded = errors.New("one of the user's subscriptions has ended")
+)
 
 // Feed gives the active link the events that the Raft log lacks, and lets it change the subscriptions.
 type Feed struct {
@@ -63,7 +67,7 @@ func (s *Set) Claim(accepts func(device string, t Target) bool) (f *Feed, unconf
 	s.feed = &Feed{set: s, ready: work.NewSignal()}
 	var backlog []pairing.Event[counted]
 	for _, d := range s.devices {
-		d.setFed(d.mirrors && d.pairs.Covers() && accepts(d.name, d.target()))
+		d.setFed(d.continues() && accepts(d.name, d.target()))
 		if !d.fed {
 			continue
 		}
@@ -212,12 +216,15 @@ func (f *Feed) Subscribe(ctx context.Context, name string, t Target, subscribe S
 			return err
 		}
 	}
+	if f.deviceOf(t.User) != d {
+		return errEnded
+	}
 	needsSnapshot, err := f.admit(d)
 	if needsSnapshot {
 		_, err = s.startFence(ctx, driver.Watching, d, f)
 	}
-	if s.o.Server.Refused(err) { // the user may well exist, so the next attempt replaces the subscription
-		return errors.New("an earlier subscription has ended")
+	if s.o.Server.Refused(err) {
+		return errEnded
 	}
 	return err
 }
@@ -286,8 +293,13 @@ func (f *Feed) ServeRound(ctx context.Context, number uint64, devices []string) 
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.feed == f && d.isWhollyFed() {
+		switch {
+		case s.feed != f, !d.fed, s.changing[name] != nil:
+		case d.isWhollyFed():
 			s.forward(d, Item{Kind: Fence, Round: number})
+		default:
+			d.setFed(true)
+			s.lose(d, "a subscription's first snapshot did not arrive")
 		}
 	})
 	s.mu.Lock()

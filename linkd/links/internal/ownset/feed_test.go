@@ -1,6 +1,7 @@
 package ownset
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -123,5 +124,42 @@ func TestFeedOrdersEventsAndDropsDuplicates(t *testing.T) {
 		time.Sleep(2 * holeWait)
 		r.set.Receive(late)
 		r.wantItems(feed, "gap Released")
+	})
+}
+
+func TestClaimAfterADifferenceHasNoCover(t *testing.T) {
+	withCover(t, func(r *rig) {
+		r.serveRounds(true)
+		r.commit(held)
+		time.Sleep(5 * overdueAfter)
+		if fed := r.claim().Targets(); len(fed) > 0 {
+			r.Errorf("the claim continues %v without a gap", fed)
+		}
+	})
+}
+
+func TestRoundRevealsThatAFirstSnapshotNeverCame(t *testing.T) {
+	withCover(t, func(r *rig) {
+		r.set.applied(BreakFact(dn))
+		feed := r.claim()
+		_, err := feed.admit(r.set.devices[dn]) // Subscribe, without its snapshot
+		r.must(err)
+		r.receive(held)
+		feed.ServeRound(r.Context(), 1, []string{dn})
+		r.receive(retrieved)
+		r.wantItems(feed, "start gap fence Retrieved")
+	})
+}
+
+func TestSubscribeFailsIfTheCallsSubscriptionEndsMeanwhile(t *testing.T) {
+	withCover(t, func(r *rig) {
+		both := Target{User: target.User, Packages: []xsi.Package{xsi.PackageAdvancedCall, xsi.PackageDoNotDisturb}}
+		err := r.claim().Subscribe(r.Context(), dn, both, func(context.Context, string, xsi.Package) (*xsi.Subscription, error) {
+			r.receive(new(xsi.SubscriptionTerminatedEvent))
+			return &xsi.Subscription{SubscriptionID: "dnd"}, nil
+		})
+		if err == nil || r.Refused(err) {
+			r.Errorf("got %v, want an error after which the link subscribes again", err)
+		}
 	})
 }

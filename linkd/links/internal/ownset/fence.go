@@ -159,7 +159,7 @@ func (s *Set) advanceFence(f *fence, arrived bool) {
 		d.fencedAt = f.began
 	}
 	if f.feed == s.feed && d.debt.IsOpen() {
-		d.debt.WriteOff()
+		d.debt.DropMissing()
 		s.lose(d, "this node's events differ from those of the previous leader")
 	}
 }

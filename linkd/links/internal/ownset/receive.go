@@ -69,7 +69,7 @@ func (s *Set) Receive(e *xsi.SubscriptionEvent) {
 	}
 }
 
-// The rest of this file runs under the lock.
+// The caller of each further method but stopWaiting holds the lock.
 
 // order takes an event in the order of its number.
 func (s *Set) order(sub *subscription, e *xsi.SubscriptionEvent) {
@@ -161,7 +161,7 @@ func (s *Set) takeCounted(sub *subscription, e *xsi.SubscriptionEvent, sum uint3
 	if !sub.fed || outcome == pairing.Repeated {
 		return
 	}
-	if isCopy := d.debt.Pays(event); !isCopy {
+	if isCopy := d.debt.Skips(event); !isCopy {
 		s.forwardCounted(d, event)
 	}
 }

@@ -39,11 +39,15 @@ func withCover(t *testing.T, test func(*rig)) {
 		go r.set.Run(t.Context())
 		time.Sleep(2 * time.Second)
 		r.wantCover(true)
-		r.mu.Lock()
-		r.leaderless = true
-		r.mu.Unlock()
+		r.serveRounds(false)
 		test(r)
 	})
+}
+
+func (r *rig) serveRounds(on bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.leaderless = !on
 }
 
 func (r *rig) Subscribe(ctx context.Context, _ string, _ xsi.Package) (*xsi.Subscription, error) {

@@ -59,7 +59,7 @@ func (s *Set) dueDevices() (due []*device) {
 	for _, d := range s.devices {
 		unpaired += len(d.pairs.Backlog()) + len(d.pairs.Owed())
 		switch {
-		case s.covers(d) && !d.hasOverdue():
+		case d.pairs.Covers() && s.isConfirmed(d) && !d.hasOverdue():
 			d.retry = backOff{}
 		case d.mirrors && !s.intactSince.IsZero() && !now.Before(d.retry.notBefore):
 			d.retry.attempt()
@@ -165,8 +165,9 @@ func (s *Set) noteDifference(d *device, missing, surplus []pairing.Event[counted
 	for _, e := range surplus {
 		s.record.Differ(fmt.Sprintf("%s at DN %s has no equal on the active link", e.Value.event.Data.EventType(), d.name))
 	}
-	if !s.difference.IsRecent() {
+	if time.Since(s.difference.At) >= differsFor {
 		s.o.Logger.Warn("hot standby differs from the active link: a failover could lose events of the affected devices until they match again", "device", d.name)
 	}
+	d.differedAt = time.Now()
 	s.difference = Difference{Device: d.name, At: time.Now()}
 }

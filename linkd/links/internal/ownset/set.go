@@ -82,7 +82,7 @@ type Set struct {
 	// pausedUntil is when a standby may make subscriptions again after a failure.
 	pausedUntil time.Time
 
-	// intactSince is since when all of the set's events come to this node; zero: some may go astray.
+	// intactSince is since when all of the set's events come to this node; zero: some may be lost.
 	intactSince time.Time
 	arrivals    arrivals
 	epoch       uint64 // of the last applied fact
@@ -106,6 +106,8 @@ type device struct {
 	partial *fsmpb.Fact
 	// fencedAt is the start of the last fence that succeeded. No earlier event is missing without notice.
 	fencedAt time.Time
+	// differedAt is when its events last differed from the Raft log's; zero: never.
+	differedAt time.Time
 	// retry paces rounds that achieve nothing.
 	retry backOff
 
@@ -179,8 +181,10 @@ func (s *Set) isConfirmed(d *device) bool {
 	return !s.intactSince.IsZero() && d.fencedAt.After(s.intactSince)
 }
 
-// covers reports whether a claim would leave a device without a gap. The caller holds the lock.
-func (s *Set) covers(d *device) bool { return d.mirrors && d.pairs.Covers() && s.isConfirmed(d) }
+// continues reports whether the device's backlog continues the Raft log. It is covered if it is also confirmed.
+func (d *device) continues() bool {
+	return d.mirrors && d.pairs.Covers() && time.Since(d.differedAt) >= differsFor
+}
 
 // each calls f for all items, atOnce of them at a time.
 func each[T any](items []T, f func(T)) {

@@ -9,8 +9,8 @@ type Debt[T any] struct{ owed []Event[T] }
 // Debt returns that of a claim at this moment. The device must be covered.
 func (d *Device[T]) Debt() Debt[T] { return Debt[T]{slices.Clone(d.Owed())} }
 
-// Pays reports whether a received event is an owed copy, and removes it if so.
-func (d *Debt[T]) Pays(e Event[T]) bool {
+// Skips reports whether a received event is an owed copy, and removes it if so.
+func (d *Debt[T]) Skips(e Event[T]) bool {
 	if i := indexOf(d.owed, e.Sum); i >= 0 {
 		d.owed = slices.Delete(d.owed, i, i+1)
 		return true
@@ -24,7 +24,7 @@ func (d *Debt[T]) Pays(e Event[T]) bool {
 // IsOpen reports whether a copy is owed that a fence would wait for.
 func (d *Debt[T]) IsOpen() bool { return slices.ContainsFunc(d.owed, isFenced) }
 
-// WriteOff drops the copies that a fence has shown to be missing.
-func (d *Debt[T]) WriteOff() { d.owed = slices.DeleteFunc(d.owed, isFenced) }
+// DropMissing drops the copies that a fence has shown to be missing.
+func (d *Debt[T]) DropMissing() { d.owed = slices.DeleteFunc(d.owed, isFenced) }
 
 func isFenced[T any](e Event[T]) bool { return e.Setting == "" }

@@ -84,6 +84,10 @@ func (d *Device[T]) add(e Event[T], to, other *side[T]) Outcome {
 		return Unpaired
 	}
 	other.unpaired = slices.Delete(other.unpaired, match, match+1)
+	if e.Setting != "" { // its older values were only repeated by one side's refresh
+		other.dropSetting(e.Setting, match)
+		to.dropSetting(e.Setting, len(to.unpaired))
+	}
 	if d.inDoubt(e) {
 		return Unpaired
 	}
@@ -102,6 +106,12 @@ func (s *side[T]) noteSetting(e Event[T]) (last uint32) {
 	last = s.settings[e.Setting]
 	s.settings[e.Setting] = e.Sum
 	return last
+}
+
+// dropSetting removes a setting's events from among the first n unpaired ones.
+func (s *side[T]) dropSetting(setting string, n int) {
+	kept := slices.DeleteFunc(s.unpaired[:n], func(e Event[T]) bool { return e.Setting == setting })
+	s.unpaired = slices.Delete(s.unpaired, len(kept), n)
 }
 
 func (d *Device[T]) inDoubt(e Event[T]) bool { return d.doubts == nil || d.doubts[e.Sum] }

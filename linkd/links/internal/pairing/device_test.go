@@ -144,7 +144,7 @@ func (m *model) checkClaim() {
 	}
 	debt := m.device.Debt()
 	for _, later := range m.standby.queue {
-		if later.round == 0 && !debt.Pays(later.event) {
+		if later.round == 0 && !debt.Skips(later.event) {
 			got = append(got, later.event.Value)
 		}
 	}
@@ -233,7 +233,21 @@ func TestOwedValueOfASettingDoesNotHideALaterChange(t *testing.T) {
 	round(&d)
 	d.Committed(off) // a refresh of the leader's, of which no copy comes
 	debt := d.Debt()
-	if debt.IsOpen() || debt.Pays(on) || debt.Pays(off) {
+	if debt.IsOpen() || debt.Skips(on) || debt.Skips(off) {
 		t.Error("the claim waits for the repeated value, or skips a change")
+	}
+}
+
+func TestPairedChangeOfASettingDropsItsOlderValues(t *testing.T) {
+	off, on := Event[int]{Sum: 1, Setting: "dnd"}, Event[int]{Sum: 2, Setting: "dnd"}
+	for _, refresh := range []func(*Device[int], Event[int]) Outcome{(*Device[int]).Received, (*Device[int]).Committed} {
+		var d Device[int]
+		round(&d)
+		refresh(&d, off)
+		d.Received(on)
+		d.Committed(on)
+		if len(d.Backlog())+len(d.Owed()) > 0 {
+			t.Errorf("a claim would commit %v, and skip %v", d.Backlog(), d.Owed())
+		}
 	}
 }
