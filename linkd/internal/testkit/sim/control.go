@@ -171,7 +171,7 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	if !covered || e.slowsFailover() || e.mayLeaveNoLink() { // the switch can be without a link for long enough to be reported
 		t.Ignored = streams.SwitchStream
 	}
-	if o.HasGap() && !covered || c.reordersForSeconds(want) {
+	if o.HasGap() && !covered || c.reordersForSeconds(want) || c.mayLoseEvents(want) {
 		t.GapFrom = w.promise(want).GapFrom
 	}
 	if o.HasGap() && o.lossy != nil && o.lossy() {
@@ -184,6 +184,12 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 // in another order. That changes which events the call has: a hold can precede the answer.
 func (c *control) reordersForSeconds(want *expectation) bool {
 	return c.w.lostPathToBroadWorks(want) || c.w.o.sharesChannels() && (!want.quorum || want.episode.stallsElections())
+}
+
+// mayLoseEvents reports whether the control node may lose events that the cluster receives. A channel fault strikes
+// it too, and it has no hot standby. The judge still compares the cluster with the switch.
+func (c *control) mayLoseEvents(want *expectation) bool {
+	return c.w.o.has(LeastHelpful) && want.episode.has(ChannelFault)
 }
 
 // delaysReceipt reports whether events may have reached the cluster late: in a gap, over a slow path,

@@ -163,3 +163,13 @@ func TestSubscribeFailsIfTheCallsSubscriptionEndsMeanwhile(t *testing.T) {
 		}
 	})
 }
+
+func TestRefreshThatRevealsAHoleStillBringsItsSnapshot(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.next(held)
+		r.must(feed.Refresh(r.Context(), target.User))
+		feed.ServeRound(r.Context(), 1, []string{dn})
+		r.wantItems(feed, "gap Subscription fence fence")
+	})
+}

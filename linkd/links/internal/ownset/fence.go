@@ -1,6 +1,7 @@
 package ownset
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -52,9 +53,11 @@ func (q *snapshots) finish(r *request, arrived bool) {
 	r.done(arrived)
 }
 
-// noteHole gives up all requests but the newest, because their snapshots may be among the lost events.
+// noteHole gives up all requests but the newest, because their snapshots may be among the lost events. A
+// feed that awaits one gets the next.
 func (q *snapshots) noteHole() {
 	for len(q.requests) > 1 {
+		q.requests[1].feed = cmp.Or(q.requests[1].feed, q.oldest().feed)
 		q.finish(q.oldest(), false)
 	}
 }
