@@ -159,7 +159,7 @@ func (q *statusProbe) first() csta.Message {
 }
 
 func (q *statusProbe) put(build func() (csta.Message, error)) {
-	q.ask(&request{class: driver.Urgent, once: true, build: build, answered: q.answer, late: func(m csta.Message) { q.answer(m, nil) }})
+	q.ask(&request{class: driver.Urgent, once: true, probe: q, build: build, answered: q.answer, late: func(m csta.Message) { q.answer(m, nil) }})
 }
 
 // askDevice sends the SnapshotDevice, and reports whether there was a device for it.
@@ -249,7 +249,12 @@ func (q *statusProbe) timedOut() {
 func (q *statusProbe) responded() {
 	q.takesProbes.Store(true)
 	q.setOverdue(slices.DeleteFunc(q.overdue, func(n uint64) bool { return n == q.number }))
-	if q.inSilence {
+	q.reportOvertaken()
+}
+
+// reportOvertaken reports a gap if a response to the probe, which may be nil, shows an earlier one to be lost.
+func (q *statusProbe) reportOvertaken() {
+	if q == nil || q.inSilence {
 		return
 	}
 	q.lastOvertaking = max(q.lastOvertaking, q.number)
@@ -261,15 +266,6 @@ func (q *statusProbe) responded() {
 func (p *pulse) setOverdue(probes []uint64) {
 	p.overdue = probes
 	p.hasOverdue.Store(len(probes) > 0)
-}
-
-// received takes the arrival of any frame. After a silence, it sends the probe that decides about the overdue ones.
-func (p *pulse) received(at time.Time) {
-	resumes := p.hasOverdue.Load() && p.silence.IsSilent()
-	p.silence.Responded(at)
-	if resumes {
-		p.AskStatus(nil)
-	}
 }
 
 // slowRequest is how long a client's request waits before the link is probed.

@@ -23,40 +23,51 @@ func (c *Conn) read() {
 	r := bufio.NewReaderSize(&c.reader, 64<<10)
 	var buf []byte
 	decoder := c.o.newCutter()
-	for {
+	for c.Err() == nil {
 		f, now, err := c.readFrame(r, &buf)
 		if err != nil {
 			c.End(c.readError(err))
 			return
 		}
 		c.understood.Store(true)
-		c.received(now)
-		ref, sum, isEvent := relay.SumEvent(f.Body)
-		buffered := isEvent && c.tellUnread(ref, driver.Unread{At: now, Sum: sum, Text: f.Body, Reader: &c.late})
-		c.reader.deferred = buffered && r.Buffered() == 0
-		if buffered {
-			continue
+		frames := []arrival{{f, now}}
+		mayFollowHang := c.hasOverdue.Load() && c.silence.IsSilent()
+		c.silence.Responded(now)
+		if mayFollowHang {
+			frames, err = c.lookAhead(r, frames[0])
 		}
-		m, info, err := decoder.Decode(f.Body)
-		if err != nil && !c.rejects(f, err) {
-			c.unreadable(info, err)
-			return
+		for i := 0; i < len(frames) && c.Err() == nil; i++ {
+			buffered := c.handleFrame(frames[i], decoder)
+			c.reader.deferred = buffered && r.Buffered() == 0
 		}
-		if err != nil || c.acse(m) {
-			continue
-		}
-		c.Hear(func() {
-			others := c.cutter
-			c.frame, c.cutter = f.Body, decoder // which has parsed this frame
-			defer func() { c.cutter = others }()
-			if !c.vendorsResponse(f.InvokeID, m) && !c.relayOther(f.InvokeID, m, sum) {
-				c.dispatch(f.InvokeID, m, info, sum)
-			}
-		})
-		if c.Err() != nil {
-			return
+		if err != nil {
+			c.End(c.readError(err))
 		}
 	}
+}
+
+// handleFrame reports whether the frame was an event that the sink has buffered unparsed.
+func (c *Conn) handleFrame(f arrival, decoder *relay.Cutter) (buffered bool) {
+	ref, sum, isEvent := relay.SumEvent(f.Body)
+	if isEvent && c.tellUnread(ref, driver.Unread{At: f.at, Sum: sum, Text: f.Body, Reader: &c.late}) {
+		return true
+	}
+	m, info, err := decoder.Decode(f.Body)
+	if err != nil && !c.rejects(f.Frame, err) {
+		c.unreadable(info, err)
+	}
+	if err != nil || c.acse(m) {
+		return false
+	}
+	c.Hear(func() {
+		others := c.cutter
+		c.frame, c.cutter = f.Body, decoder // which has parsed this frame
+		defer func() { c.cutter = others }()
+		if !c.vendorsResponse(f.InvokeID, m) && !c.relayOther(f.InvokeID, m, sum) {
+			c.dispatch(f.InvokeID, m, info, sum)
+		}
+	})
+	return false
 }
 
 // tellUnread offers an unparsed event to the sink, unless the driver itself needs its content.

@@ -118,7 +118,21 @@ func TestLongSilenceThatLosesEvents(t *testing.T) {
 		want(t, s.told())
 		f.event(dndOn)
 		f.say(f.expect(askStatus), normalNow)
-		want(t, s.told(), dndFact, eventsLost)
+		want(t, s.told(), eventsLost, dndFact)
+	})
+}
+
+func TestEventAfterASilenceWaitsOnlyBrieflyForAResponse(t *testing.T) {
+	telling(t, func(f *fake, c *Conn, s *sink) {
+		f.expect(askStatus)
+		f.expect(askStatus)
+		f.expect(askDevice)
+		f.event(dndOn)
+		go f.hang()
+		time.Sleep(lookAheadTime)
+		want(t, s.told(), dndFact)
+		f.event(dndOn)
+		want(t, s.told(), dndFact)
 	})
 }
 

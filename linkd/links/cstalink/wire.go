@@ -90,6 +90,8 @@ type request struct {
 	vendors bool
 	// once is true if the request is not repeated after a refusal for the limit on outstanding requests.
 	once bool
+	// probe is nil unless the request belongs to one.
+	probe *statusProbe
 	// unbuild undoes build before such a repetition, in turn. It may be nil.
 	unbuild func()
 
