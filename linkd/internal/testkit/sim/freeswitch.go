@@ -32,6 +32,7 @@ const recoveryWait = 5 * time.Second
 type recovery struct {
 	restarted atomic.Bool
 	ends      time.Time
+	down      atomic.Bool // the server has not started again yet
 }
 
 // isPending must be called only while the link is up, because the wait begins with that.
@@ -44,6 +45,12 @@ func (r *recovery) isPending() bool {
 
 // restartFreeSWITCH recovers the bridged calls in odd variants.
 func restartFreeSWITCH(d *domain, down time.Duration, variant int) error {
+	wasDown := d.recovery.down.Swap(true)
+	if wasDown { // its ports would open at the end of the first restart, but send no events until the second's
+		d.w.missed(SwitchRestart)
+		return nil
+	}
+	time.AfterFunc(down, func() { d.recovery.down.Store(false) })
 	if d.recovery.restarted.Store(true); variant%2 == 0 {
 		return restartAsterisk(d, down, variant)
 	}

@@ -41,7 +41,7 @@ func (d *domain) listed(v *fsm.State, want *expectation) func(time.Time) bool {
 	hasWrongTimes := len(gaps) > 0 && want.episode.has(ClockStep)
 	return func(sent time.Time) bool {
 		return hasOwnLoss || hasWrongTimes || slices.ContainsFunc(gaps, func(g *fsmpb.Outage) bool {
-			return g.FromMs <= sent.Add(inFlight).UnixMilli() && (g.ToMs == 0 || sent.Add(-inFlight).UnixMilli() <= g.ToMs)
+			return g.FromMs <= sent.Add(inFlight+want.episode.heldFor()).UnixMilli() && (g.ToMs == 0 || sent.Add(-inFlight).UnixMilli() <= g.ToMs)
 		})
 	}
 }

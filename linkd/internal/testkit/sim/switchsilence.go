@@ -81,3 +81,16 @@ func (e Episode) mayLeaveNoLink() bool { return e.silencesSwitch() && !e.only(Sw
 func (d *domain) withdrawsRequests(e Episode) bool {
 	return e.only(SwitchUnreachable) && d.o.Protocol != BroadWorks && !d.o.has(Edge)
 }
+
+// heldFor bounds how long an episode's silences delay an event, with TCP's backoff.
+func (e Episode) heldFor() (d time.Duration) {
+	for _, f := range e {
+		switch length := time.Duration(f.For) * time.Millisecond; f.Kind {
+		case SwitchPause:
+			d += length
+		case SwitchUnreachable:
+			d += 2*length + retransmit
+		}
+	}
+	return d
+}
