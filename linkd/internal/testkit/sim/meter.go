@@ -123,7 +123,6 @@ func (m *meter) placeLeader() {
 	for began := time.Now(); !m.usesFirstLink() && time.Since(began) < settleLimit; { // a failback may be due
 		time.Sleep(time.Second)
 	}
-	m.w.settle(nil)
 	time.Sleep(2 * restTime)
 }
 
