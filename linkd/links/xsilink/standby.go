@@ -150,7 +150,7 @@ func (s *standby) awaitChannel(ctx context.Context) (*ownChannel, error) {
 		select {
 		case <-replaced:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("wait for this node's event channel: %w", ctx.Err())
+			return nil, fmt.Errorf("wait for this node's event channel: %v", ctx.Err()) // not wrapped: no request has timed out
 		}
 	}
 }

@@ -294,7 +294,7 @@ func (f *Feed) ServeRound(ctx context.Context, number uint64, devices []string) 
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		switch {
-		case s.feed != f, !d.fed, s.changing[name] != nil:
+		case s.feed != f, !d.fed, s.changing[name] != nil, d.awaitsLateSnapshot():
 		case d.isWhollyFed():
 			s.forward(d, Item{Kind: Fence, Round: number})
 		default:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/xsi"
 )
 
 // A refresh makes the server send a snapshot, behind the subscription's earlier events. A fence refreshes
@@ -31,6 +32,8 @@ type snapshots struct {
 	requests []*request
 	// givenUpAt is when a request was last given up.
 	givenUpAt time.Time
+	// overdue counts the requests that have timed out, and whose snapshots can still pass for those of later ones.
+	overdue int
 }
 
 func (q *snapshots) oldest() *request {
@@ -53,9 +56,22 @@ func (q *snapshots) finish(r *request, arrived bool) {
 	r.done(arrived)
 }
 
+// timeOut gives up a request that the server may yet respond to, unless it has ended.
+func (q *snapshots) timeOut(r *request) {
+	if !slices.Contains(q.requests, r) {
+		return
+	}
+	if !q.mayBeLate() {
+		q.overdue = 0
+	}
+	q.overdue++
+	q.finish(r, false)
+}
+
 // noteHole gives up all requests but the newest, because their snapshots may be among the lost events. A
 // feed that awaits one gets the next.
 func (q *snapshots) noteHole() {
+	q.overdue = 0
 	for len(q.requests) > 1 {
 		q.requests[1].feed = cmp.Or(q.requests[1].feed, q.oldest().feed)
 		q.finish(q.oldest(), false)
@@ -64,12 +80,19 @@ func (q *snapshots) noteHole() {
 
 func (q *snapshots) mayBeLate() bool { return time.Since(q.givenUpAt) < lateSnapshots }
 
+// awaitsLateSnapshot reports whether a fence of the device may end too early, and so is of no use to a round.
+func (d *device) awaitsLateSnapshot() bool {
+	return slices.ContainsFunc(d.subscriptions, func(sub *subscription) bool {
+		return sub.snapshots.overdue > 0 && sub.snapshots.mayBeLate()
+	})
+}
+
 // limitWait gives a request up after Options.SnapshotWait.
 func (s *Set) limitWait(sub *subscription, r *request) {
 	time.AfterFunc(s.o.SnapshotWait, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		sub.snapshots.finish(r, false)
+		sub.snapshots.timeOut(r)
 	})
 }
 
@@ -88,6 +111,9 @@ func (s *Set) refresh(ctx context.Context, class driver.Class, sub *subscription
 		s.noteGrant(sub, granted)
 		s.limitWait(sub, r)
 		return nil
+	}
+	if errors.Is(err, context.DeadlineExceeded) && !xsi.NotObeyed(err) {
+		sub.snapshots.timeOut(r)
 	}
 	sub.snapshots.finish(r, false)
 	if s.o.Server.Refused(err) {

@@ -24,6 +24,8 @@ var target = Target{User: "1000@pbx.example", Packages: []xsi.Package{xsi.Packag
 type rig struct {
 	*testing.T
 	set *Set
+	// congested is true while no snapshot follows a refresh.
+	congested bool
 
 	mu             sync.Mutex
 	events, number int
@@ -55,7 +57,9 @@ func (r *rig) Subscribe(ctx context.Context, _ string, _ xsi.Package) (*xsi.Subs
 }
 
 func (r *rig) Refresh(_ context.Context, _ driver.Class, id string) (*xsi.Subscription, error) {
-	r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
+	if !r.congested {
+		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
+	}
 	return &xsi.Subscription{SubscriptionID: id}, nil
 }
 

@@ -141,7 +141,7 @@ func (s *Set) finishRound(ctx context.Context, d *device) {
 	defer s.mu.Unlock()
 	defer d.pairs.Abandon()
 	switch {
-	case passed:
+	case passed && !d.awaitsLateSnapshot():
 		missing, surplus := d.pairs.Finish()
 		s.noteDifference(d, missing, surplus)
 	case logged: // the active link receives the device's events, and this node may not
