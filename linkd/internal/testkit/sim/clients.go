@@ -100,7 +100,8 @@ func (w *world) makeClients() {
 		}
 	}
 	if w.o.has(HotDesking) {
-		w.attached = append(w.attached, newHotDesk(w))
+		w.hotDesk = newHotDesk(w)
+		w.attached = append(w.attached, w.hotDesk)
 	}
 	for i, o := range all {
 		c := &extraClient{Client: o, host: newClientHost(&stack{network: w.net, ip: extraClientIP(i)}), rnd: rand.New(rand.NewPCG(w.o.Seed, uint64(100+i)))}

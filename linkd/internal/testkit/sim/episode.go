@@ -175,6 +175,7 @@ func (w *world) settle(want *expectation) {
 			w.check(want, verdicts)
 			w.checkClients(want)
 			w.control.check(want)
+			w.hotDesk.changeUser()
 			return
 		}
 		if late {

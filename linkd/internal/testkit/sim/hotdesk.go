@@ -34,7 +34,7 @@ type hotDesk struct {
 	undelivered map[string]bool
 }
 
-func newHotDesk(w *world) attachment {
+func newHotDesk(w *world) *hotDesk {
 	h := &hotDesk{w: w, user: hotDeskHost, undelivered: make(map[string]bool)}
 	var links []string
 	for _, m := range w.machines {
@@ -114,6 +114,13 @@ func (h *hotDesk) disagreement() string {
 func (h *hotDesk) check(want *expectation) {
 	if lost := h.lost.Swap(false); lost && want != nil && h.w.promise(want).NoNotice {
 		h.w.fail("the hot desk's client received messagesLost")
+	}
+}
+
+// changeUser logs the guest on or off, unless h is nil. That takes time, so it follows all checks of an episode.
+func (h *hotDesk) changeUser() {
+	if h == nil {
+		return
 	}
 	state, next := "loggedOn", hotDeskGuest
 	if before := h.seat(""); before == hotDeskGuest {

@@ -24,20 +24,27 @@ func (o *Options) broadWorksSettings() (lines string) {
 	return lines
 }
 
-// ownChannels lists the channels of the leader and of the nodes that cover every device. The switch cannot see
-// whether a node has paired its events, so that comes from status.
+// ownChannels lists the channel of each node that has exactly one.
 func ownChannels(d *domain) (all []standby) {
-	status, _ := d.w.status() // without one, no node counts
-	sets := d.pbx.Xsi().Sets
-	for _, m := range d.w.machines {
-		covers := func(l *apipb.LinkInfo) bool {
-			return l.Switch == d.name && l.Node == m.id && (l.CoversAll || l.State == "active")
-		}
-		for _, set := range sets {
-			if strings.HasSuffix(set.ID, ":"+m.id) && len(set.Channels) == 1 && slices.ContainsFunc(status.GetLinks(), covers) {
+	for _, set := range d.pbx.Xsi().Sets {
+		for _, m := range d.w.machines {
+			if strings.HasSuffix(set.ID, ":"+m.id) && len(set.Channels) == 1 {
 				all = append(all, standby{set.Channels[0].ID, m.ip})
 			}
 		}
 	}
 	return all
+}
+
+// coveringChannels lists those of the leader and of the nodes that cover every device. The switch cannot see
+// whether a node has paired its events, so that comes from status.
+func coveringChannels(d *domain) []standby {
+	status, _ := d.w.status() // without one, no node counts
+	covers := make(map[string]bool)
+	for _, m := range d.w.machines {
+		covers[m.ip] = slices.ContainsFunc(status.GetLinks(), func(l *apipb.LinkInfo) bool {
+			return l.Switch == d.name && l.Node == m.id && (l.CoversAll || l.State == "active")
+		})
+	}
+	return slices.DeleteFunc(ownChannels(d), func(s standby) bool { return !covers[s.ip] })
 }

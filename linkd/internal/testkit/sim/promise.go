@@ -125,7 +125,11 @@ func (d *domain) healthyStandbys(e Episode, target func(node int) *machine) []st
 
 // standbySurvived reports whether one healthy standby has monitored the switch throughout an episode.
 func (d *domain) standbySurvived() bool {
-	return slices.ContainsFunc(d.protocol.standbys(d), func(now standby) bool { return slices.Contains(d.standbys, now) })
+	standbys := d.protocol.standbys
+	if d.o.has(OwnSubscriptions) { // the caller may hold a lock, and so cannot wait for status
+		standbys = ownChannels
+	}
+	return slices.ContainsFunc(standbys(d), func(now standby) bool { return slices.Contains(d.standbys, now) })
 }
 
 // promise returns what the client's events must satisfy once an episode is over.

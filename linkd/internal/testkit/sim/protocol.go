@@ -242,7 +242,7 @@ func sessions(d *domain) (all []standby) {
 // because BroadWorks redelivers an event on any of them.
 func channels(d *domain) []standby {
 	if d.o.has(OwnSubscriptions) {
-		return ownChannels(d)
+		return coveringChannels(d)
 	}
 	all := sessions(d)
 	if x := d.pbx.Xsi(); len(x.Subscriptions) < len(d.monitored)*(1+d.ports()-d.o.links()) || x.Waiting > len(d.monitored) {

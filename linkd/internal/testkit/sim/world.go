@@ -127,6 +127,7 @@ type world struct {
 	draining  atomic.Bool
 	clients   []*extraClient
 	attached  []attachment
+	hotDesk   *hotDesk // one of attached; may be nil
 	feed      feedEvents
 
 	mu     sync.Mutex
