@@ -15,11 +15,9 @@ const (
 	inTurn place = iota
 	// early means that older events are missing. That is normal while a channel is being replaced.
 	early
-	// givenUp means that its loss has been reported.
-	givenUp
 	// newCount means that the numbers start again, as after the failover of an Application Server.
 	newCount
-	// outside means that it is either very late, or of a new count whose start was lost. A snapshot decides.
+	// outside means that it is either very late, or of another count than the last event. A snapshot decides.
 	outside
 )
 
@@ -28,8 +26,6 @@ type counter struct {
 	// last is the number of the last event that was taken; 0: any number may follow.
 	last  uint32
 	early map[uint32]*xsi.SubscriptionEvent
-	// The numbers between holeAfter and holeBefore were given up last.
-	holeAfter, holeBefore uint32
 }
 
 func numberOf(e *xsi.SubscriptionEvent) uint32 { return uint32(max(e.SequenceNumber, 0)) }
@@ -49,8 +45,6 @@ func (c *counter) add(e *xsi.SubscriptionEvent) place {
 		}
 		c.early[n] = e
 		return early
-	case n != 1 && c.holeAfter < n && n < c.holeBefore:
-		return givenUp
 	case n == 1, e.Data.EventType().IsSnapshot():
 		*c = counter{last: n}
 		return newCount
@@ -73,6 +67,5 @@ func (c *counter) next() *xsi.SubscriptionEvent {
 // skipHole gives up the numbers before the first early event. There must be one.
 func (c *counter) skipHole() {
 	first := slices.MinFunc(slices.Collect(maps.Keys(c.early)), func(a, b uint32) int { return fsm.Ahead(b, a) })
-	c.holeAfter, c.holeBefore = c.last, first
 	c.last = first - 1
 }

@@ -123,7 +123,7 @@ func TestFeedOrdersEventsAndDropsDuplicates(t *testing.T) {
 		r.wantItems(feed, "Held Retrieved")
 		time.Sleep(2 * holeWait)
 		r.set.Receive(late)
-		r.wantItems(feed, "gap Released")
+		r.wantItems(feed, "gap Released gap")
 	})
 }
 
@@ -186,5 +186,16 @@ func TestLateSnapshotIsNoFence(t *testing.T) {
 		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
 		feed.ServeRound(r.Context(), 3, []string{dn})
 		r.wantItems(feed, "fence fence")
+	})
+}
+
+func TestEventOfAFormerCountDoesNotHideThePresentOne(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.set.Receive(&xsi.SubscriptionEvent{EventID: "former", SubscriptionID: "s", SequenceNumber: 500, Data: held})
+		time.Sleep(holeWait + time.Millisecond)
+		r.must(feed.Refresh(r.Context(), target.User))
+		r.receive(released)
+		r.wantItems(feed, "gap Held newcount Subscription Released")
 	})
 }

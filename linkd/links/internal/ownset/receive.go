@@ -86,7 +86,9 @@ func (s *Set) order(sub *subscription, e *xsi.SubscriptionEvent) {
 		s.restart(sub, e)
 	case outside:
 		s.lose(sub.device, "an event arrived out of sequence")
-	case givenUp:
+		if !sub.hasSnapshots() { // its next event decides instead
+			sub.counter = counter{}
+		}
 	}
 }
 
