@@ -36,7 +36,7 @@ type Conn struct {
 	closed   driver.Once
 
 	// shared is o with the names of the cluster's shared set and application.
-	shared Options
+	shared *Options
 	// replaceable is true once an active link on the shared set need not wait for its node's own any longer.
 	replaceable atomic.Bool
 }
@@ -117,7 +117,7 @@ func newConn(o Options) *Conn {
 		o.Throttle = new(xsi.Throttle)
 	}
 	o.State = o.state() // adapts it once
-	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}, created: time.Now(), shared: o}
+	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}, created: time.Now(), shared: &o}
 	c.desks = desks{guests: make(map[string]guest), hosts: make(map[string]string), changing: make(map[string]bool)}
 	c.service.doubts = make(chan struct{}, 1)
 	c.password = newPassword(o.User, o.Password)

@@ -49,7 +49,7 @@ func (l *link) hasStandbys() bool { return l.readsOwnSet || l.standby.Load() != 
 func (l *link) clientOptions(server int) xsi.Options {
 	o := xsi.Options{
 		URL: l.o.Servers[server], Credentials: l.password.credentials, ProtocolVersion: l.o.Version,
-		Dial:    func(ctx context.Context, _, address string) (net.Conn, error) { return l.o.Dial(ctx, address) },
+		Dial:    l.dial,
 		Timeout: l.o.RequestTimeout, Conns: l.o.MaxOutstanding + spareConns, MaxDocument: maxDocument, Trace: l.o.keep, TLS: l.o.TLSConfig,
 	}
 	if server == l.o.Self {
@@ -60,6 +60,17 @@ func (l *link) clientOptions(server int) xsi.Options {
 		o.Credentials, o.Unauthorized = l.o.Credentials, nil
 	}
 	return o
+}
+
+// dial ends with the connection, because net/http lets a dial outlive its request.
+func (l *link) dial(ctx context.Context, _, address string) (net.Conn, error) {
+	if l.Line == nil { // a test login has no connection
+		return l.o.Dial(ctx, address)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(l.Context(), cancel)
+	defer stop()
+	return l.o.Dial(ctx, address)
 }
 
 // expires is what is asked for, of channels and subscriptions, in seconds.

@@ -25,7 +25,7 @@ const (
 // openOwn opens a connection that reads the node's own subscriptions. It has no channel.
 func openOwn(ctx context.Context, o Options) (*Conn, error) {
 	c := newConn(o.ofNode(o.state().Node()))
-	c.shared, c.readsOwnSet = o, true
+	c.shared, c.readsOwnSet = &o, true
 	err := c.connect(func() error {
 		_, err := c.client.ChannelSet(xsi.Unthrottled(ctx), c.o.SetID)
 		switch {

@@ -67,13 +67,12 @@ type SetTruth struct {
 
 // ChannelTruth is an open channel.
 type ChannelTruth struct {
-	ID          string            `json:"id"`
-	XSP         int               `json:"xsp"` // from 1
-	Priority    int               `json:"priority"`
-	Weight      int               `json:"weight"`
-	Expires     time.Time         `json:"expires"`
-	Controllers map[string]string `json:"controllers,omitempty"` // the states of the application controllers
-	Waiting     int               `json:"waiting"`               // events that it didn't answer yet
+	ID       string    `json:"id"`
+	XSP      int       `json:"xsp"` // from 1
+	Priority int       `json:"priority"`
+	Weight   int       `json:"weight"`
+	Expires  time.Time `json:"expires"`
+	Waiting  int       `json:"waiting"` // events that it didn't answer yet
 	// LongestBeatMS is the longest time between two heartbeats, in milliseconds.
 	LongestBeatMS int64 `json:"longest_beat_ms"`
 }
