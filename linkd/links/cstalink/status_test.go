@@ -102,7 +102,7 @@ func TestSilenceThatLosesEvents(t *testing.T) {
 		}
 		f.say(f.expect(askStatus), normalNow)
 		want(t, s.told())
-		time.Sleep(2 * time.Second)
+		time.Sleep(2100 * time.Millisecond) // past the timeout of the first probe
 		want(t, s.told(), eventsLost)
 		f.event(dndOn)
 		want(t, s.told(), dndFact)
