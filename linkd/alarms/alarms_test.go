@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -23,7 +24,7 @@ func TestEachOnceWhoeverLeads(t *testing.T) {
 		var wrong []*apipb.Finding
 		var raised, all []string
 		for i, name := range operator.Kinds() {
-			wrong = append(wrong, operator.Kind(i).Finding(operator.Unhealthy, "x", "", "is wrong"))
+			wrong = append(wrong, finding.Kinds()[i].New(finding.Unhealthy, "x", "", "is wrong"))
 			raised = append(raised, name+" x critical")
 			all = append(all, name+" x critical", name+" x cleared")
 		}
@@ -114,7 +115,7 @@ func TestTheServerIsAway(t *testing.T) {
 		defer r.stopAll()
 		r.set(func() { r.away = true })
 		r.lead()
-		clock := operator.ClockDiffers.Finding(operator.Degraded, "n3", "", "n3's clock is wrong")
+		clock := finding.ClockDiffers.New(finding.Degraded, "n3", "", "n3's clock is wrong")
 		for _, wrong := range [][]*apipb.Finding{{linkLost}, {linkLost, clock}, {clock}, {}} {
 			r.found(wrong...)
 			time.Sleep(time.Minute)
@@ -140,7 +141,7 @@ func TestASilentNodeIsNotWell(t *testing.T) {
 		r := newRig(t)
 		defer r.stopAll()
 		r.lead()
-		room, link := operator.DiskNearlyFull.Finding(operator.Degraded, "n3", "", "has little room"), operator.LinkLost.Finding(operator.Degraded, "a", "", "is down on n3")
+		room, link := finding.DiskNearlyFull.New(finding.Degraded, "n3", "", "has little room"), finding.LinkLost.New(finding.Degraded, "a", "", "is down on n3")
 		room.Node, link.Node = "n3", "n3"
 		r.found(room, link)
 		time.Sleep(time.Minute)
@@ -161,8 +162,8 @@ func TestItGetsWorse(t *testing.T) {
 		r := newRig(t)
 		defer r.stopAll()
 		r.lead()
-		for _, health := range []string{operator.Degraded, operator.Unhealthy, operator.Degraded, operator.Unhealthy} {
-			r.found(operator.DiskNearlyFull.Finding(health, "n3", "", "has less room"))
+		for _, health := range []string{finding.Degraded, finding.Unhealthy, finding.Degraded, finding.Unhealthy} {
+			r.found(finding.DiskNearlyFull.New(health, "n3", "", "has less room"))
 			time.Sleep(time.Minute)
 		}
 		r.found()
@@ -239,7 +240,7 @@ func TestClientHasTimeToReconnectBeforeItsAlarm(t *testing.T) {
 		r := newRig(t)
 		defer r.stopAll()
 		r.lead()
-		r.found(&apipb.Finding{Name: "client_absent", Object: "ts", Health: operator.Degraded, Client: true})
+		r.found(&apipb.Finding{Name: "client_absent", Object: "ts", Health: finding.Degraded, Client: true})
 		time.Sleep(15 * time.Second)
 		r.want("after 15 s")
 		time.Sleep(5 * time.Second)

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"google.golang.org/protobuf/proto"
 )
@@ -43,7 +43,7 @@ func (a *Alarms) noLeaderFinding() *apipb.Finding {
 	if own := slices.Collect(a.o.Replica.View().AloneOn(a.o.Node)); len(own) > 0 {
 		served = "only the switches of its island"
 	}
-	return operator.NoLeader.Finding(operator.Unhealthy, a.o.Node, "linkctl status shows which nodes cannot reach each other", "%s has no contact with a leader and serves %s", a.o.Node, served)
+	return finding.NoLeader.New(finding.Unhealthy, a.o.Node, "linkctl status shows which nodes cannot reach each other", "%s has no contact with a leader and serves %s", a.o.Node, served)
 }
 
 // DiskStalled returns this node's present or last disk_stalled alarm, or nil if it has had none.
@@ -52,17 +52,17 @@ func (a *Alarms) DiskStalled() *apipb.AlarmInfo { return a.diskStalled.last.Load
 // RunDiskStalled raises, clears and sends this node's disk_stalled alarm, until ctx ends. changes
 // returns a channel that is closed when the result of stalled may have changed.
 func (a *Alarms) RunDiskStalled(ctx context.Context, stalled func() bool, changes func() <-chan struct{}) {
-	f := operator.DiskStalled.Finding(operator.Unhealthy, a.o.Node, "restore the storage; a restart of linkd would discard buffered events", "%s has a stalled data disk and delivers no events", a.o.Node)
+	f := finding.DiskStalled.New(finding.Unhealthy, a.o.Node, "restore the storage; a restart of linkd would discard buffered events", "%s has a stalled data disk and delivers no events", a.o.Node)
 	a.runLocal(ctx, &a.diskStalled, func() *apipb.Finding { return f }, stalled, changes)
 }
 
 // runLocal keeps an alarm and the syslog server in step with a condition.
-func (a *Alarms) runLocal(ctx context.Context, alarm *localAlarm, finding func() *apipb.Finding, condition func() bool, changes func() <-chan struct{}) {
+func (a *Alarms) runLocal(ctx context.Context, alarm *localAlarm, describe func() *apipb.Finding, condition func() bool, changes func() <-chan struct{}) {
 	sent := false // the condition as the syslog server knows it
 	for pause := retryFirst; ctx.Err() == nil; {
 		changed := changes()
 		raised := condition()
-		alarm.set(raised, finding())
+		alarm.set(raised, describe())
 		if raised == sent {
 			pause = retryFirst
 			select {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 )
 
 // shortestOutage is the time without an active link from which an alarm is raised. A change of link takes less.
@@ -49,7 +49,7 @@ func (o outages) unreported(v *fsm.State) (alarms []*fsm.Alarm) {
 		if lasted < shortestOutage || hasOutageAlarm(v, sw.Name) {
 			continue
 		}
-		f := operator.SwitchImpaired.Finding(operator.Degraded, sw.Name, "the leader's node log has the cause",
+		f := finding.SwitchImpaired.New(finding.Degraded, sw.Name, "the leader's node log has the cause",
 			"switch %s had no active link for %s, so events may have been lost", sw.Name, lasted.Round(time.Second))
 		alarms = append(alarms, alarmOf(f))
 	}
@@ -57,7 +57,7 @@ func (o outages) unreported(v *fsm.State) (alarms []*fsm.Alarm) {
 }
 
 func hasOutageAlarm(v *fsm.State, sw string) bool {
-	name := operator.Kinds()[operator.SwitchOutOfService]
+	name := finding.SwitchOutOfService.Name
 	for a := range v.Alarms() {
 		if a.ClearedMs == 0 && a.Name == name && a.Object == sw {
 			return true

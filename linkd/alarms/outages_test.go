@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 )
 
 func TestEachOutageRaisesOneAlarm(t *testing.T) {
@@ -31,7 +31,7 @@ func TestEachOutageRaisesOneAlarm(t *testing.T) {
 			time.Sleep(10 * time.Second)
 
 			r.put(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: "a", Epoch: epoch}}})
-			r.found(operator.SwitchOutOfService.Finding(operator.Unhealthy, "pbx", "", "is out of service"))
+			r.found(finding.SwitchOutOfService.New(finding.Unhealthy, "pbx", "", "is out of service"))
 			time.Sleep(c.lasts)
 			r.put(claim)
 			r.found()

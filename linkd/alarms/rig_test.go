@@ -14,7 +14,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/group/instant"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/syslog"
 	"go.uber.org/goleak"
@@ -143,4 +143,4 @@ func (r *rig) want(what string, want ...string) {
 	}
 }
 
-var linkLost = operator.LinkLost.Finding(operator.Degraded, "a", "linkctl links", "link a is down")
+var linkLost = finding.LinkLost.New(finding.Degraded, "a", "linkctl links", "link a is down")

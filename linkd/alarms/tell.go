@@ -8,8 +8,8 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/internal/stored"
-	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/syslog"
 )
@@ -102,15 +102,16 @@ func (a *Alarms) message(i *apipb.AlarmInfo) syslog.Message {
 	switch {
 	case i.ClearedMs != 0:
 		at, severity, perceived, text = i.ClearedMs, syslog.Notice, "cleared", "cleared: "+i.Text
-	case i.Health == operator.Unhealthy:
+	case i.Health == finding.Unhealthy:
 		severity, perceived = syslog.Alert, "critical"
 	}
 	if i.Todo != "" && i.ClearedMs == 0 {
 		text += " (" + i.Todo + ")"
 	}
+	kind, _ := finding.Lookup(i.Name)
 	return syslog.Message{
 		Facility: a.o.Facility, Severity: severity, Time: time.UnixMilli(at).UTC(), Host: a.o.Host, App: "holdline", Proc: a.o.Node, ID: i.Name,
-		Data: []syslog.Element{{ID: "alarm", Params: []string{"resource", cmp.Or(i.Object, "cluster"), "probableCause", operator.Cause(i.Name), "perceivedSeverity", perceived}}},
+		Data: []syslog.Element{{ID: "alarm", Params: []string{"resource", cmp.Or(i.Object, "cluster"), "probableCause", kind.Cause, "perceivedSeverity", perceived}}},
 		Text: text,
 	}
 }

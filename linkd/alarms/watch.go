@@ -5,7 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -39,7 +39,7 @@ func (w *watch) look(s *apipb.StatusResponse, v *fsm.State) *fsmpb.ChangeAlarms 
 	c := new(fsmpb.ChangeAlarms)
 	now := make(map[subject]bool)
 	for _, f := range s.Findings {
-		if f.Health != operator.OK {
+		if f.Health != finding.OK {
 			now[subject{f.Name, f.Object}] = true
 		}
 	}
@@ -66,7 +66,7 @@ func (w *watch) look(s *apipb.StatusResponse, v *fsm.State) *fsmpb.ChangeAlarms 
 	found := make(map[subject]int)
 	for _, f := range s.Findings {
 		about := subject{f.Name, f.Object}
-		worse := raised[about] == "" || f.Health == operator.Unhealthy && raised[about] != f.Health
+		worse := raised[about] == "" || f.Health == finding.Unhealthy && raised[about] != f.Health
 		if !now[about] || !worse || found[about] > 0 {
 			continue
 		}
@@ -84,7 +84,7 @@ func alarmOf(f *apipb.Finding) *fsm.Alarm {
 }
 
 func looksUntilAlarm(f *apipb.Finding) int {
-	if f.Client && f.Health != operator.Unhealthy {
+	if f.Client && f.Health != finding.Unhealthy {
 		return lastingForClients
 	}
 	return lasting

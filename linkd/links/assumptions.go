@@ -1,6 +1,9 @@
 package links
 
-import "github.com/holdline/holdline/linkd/links/internal/health"
+import (
+	"github.com/holdline/holdline/linkd/internal/finding"
+	"github.com/holdline/holdline/linkd/links/internal/health"
+)
 
 // BrokenAssumption is a recent measurement on a link that contradicts an assumption of the guarantees
 // about the switch, a driver's advice, or the reason why an optional move waits.
@@ -19,7 +22,7 @@ func (m *Manager) BrokenAssumptions(link string) (all []BrokenAssumption) {
 	all = l.waitingMoves()
 	if l.status(health.Brief).Eventless && !l.config.Load().Disabled {
 		all = append(all, BrokenAssumption{
-			Name: "link_eventless", Text: "has sent no events on link " + link + " while it did on another: that link covers no device, and is the last resort",
+			Name: finding.LinkEventless.Name, Text: "has sent no events on link " + link + " while it did on another: that link covers no device, and is the last resort",
 			Remedy: "check its CTI server; the next call's events clear this, after linkctl links restart " + link + " if the server has lost its monitors",
 		})
 	}
@@ -48,7 +51,7 @@ func (l *link) waitingMoves() (all []BrokenAssumption) {
 		return nil
 	}
 	note := func(text string) {
-		all = append(all, BrokenAssumption{Name: "move_waiting", Text: text, Remedy: "linkctl links"})
+		all = append(all, BrokenAssumption{Name: finding.MoveWaiting.Name, Text: text, Remedy: "linkctl links"})
 	}
 	if node := l.m.placer.AwaitedCover(c.Switch); node != "" && l.name == c.sw.Link {
 		note("is not covered by the standby of " + node + " yet, so leadership waits to move there")

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/group/instant"
 	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -68,16 +69,16 @@ func TestInvalidTokenIsAFindingOnlyWhileItIsInUse(t *testing.T) {
 		expect("expired and unused", "")
 		s.o.Activity.TokenRejected(token, "10.0.0.9:1")
 		time.Sleep(2 * activity.Recent)
-		expect("expired and used", Degraded)
+		expect("expired and used", finding.Degraded)
 		renew := &fsmpb.RenewToken{Name: "crm", Hash: token.Hash, EndsMs: 1 << 60}
 		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_RenewToken{RenewToken: renew}})
 		expect("renewed", "")
 		time.Sleep(time.Second)
 		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Name: "crm"}}})
 		s.o.Activity.TokenRejected(token, "10.0.0.9:1")
-		expect("revoked and used", Degraded)
+		expect("revoked and used", finding.Degraded)
 		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_DeleteClient{DeleteClient: &fsmpb.DeleteClient{Name: "crm"}}})
-		expect("its client is removed", OK)
+		expect("its client is removed", finding.OK)
 		time.Sleep(2 * activity.Recent)
 		expect("no longer used", "")
 	})

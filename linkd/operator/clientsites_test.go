@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -44,7 +45,7 @@ func TestLostSiteExplainsAClientWithoutASession(t *testing.T) {
 	edge.Address, edge.Site = "192.0.2.1:7400", "north"
 	r.Clients = clientsOf(s.o.Replica.View(), r)
 	s.judge(r)
-	i := slices.IndexFunc(r.Findings, clientAbsent.matches)
+	i := slices.IndexFunc(r.Findings, finding.ClientAbsent.Matches)
 	if i < 0 || r.Findings[i].LostSite != "north" {
 		t.Errorf("the absence does not follow from the loss of north: %v", r.Findings)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -16,11 +17,11 @@ func TestEdgeFindingsLeaveTheClusterHealthy(t *testing.T) {
 		health string
 		want   []string
 	}{
-		"healthy":                {&apipb.Member{Leader: "n1", Term: 7}, 12, OK, nil},
-		"down":                   {&apipb.Member{Error: "connection refused"}, 12, Degraded, []string{"edge_unreachable"}},
-		"down during an upgrade": {&apipb.Member{Error: "connection refused"}, 11, Degraded, []string{"edge_unreachable", "edge_outdated"}},
-		"one voter unreachable":  {&apipb.Member{Leader: "n1", Term: 7, Unreached: []*apipb.Unreached{{Id: "n2"}}}, 12, Degraded, []string{"edge_unreachable"}},
-		"own finding":            {&apipb.Member{Findings: []*apipb.Finding{DiskNearlyFull.Finding(Unhealthy, "e1", "linkctl members remove e1", "")}}, 12, Unhealthy, []string{"disk_nearly_full"}},
+		"healthy":                {&apipb.Member{Leader: "n1", Term: 7}, 12, finding.OK, nil},
+		"down":                   {&apipb.Member{Error: "connection refused"}, 12, finding.Degraded, []string{"edge_unreachable"}},
+		"down during an upgrade": {&apipb.Member{Error: "connection refused"}, 11, finding.Degraded, []string{"edge_unreachable", "edge_outdated"}},
+		"one voter unreachable":  {&apipb.Member{Leader: "n1", Term: 7, Unreached: []*apipb.Unreached{{Id: "n2"}}}, 12, finding.Degraded, []string{"edge_unreachable"}},
+		"own finding":            {&apipb.Member{Findings: []*apipb.Finding{finding.DiskNearlyFull.New(finding.Unhealthy, "e1", "linkctl members remove e1", "")}}, 12, finding.Unhealthy, []string{"disk_nearly_full"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := well()
@@ -34,7 +35,7 @@ func TestEdgeFindingsLeaveTheClusterHealthy(t *testing.T) {
 					t.Errorf("finding %v", f)
 				}
 			}
-			if r.Health != OK || r.EdgeHealth != c.health || len(r.Members) != 4 || !slices.Equal(got, c.want) {
+			if r.Health != finding.OK || r.EdgeHealth != c.health || len(r.Members) != 4 || !slices.Equal(got, c.want) {
 				t.Errorf("health %s, edges %s, %d members, findings %q", r.Health, r.EdgeHealth, len(r.Members), got)
 			}
 		})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"google.golang.org/protobuf/proto"
 )
@@ -97,7 +98,7 @@ func sessionClients(v *fsm.State, r *apipb.StatusResponse) (all []*apipb.ClientS
 
 func alarmedClients(v *fsm.State) (all []*apipb.ClientStatus) {
 	for a := range v.Alarms() {
-		if a.ClearedMs == 0 && a.Name == kinds[clientAbsent].name {
+		if a.ClearedMs == 0 && a.Name == finding.ClientAbsent.Name {
 			all = append(all, &apipb.ClientStatus{Name: a.Object, Configured: true, State: clientAway})
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -38,7 +39,7 @@ func shortRecords(s *snapshot) (found findings) {
 		kept := journal.GetEnded()
 		reach := time.Duration(s.wallMS()-journal.GetCoveredMs()) * time.Millisecond
 		if kept.GetFloor() > 0 && fill(kept.Last-kept.Floor, kept.Bytes, limit) > 0.9 && reach < 24*time.Hour {
-			found = append(found, recordsShort.Finding(OK, sw.Name, raiseLimit("call_records"),
+			found = append(found, finding.RecordsShort.New(finding.OK, sw.Name, raiseLimit("call_records"),
 				"the call records of switch %s cover less than a day, because limits.call_records is %d: daily figures are incomplete", sw.Name, limit))
 		}
 	}
@@ -49,7 +50,7 @@ func shortRecords(s *snapshot) (found findings) {
 func laggingArchives(s *snapshot) (found findings) {
 	for w := range s.state.Archives() {
 		if risk := archiveRisk(s.state, w, s.recordLimit(), s.wallMS()); risk != "" {
-			found = append(found, archiveBehind.Finding(Degraded, w.Archive.Client+"@"+w.Switch, "check linkctl archive and its database; if the archive is retired, remove its client",
+			found = append(found, finding.ArchiveBehind.New(finding.Degraded, w.Archive.Client+"@"+w.Switch, "check linkctl archive and its database; if the archive is retired, remove its client",
 				"the archive of client %s is behind on switch %s: %s", w.Archive.Client, w.Switch, risk))
 		}
 	}
@@ -75,7 +76,7 @@ func missingArchives(s *snapshot) (found findings) {
 		excluded := func(c *fsm.Client) bool { return clients.Client{Setup: c}.MayUse(sw.Name) != nil }
 		permitted := slices.DeleteFunc(slices.Clone(archivers), excluded)
 		if len(permitted) == 0 {
-			found = append(found, archiveMissing.Finding(OK, sw.Name, "to archive it, add it to the switches of an archive's client",
+			found = append(found, finding.ArchiveMissing.New(finding.OK, sw.Name, "to archive it, add it to the switches of an archive's client",
 				"no archive reads switch %s", sw.Name))
 		}
 		for _, c := range permitted {
@@ -110,9 +111,9 @@ func neverArchived(client, sw string, readsOthers bool, risk string) *apipb.Find
 		todo = "add the switch's app_listeners to the archive's URLs, or limit the client's switches"
 	}
 	if risk == "" {
-		return archiveMissing.Finding(OK, client+"@"+sw, todo, "%s", text)
+		return finding.ArchiveMissing.New(finding.OK, client+"@"+sw, todo, "%s", text)
 	}
-	f := archiveMissing.Finding(Degraded, client+"@"+sw, todo, "%s: %s", text, risk)
+	f := finding.ArchiveMissing.New(finding.Degraded, client+"@"+sw, todo, "%s: %s", text, risk)
 	f.Client = true
 	return f
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/provision"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -115,7 +116,7 @@ func TestStatusNamesWhatNoArchiveReads(t *testing.T) {
 			if !slices.EqualFunc(found, findings, func(f *apipb.Finding, want string) bool { return strings.HasPrefix(f.Health+": "+f.Text, want) }) {
 				t.Errorf("findings %v, want %q", found, findings)
 			}
-			if slices.ContainsFunc(found, func(f *apipb.Finding) bool { return f.Health != OK && !f.Client }) {
+			if slices.ContainsFunc(found, func(f *apipb.Finding) bool { return f.Health != finding.OK && !f.Client }) {
 				t.Errorf("findings %v change the cluster's health", found)
 			}
 		}

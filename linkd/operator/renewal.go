@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/activity"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/crowd"
@@ -71,20 +72,20 @@ func (s *Service) rejectedTokens(v *fsm.State) (all []*apipb.Finding) {
 		}
 		report := func(within time.Duration, health, cause, remedy string) {
 			if time.Since(use.At) <= within {
-				all = append(all, tokenRejected.Finding(health, t.Name, remedy, "rejects token %s from %s: %s", t.Name, crowd.Host(use.Peer), cause))
+				all = append(all, finding.TokenRejected.New(health, t.Name, remedy, "rejects token %s from %s: %s", t.Name, crowd.Host(use.Peer), cause))
 			}
 		}
 		owner := clients.OwnerOfToken(v, nil, t.Name)
 		replace := fmt.Sprintf("give its user a new one from linkctl token create --role %s %s", s.tokenInfo(t).Role, t.Name)
 		switch {
 		case t.Revoked && owner.Setup == nil: // the lockout is intended
-			report(activity.Recent, OK, "it is revoked", "stop the program that sends it")
+			report(activity.Recent, finding.OK, "it is revoked", "stop the program that sends it")
 		case t.Revoked:
-			report(activity.Recent, Degraded, "it is revoked", replace+", or run linkctl client remove "+owner.Name)
+			report(activity.Recent, finding.Degraded, "it is revoked", replace+", or run linkctl client remove "+owner.Name)
 		case s.o.Secrets.Rotated(t):
-			report(activity.TokenMemory, Degraded, "a secret rotation has invalidated it", replace)
+			report(activity.TokenMemory, finding.Degraded, "a secret rotation has invalidated it", replace)
 		case !fsm.Counts(t, time.Now().UnixMilli()):
-			report(activity.TokenMemory, Degraded, "it expired on "+time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly), renewal(t))
+			report(activity.TokenMemory, finding.Degraded, "it expired on "+time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly), renewal(t))
 		}
 	}
 	return all

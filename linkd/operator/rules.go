@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"google.golang.org/protobuf/proto"
 )
@@ -141,10 +142,12 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 	}
 }
 
-func severity(health string) int { return slices.Index([]string{OK, Degraded, Unhealthy}, health) }
+func severity(health string) int {
+	return slices.Index([]string{finding.OK, finding.Degraded, finding.Unhealthy}, health)
+}
 
 func worstHealth(found findings, counts func(*apipb.Finding) bool) string {
-	worst := OK
+	worst := finding.OK
 	for _, f := range found {
 		if counts(f) && severity(f.Health) > severity(worst) {
 			worst = f.Health
@@ -159,3 +162,6 @@ func ofNode(id string, f *apipb.Finding) *apipb.Finding {
 	f.Node, f.Text = id, strings.TrimSpace(id+" "+f.Text)
 	return f
 }
+
+// leaderless is the health of a cluster without a leader.
+const leaderless = "no_leader"

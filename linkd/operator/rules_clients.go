@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -36,13 +37,13 @@ func absentClients(s *snapshot) (found findings) {
 func absence(c *apipb.ClientStatus) *apipb.Finding {
 	switch c.State {
 	case clientSilent:
-		return clientAbsent.Finding(Degraded, c.Name, "check the client's host and the network to it", "client %s has stopped responding to node %s", c.Name, c.Node)
+		return finding.ClientAbsent.New(finding.Degraded, c.Name, "check the client's host and the network to it", "client %s has stopped responding to node %s", c.Name, c.Node)
 	case clientUnreachable:
-		return clientAbsent.Finding(Degraded, c.Name, "bring back that node, or have the client connect to another one",
+		return finding.ClientAbsent.New(finding.Degraded, c.Name, "bring back that node, or have the client connect to another one",
 			"client %s has not reconnected since its node %s became unreachable", c.Name, c.Node)
 	}
 	todo := "check the client; if it may be absent, run linkctl client set --optional " + c.Name + "; if it is retired, linkctl client remove " + c.Name
-	return clientAbsent.Finding(Degraded, c.Name, todo, "client %s has disconnected, and receives no events", c.Name)
+	return finding.ClientAbsent.New(finding.Degraded, c.Name, todo, "client %s has disconnected, and receives no events", c.Name)
 }
 
 // unprotectedClients notes the clients that only their own keepalive would move off a dead host.
@@ -60,7 +61,7 @@ func unprotectedClients(s *snapshot) findings {
 	if len(names) == 0 {
 		return nil
 	}
-	f := clientUnprotected.Finding(OK, "", "run an edge on each client's host, or connect it through HAProxy with the PROXY protocol (docs/guides/tserver.md)",
+	f := finding.ClientUnprotected.New(finding.OK, "", "run an edge on each client's host, or connect it through HAProxy with the PROXY protocol (docs/guides/tserver.md)",
 		"if their node's host dies, these clients receive nothing until their own keepalive expires: %s", enumerateFew(slices.Compact(names)))
 	f.Client = true
 	return findings{f}
@@ -85,7 +86,7 @@ func sessionLimit(s *snapshot) findings {
 	if len(slices.Collect(s.state.Sessions())) < int(most) {
 		return nil
 	}
-	return findings{LimitReached.Finding(Degraded, "sessions", raiseLimit("sessions"), "the limit of %d sessions is reached: further clients are refused", most)}
+	return findings{finding.LimitReached.New(finding.Degraded, "sessions", raiseLimit("sessions"), "the limit of %d sessions is reached: further clients are refused", most)}
 }
 
 // monitorLimits reports each full session, and each client whose sessions are full together.
@@ -98,7 +99,7 @@ func monitorLimits(s *snapshot) (found findings) {
 		own, before := s.state.MonitorsOf(session.Id), totals[client]
 		totals[client] += own
 		if own >= perSession || before < perClient && totals[client] >= perClient {
-			found = append(found, LimitReached.Finding(Degraded, session.Name, raiseLimit("monitors_per_session"),
+			found = append(found, finding.LimitReached.New(finding.Degraded, session.Name, raiseLimit("monitors_per_session"),
 				"client %s has reached its limit of %d monitors: further monitors are refused", session.Name, totals[client]))
 		}
 	}
@@ -111,5 +112,5 @@ func openGroups(s *snapshot) findings {
 	if condition == "" || s.state.Level() < fsm.LevelClientGroups {
 		return nil
 	}
-	return findings{GroupsOpen.Finding(OK, "", remedy+", and run linkctl apply", "%s", condition)}
+	return findings{finding.GroupsOpen.New(finding.OK, "", remedy+", and run linkctl apply", "%s", condition)}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -72,7 +73,7 @@ func TestClientFindingsLeaveTheHealthAlone(t *testing.T) {
 			for _, f := range r.Findings {
 				got += f.Text
 			}
-			if got != test.want || r.Health != OK {
+			if got != test.want || r.Health != finding.OK {
 				t.Errorf("%s with %q, want ok with %q", r.Health, got, test.want)
 			}
 		})

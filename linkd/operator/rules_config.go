@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/finding"
 )
 
 // expiringTokens reports the tokens in the last tenth of their life, but at most 30 days before they expire.
@@ -17,7 +18,7 @@ func expiringTokens(s *snapshot) (found findings) {
 		}
 		life := t.EndsMs - max(t.MadeMs, t.RenewedMs)
 		if t.EndsMs-now < min(life/10, longestNotice.Milliseconds()) {
-			found = append(found, TokenEnds.Finding(Degraded, t.Name, renewal(t), "token %s expires on %s", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly)))
+			found = append(found, finding.TokenEnds.New(finding.Degraded, t.Name, renewal(t), "token %s expires on %s", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly)))
 		}
 	}
 	return found
@@ -29,7 +30,7 @@ func unfinishedChange(s *snapshot) findings {
 		return nil
 	}
 	left := len(slices.Collect(s.state.Steps()))
-	return findings{ChangeGoesOn.Finding(OK, "", "linkctl apply --dry-run shows the remaining changes",
+	return findings{finding.ChangeGoesOn.New(finding.OK, "", "linkctl apply --dry-run shows the remaining changes",
 		"a configuration change is in progress: %d of %d steps remain", left, plan.Steps)}
 }
 
@@ -43,7 +44,7 @@ func unknownPreferredSite(s *snapshot) findings {
 			return nil
 		}
 	}
-	return findings{SiteUnknown.Finding(OK, s.preferredSite, "correct preferred_site in the cluster block; linkctl sites lists the sites",
+	return findings{finding.SiteUnknown.New(finding.OK, s.preferredSite, "correct preferred_site in the cluster block; linkctl sites lists the sites",
 		"preferred_site is %s, but no node is at that site", s.preferredSite)}
 }
 

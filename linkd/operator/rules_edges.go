@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -24,21 +25,21 @@ func troubledEdges(s *snapshot) (found findings) {
 func (s *snapshot) faultsOfEdge(m *apipb.Member) (found findings) {
 	remove := "if it is permanently gone, run linkctl members remove " + m.Id
 	if m.Error == errStranded.Error() {
-		return findings{NodeOutside.Finding(Degraded, m.Id, "run linkd rejoin on its host; "+remove, "(edge) is out of service: %v", errStranded)}
+		return findings{finding.NodeOutside.New(finding.Degraded, m.Id, "run linkd rejoin on its host; "+remove, "(edge) is out of service: %v", errStranded)}
 	}
 	if text := cmp.Or(s.contactFault(m), s.unreachedVoter(m)); text != "" {
 		todo := remedy(text, "check that linkd is running there, and that it and the voters can reach each other's Raft ports; "+remove)
-		found = append(found, EdgeUnreachable.Finding(Degraded, m.Id, todo, "(edge) %s", text))
+		found = append(found, finding.EdgeUnreachable.New(finding.Degraded, m.Id, todo, "(edge) %s", text))
 	}
 	if n, ok := s.state.Node(m.Id); ok && n.Level < coreLevel(s.state) {
-		found = append(found, EdgeOutdated.Finding(Degraded, m.Id, "upgrade and start linkd there; "+remove,
+		found = append(found, finding.EdgeOutdated.New(finding.Degraded, m.Id, "upgrade and start linkd there; "+remove,
 			"(edge) keeps the cluster at feature level %d, although the voters support %d", s.state.Level(), coreLevel(s.state)))
 	}
 	if m.Error == "" && m.Behind >= survival.FarBehind {
-		found = append(found, NodeBehind.Finding(Degraded, m.Id, watchCatchUp, "(edge) is %d entries behind", m.Behind))
+		found = append(found, finding.NodeBehind.New(finding.Degraded, m.Id, watchCatchUp, "(edge) is %d entries behind", m.Behind))
 	}
 	if timing := s.member(s.leader).GetTiming(); m.Timing != "" && timing != "" && m.Timing != timing {
-		found = append(found, SettingsDiffer.Finding(OK, m.Id, "set the voters' timing in its configuration file, and restart it",
+		found = append(found, finding.SettingsDiffer.New(finding.OK, m.Id, "set the voters' timing in its configuration file, and restart it",
 			"(edge) has timing %q, and the leader has %q", m.Timing, timing))
 	}
 	return append(found, m.Findings...)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 )
 
 func TestStatusNotesAHoldAndTheVotersWithoutIt(t *testing.T) {
@@ -27,7 +28,7 @@ func TestStatusNotesAHoldAndTheVotersWithoutIt(t *testing.T) {
 		var names []string
 		for _, f := range heldUpgrade(&snapshot{state: m.View()}) {
 			names = append(names, f.Name)
-			if f.Health != OK {
+			if f.Health != finding.OK {
 				t.Errorf("%s changes the exit status", f.Name)
 			}
 		}

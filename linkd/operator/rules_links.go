@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -50,7 +51,7 @@ func silentLinks(s *snapshot) (found findings) {
 	for _, l := range s.judgedLinks() {
 		if l.SilentMs > 0 {
 			silence := (time.Duration(l.SilentMs) * time.Millisecond).Truncate(100 * time.Millisecond)
-			f := LinkSilent.Finding(Degraded, l.Name, "linkctl links", "link %s of switch %s on %s is silent: no response for %s", l.Name, l.Switch, l.Node, silence)
+			f := finding.LinkSilent.New(finding.Degraded, l.Name, "linkctl links", "link %s of switch %s on %s is silent: no response for %s", l.Name, l.Switch, l.Node, silence)
 			f.Node = l.Node
 			found = append(found, f)
 		}
@@ -85,7 +86,7 @@ func (l linkFault) finding(nodes []string) *apipb.Finding {
 	for _, node := range nodes {
 		retries = append(retries, "linkctl links restart --node "+node+" "+l.link)
 	}
-	f := LinkLost.Finding(Degraded, l.link, "correct the cause, then retry at once: "+strings.Join(retries, "; "),
+	f := finding.LinkLost.New(finding.Degraded, l.link, "correct the cause, then retry at once: "+strings.Join(retries, "; "),
 		"link %s of switch %s on %s is %s%s", l.link, l.sw, enumerate(nodes), l.state, because(l.cause))
 	if len(nodes) == 1 {
 		f.Node = nodes[0]
@@ -109,7 +110,7 @@ func failingLogins(s *snapshot) (found findings) {
 		}
 		reported[object(l)] = true
 		todo := "run linkd edit --set-password " + l.Switch + " on its host; if you have changed the switch's password since, linkd reload there tests it again"
-		found = append(found, ofNode(l.Node, loginFailing.Finding(Degraded, object(l), todo,
+		found = append(found, ofNode(l.Node, finding.LoginFailing.New(finding.Degraded, object(l), todo,
 			"has no working password for switch %s, so its next login will fail: %s", l.Switch, l.LoginError)))
 	}
 	return found
@@ -135,7 +136,7 @@ func missingSpares(s *snapshot) (found findings) {
 			}
 		}
 		if len(enabled) > 1 && left < 2 {
-			found = append(found, NoSpareLink.Finding(Degraded, sw.Name, "linkctl links", "%d of %d links of switch %s are working: no spare is left", left, len(enabled), sw.Name))
+			found = append(found, finding.NoSpareLink.New(finding.Degraded, sw.Name, "linkctl links", "%d of %d links of switch %s are working: no spare is left", left, len(enabled), sw.Name))
 		}
 	}
 	return found

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -15,7 +16,7 @@ func unreachableNodes(s *snapshot) (found findings) {
 	for _, m := range s.members {
 		if text := s.contactFault(m); text != "" {
 			todo := remedy(text, "check that linkd is running there, and that the nodes can reach each other's Raft and API ports")
-			found = append(found, ofNode(m.Id, NodeUnreachable.Finding(Degraded, m.Id, todo, "%s", text)))
+			found = append(found, ofNode(m.Id, finding.NodeUnreachable.New(finding.Degraded, m.Id, todo, "%s", text)))
 		}
 	}
 	return found
@@ -81,9 +82,9 @@ func laggingNodes(s *snapshot) (found findings) {
 		switch lag := time.Duration(m.LagMs) * time.Millisecond; {
 		case m.Error != "":
 		case m.Behind >= survival.FarBehind:
-			found = append(found, ofNode(m.Id, NodeBehind.Finding(Degraded, m.Id, watchCatchUp, "is %d entries behind", m.Behind)))
+			found = append(found, ofNode(m.Id, finding.NodeBehind.New(finding.Degraded, m.Id, watchCatchUp, "is %d entries behind", m.Behind)))
 		case lag >= survival.MaxLag && s.contactFault(m) == "":
-			found = append(found, ofNode(m.Id, NodeBehind.Finding(Degraded, m.Id, watchCatchUp+"; if not, check its disk and the MTU of the line to it",
+			found = append(found, ofNode(m.Id, finding.NodeBehind.New(finding.Degraded, m.Id, watchCatchUp+"; if not, check its disk and the MTU of the line to it",
 				"responds, but is %s behind in storing the Raft log", lag.Truncate(time.Second))))
 		}
 	}
@@ -96,9 +97,9 @@ func lostQuorum(s *snapshot) findings {
 		return nil
 	}
 	if s.onEdge {
-		return findings{NoMajority.Finding(Unhealthy, "", askAVoter, "%d of %d voters are unreachable from this edge", lost, voters)}
+		return findings{finding.NoMajority.New(finding.Unhealthy, "", askAVoter, "%d of %d voters are unreachable from this edge", lost, voters)}
 	}
-	return findings{NoMajority.Finding(Unhealthy, "", "start them; only if their data is permanently lost, see docs/guides/backup-restore.md",
+	return findings{finding.NoMajority.New(finding.Unhealthy, "", "start them; only if their data is permanently lost, see docs/guides/backup-restore.md",
 		"%d of %d voters are unreachable: quorum may be lost", lost, voters)}
 }
 
@@ -120,23 +121,23 @@ func missingLeader(s *snapshot) findings {
 		return nil
 	}
 	if s.isPartitionedEdge() {
-		return findings{NoLeader.Finding(Unhealthy, "", "restore the network to the voters, or start them", "no leader is reachable from this edge")}
+		return findings{finding.NoLeader.New(finding.Unhealthy, "", "restore the network to the voters, or start them", "no leader is reachable from this edge")}
 	}
-	return findings{NoLeader.Finding(Unhealthy, "", "start the nodes that are down, or restore the network between them",
+	return findings{finding.NoLeader.New(finding.Unhealthy, "", "start the nodes that are down, or restore the network between them",
 		"no leader: changes are blocked until a quorum of voters is up")}
 }
 
 // divergedStates names two members whose states differ, unless a member reports that itself.
 func divergedStates(s *snapshot) findings {
 	for _, m := range s.members {
-		if slices.ContainsFunc(m.Findings, StatesDiffer.matches) {
+		if slices.ContainsFunc(m.Findings, finding.StatesDiffer.Matches) {
 			return nil
 		}
 	}
 	for _, a := range s.members {
 		for _, b := range s.members {
 			if mismatch := hashMismatch(a, b); mismatch != "" {
-				return findings{StatesDiffer.Finding(Unhealthy, "", "", "state hash mismatch: %s", mismatch)}
+				return findings{finding.StatesDiffer.New(finding.Unhealthy, "", "", "state hash mismatch: %s", mismatch)}
 			}
 		}
 	}
@@ -181,7 +182,7 @@ func differingSettings(s *snapshot) (found findings) {
 		}
 		if len(values) > 1 {
 			todo := "set the same " + setting.name + " in every node's file, and restart the changed nodes one at a time"
-			found = append(found, SettingsDiffer.Finding(Degraded, setting.name, todo,
+			found = append(found, finding.SettingsDiffer.New(finding.Degraded, setting.name, todo,
 				"%s differs between nodes (%s): %s", setting.name, strings.Join(each, ", "), setting.harm))
 		}
 	}

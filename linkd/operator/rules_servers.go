@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/finding"
 )
 
 // pausePatience is how long servers may disagree about a pause, as they do while a request reaches each.
@@ -31,11 +32,11 @@ func troubledServers(s *snapshot) (found findings) {
 			switch {
 			case s.isLostServer(server.Link):
 				todo := "start the server or restore the network to it; during maintenance, run linkctl links disable " + server.Link
-				found = append(found, serverLost.Finding(Degraded, server.Link, todo,
+				found = append(found, finding.ServerLost.New(finding.Degraded, server.Link, todo,
 					"server %s of switch %s is down, and its calls are not reported%s", server.Link, sw.Name, because(s.linkError(server.Link, sw.Node))))
 			case server.State == serverStateDuplicate:
 				todo := "correct the address with linkctl links move, or run linkctl links disable " + server.Link
-				found = append(found, serverDuplicate.Finding(Degraded, server.Link, todo,
+				found = append(found, finding.ServerDuplicate.New(finding.Degraded, server.Link, todo,
 					"links %s and %s of switch %s lead to the same server: only %[1]s is read", server.SameAs, server.Link, sw.Name))
 			}
 		}
@@ -67,7 +68,7 @@ func differingPauses(s *snapshot) (found findings) {
 			}
 		}
 		if len(agents) > 0 {
-			found = append(found, pauseDiffers.Finding(Degraded, sw.Name, "set each agent ready or not ready from a CTI client, whose request goes to every server",
+			found = append(found, finding.PauseDiffers.New(finding.Degraded, sw.Name, "set each agent ready or not ready from a CTI client, whose request goes to every server",
 				"the servers of switch %s disagree about a pause, so calls are still offered to %s", sw.Name, enumerateFew(agents)))
 		}
 	}

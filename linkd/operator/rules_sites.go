@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -21,9 +22,9 @@ func lostSites(s *snapshot) (found findings) {
 		switch {
 		case !site.CutOff:
 		case site.OutOfService > 0:
-			found = append(found, SiteCutOff.Finding(Degraded, site.Name, todo, "site %s is partitioned: %d of its DNs are out of service", site.Name, site.OutOfService))
+			found = append(found, finding.SiteCutOff.New(finding.Degraded, site.Name, todo, "site %s is partitioned: %d of its DNs are out of service", site.Name, site.OutOfService))
 		case slices.ContainsFunc(site.Nodes, unreachable):
-			found = append(found, SiteCutOff.Finding(Degraded, site.Name, todo, "site %s is down or partitioned: none of its nodes is reachable", site.Name))
+			found = append(found, finding.SiteCutOff.New(finding.Degraded, site.Name, todo, "site %s is down or partitioned: none of its nodes is reachable", site.Name))
 		}
 	}
 	return found
@@ -32,7 +33,7 @@ func lostSites(s *snapshot) (found findings) {
 // attributeToLostSites marks the findings that only follow from a reported loss of a site.
 func (s *snapshot) attributeToLostSites(found findings) {
 	for _, cause := range found {
-		if !SiteCutOff.matches(cause) {
+		if !finding.SiteCutOff.Matches(cause) {
 			continue
 		}
 		for _, f := range found {
@@ -46,14 +47,14 @@ func (s *snapshot) attributeToLostSites(found findings) {
 func (s *snapshot) followsFromLoss(f *apipb.Finding, site string) bool {
 	isThere := func(node string) bool { return node != "" && s.state.SiteOfNode(node) == site }
 	switch {
-	case NodeUnreachable.matches(f), EdgeUnreachable.matches(f):
+	case finding.NodeUnreachable.Matches(f), finding.EdgeUnreachable.Matches(f):
 		return isThere(f.Object) && remedy(f.Text, "") == "" // a wrong secret is a cause
-	case clientAbsent.matches(f):
+	case finding.ClientAbsent.Matches(f):
 		return slices.ContainsFunc(s.clients, func(c *apipb.ClientStatus) bool { return c.Name == f.Object && c.Site == site })
-	case LinkLost.matches(f), LinkSilent.matches(f):
+	case finding.LinkLost.Matches(f), finding.LinkSilent.Matches(f):
 		links, _ := s.linksAt(site)
 		return slices.Contains(links, f.Object)
-	case NoSpareLink.matches(f):
+	case finding.NoSpareLink.Matches(f):
 		_, switches := s.linksAt(site)
 		return slices.Contains(switches, f.Object)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -16,12 +17,12 @@ func unservedSwitches(s *snapshot) (found findings) {
 		switch awaited := s.awaitedByNewSwitch(sw); {
 		case sw.Status == "normal":
 		case slices.Contains(impaired, sw.Status):
-			found = append(found, SwitchImpaired.Finding(Degraded, sw.Name, "linkctl links", "switch %s is %s%s", sw.Name, sw.Status, because(sw.Reason)))
+			found = append(found, finding.SwitchImpaired.New(finding.Degraded, sw.Name, "linkctl links", "switch %s is %s%s", sw.Name, sw.Status, because(sw.Reason)))
 		case awaited != "":
-			found = append(found, switchPending.Finding(Degraded, sw.Name, "if it needs a password, run linkd edit --add-switch on every voter's host",
+			found = append(found, finding.SwitchPending.New(finding.Degraded, sw.Name, "if it needs a password, run linkd edit --add-switch on every voter's host",
 				"new switch %s is not in service yet, and awaits %s", sw.Name, awaited))
 		default:
-			found = append(found, SwitchOutOfService.Finding(Unhealthy, sw.Name, s.outageRemedy(sw.Name),
+			found = append(found, finding.SwitchOutOfService.New(finding.Unhealthy, sw.Name, s.outageRemedy(sw.Name),
 				"switch %s is out of service (system status: %s)%s", sw.Name, cmp.Or(sw.Status, "without a status"), because(sw.Reason)))
 		}
 	}
@@ -40,7 +41,7 @@ func unclaimedSwitches(s *snapshot) (found findings) {
 		}
 		ofLeader := slices.DeleteFunc(links, func(l *apipb.LinkInfo) bool { return l.Node != s.leader })
 		if len(ofLeader) > 0 && !slices.ContainsFunc(ofLeader, hasFailed) {
-			found = append(found, SwitchImpaired.Finding(Degraded, sw.Name, "linkctl links", "switch %s has no active link yet", sw.Name))
+			found = append(found, finding.SwitchImpaired.New(finding.Degraded, sw.Name, "linkctl links", "switch %s has no active link yet", sw.Name))
 		}
 	}
 	return found
@@ -81,7 +82,7 @@ func differingServers(s *snapshot) (found findings) {
 	for _, sw := range s.switches {
 		links := s.linksOf(sw.Name)
 		if i := slices.IndexFunc(links, leadsElsewhere); i >= 0 {
-			found = append(found, ServersDiffer.Finding(Degraded, sw.Name, todo, "switch %s has %s; a link change between them clears all calls", sw.Name, links[i].LastError))
+			found = append(found, finding.ServersDiffer.New(finding.Degraded, sw.Name, todo, "switch %s has %s; a link change between them clears all calls", sw.Name, links[i].LastError))
 		}
 	}
 	return found
@@ -97,21 +98,14 @@ func unreportedDevices(s *snapshot) (found findings) {
 		links := s.linksOf(sw.Name)
 		switch i := slices.IndexFunc(links, incomplete); {
 		case len(sw.Unheard) > 0:
-			found = append(found, DevicesUnheard.Finding(Degraded, sw.Name, "linkctl dn show "+sw.Unheard[0],
+			found = append(found, finding.DevicesUnheard.New(finding.Degraded, sw.Name, "linkctl dn show "+sw.Unheard[0],
 				"switch %s does not report on %s: the state of calls there is unknown", sw.Name, strings.Join(sw.Unheard, ", ")))
 		case i >= 0:
-			found = append(found, DevicesUnheard.Finding(Degraded, sw.Name, "linkctl links restart "+links[i].Name,
+			found = append(found, finding.DevicesUnheard.New(finding.Degraded, sw.Name, "linkctl links restart "+links[i].Name,
 				"switch %s does not report all events: %s", sw.Name, links[i].LastError))
 		}
 	}
 	return found
-}
-
-// adviceKinds are the findings for the settings that a driver finds missing, and for the notes of package links.
-var adviceKinds = map[string]Kind{
-	driver.ContextMissing: contextMissing, driver.ContextDiffers: contextDiffers, driver.DNMissing: dnMissing, driver.AgentMissing: agentMissing,
-	driver.AliasMissing: AliasMissing, driver.PublicNumbersMissing: PublicNumbersMissing, driver.ModuleMissing: ModuleMissing,
-	"link_eventless": linkEventless, "move_waiting": moveWaiting, "subscription_refused": subscriptionRefused,
 }
 
 // brokenAssumptions notes each assumption of the guarantees that a switch breaks, and each advice of its
@@ -120,13 +114,13 @@ func brokenAssumptions(s *snapshot) (found findings) {
 	noted := make(map[[2]string]bool)
 	for _, l := range s.links {
 		for _, b := range l.BrokenAssumptions {
-			kind, key := AssumptionBroken, [2]string{l.Switch, b.Name}
-			if advice, ok := adviceKinds[b.Name]; ok {
+			kind, key := finding.AssumptionBroken, [2]string{l.Switch, b.Name}
+			if advice, ok := finding.Lookup(b.Name); ok {
 				kind, key[1] = advice, b.Text
 			}
 			if !noted[key] {
 				noted[key] = true
-				found = append(found, kind.Finding(OK, l.Switch, b.Todo, "switch %s %s", l.Switch, b.Text))
+				found = append(found, kind.New(finding.OK, l.Switch, b.Todo, "switch %s %s", l.Switch, b.Text))
 			}
 		}
 	}

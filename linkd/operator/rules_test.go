@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -122,14 +123,14 @@ func TestRules(t *testing.T) {
 			[]string{"not_formed n3: n3 is missing: the cluster forms once every peer is up, and n1 cannot reach it at n3:7400: connection refused"}},
 		"not formed, and all are there": {func(r *apipb.StatusResponse) {
 			r.Applied.ClusterId, r.Leader = "", ""
-			r.Members[1].Findings = []*apipb.Finding{NodeNotReady.Finding(Degraded, "n2", "", "is starting"), NotFormed.Finding(Degraded, "n2", "", "has not joined a cluster yet: n3 has other peers in its file")}
+			r.Members[1].Findings = []*apipb.Finding{finding.NodeNotReady.New(finding.Degraded, "n2", "", "is starting"), finding.NotFormed.New(finding.Degraded, "n2", "", "has not joined a cluster yet: n3 has other peers in its file")}
 		}, "no_leader",
 			[]string{"not_formed n2: n2 has not joined a cluster yet: n3 has other peers in its file"}},
 		"states differ": {func(r *apipb.StatusResponse) { r.Members[2].Hash = "0000" }, "unhealthy",
 			[]string{"states_differ : state hash mismatch: n1 and n3 after entry 1024"}},
 		"states differ, and one knows that it is the odd one": {func(r *apipb.StatusResponse) {
 			r.Members[2].Hash = "0000"
-			r.Members[2].Findings = []*apipb.Finding{StatesDiffer.Finding(Degraded, "", "", "has a state hash mismatch")}
+			r.Members[2].Findings = []*apipb.Finding{finding.StatesDiffer.New(finding.Degraded, "", "", "has a state hash mismatch")}
 		}, "degraded",
 			[]string{"states_differ : n3 has a state hash mismatch"}},
 		"no common checkpoint": {func(r *apipb.StatusResponse) {
@@ -152,11 +153,11 @@ func TestRules(t *testing.T) {
 		"the active link doesn't bring all": {func(r *apipb.StatusResponse) { r.Links[0].LastError = "nothing of queues" }, "degraded",
 			[]string{"devices_unheard pbx: switch pbx does not report all events: nothing of queues"}},
 		"a node knows something": {func(r *apipb.StatusResponse) {
-			r.Members[1].Findings = []*apipb.Finding{DiskNearlyFull.Finding(Unhealthy, "n2", "make room", "has 5 MiB left")}
+			r.Members[1].Findings = []*apipb.Finding{finding.DiskNearlyFull.New(finding.Unhealthy, "n2", "make room", "has 5 MiB left")}
 		}, "unhealthy",
 			[]string{"disk_nearly_full n2: n2 has 5 MiB left"}},
 		"good to know": {func(r *apipb.StatusResponse) {
-			r.Members[1].Findings = []*apipb.Finding{NodeDrained.Finding(OK, "n2", "", "is drained")}
+			r.Members[1].Findings = []*apipb.Finding{finding.NodeDrained.New(finding.OK, "n2", "", "is drained")}
 		}, "ok",
 			[]string{"node_drained n2: n2 is drained"}},
 		"messages were lost": {func(r *apipb.StatusResponse) { r.Switches[0].Status = "messagesLost" }, "degraded",
@@ -257,10 +258,10 @@ func TestChangeGoesOn(t *testing.T) {
 		health := worstHealth(found, func(*apipb.Finding) bool { return true })
 		want := []string{"", "2 of 2 steps remain", "1 of 2 steps remain", ""}[i]
 		added := unservedSwitches(&snapshot{state: m.View(), switches: []*apipb.SwitchStatus{{Name: "west", Status: "disabled"}}})
-		if switchPending.matches(added[0]) != (want != "") {
+		if finding.SwitchPending.Matches(added[0]) != (want != "") {
 			t.Errorf("after %v, a new switch has %v", c, added)
 		}
-		if got := fmt.Sprint(found); (want == "") != (len(found) == 0) || !strings.Contains(got, want) || health != OK {
+		if got := fmt.Sprint(found); (want == "") != (len(found) == 0) || !strings.Contains(got, want) || health != finding.OK {
 			t.Errorf("after %v: %s, want %q", c, got, want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -18,10 +19,10 @@ func (s *snapshot) service(found findings) string {
 	switch {
 	case s.leader == "":
 		return serviceUnknown
-	case slices.ContainsFunc(found, clientsUnserved.matches):
+	case slices.ContainsFunc(found, finding.ClientsUnserved.Matches):
 		return serviceUnserved
 	}
-	return OK
+	return finding.OK
 }
 
 // unservedClients reports each switch that has no required client left, if one of them was lost with its
@@ -57,11 +58,11 @@ func (s *snapshot) outageOf(sw string) *apipb.Finding {
 	}
 	if len(lostNodes) > 0 {
 		slices.Sort(lostNodes)
-		return clientsUnserved.Finding(Unhealthy, sw, "bring back "+enumerateFew(slices.Compact(lostNodes)), condition, sw)
+		return finding.ClientsUnserved.New(finding.Unhealthy, sw, "bring back "+enumerateFew(slices.Compact(lostNodes)), condition, sw)
 	}
 	stillRequired := len(sessions) > 0 || s.missesClientOf(sw)
-	if stillRequired && s.hasAlarm(clientsUnserved, sw) {
-		return clientsUnserved.Finding(Unhealthy, sw, "check the absent clients and their nodes", condition, sw)
+	if stillRequired && s.hasAlarm(finding.ClientsUnserved, sw) {
+		return finding.ClientsUnserved.New(finding.Unhealthy, sw, "check the absent clients and their nodes", condition, sw)
 	}
 	return nil
 }
@@ -89,7 +90,7 @@ func (s *snapshot) canServe(id string) bool {
 	if m.Error != "" {
 		return !slices.ContainsFunc(s.member(s.leader).GetUnreached(), func(u *apipb.Unreached) bool { return u.Id == id })
 	}
-	return !slices.ContainsFunc(m.Findings, NodeNotReady.matches)
+	return !slices.ContainsFunc(m.Findings, finding.NodeNotReady.Matches)
 }
 
 // servesAsIsland reports whether a node serves a switch's clients without the cluster, or may do so.
@@ -108,9 +109,9 @@ func (s *snapshot) missesClientOf(sw string) bool {
 	})
 }
 
-func (s *snapshot) hasAlarm(k Kind, object string) bool {
+func (s *snapshot) hasAlarm(k finding.Kind, object string) bool {
 	for a := range s.state.Alarms() {
-		if a.ClearedMs == 0 && a.Name == kinds[k].name && a.Object == object {
+		if a.ClearedMs == 0 && a.Name == k.Name && a.Object == object {
 			return true
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -50,24 +51,24 @@ func withEdge(t *testing.T, commands string) (*Service, *apipb.StatusResponse) {
 
 func TestSwitchIsUnservedWithoutItsRequiredClients(t *testing.T) {
 	for commands, want := range map[string]string{
-		"add cut-edge":                                OK,
-		"add session on-edge":                         OK,
+		"add cut-edge":                                finding.OK,
+		"add session on-edge":                         finding.OK,
 		"add session on-edge cut-edge":                serviceUnserved,
-		"optional session on-edge cut-edge":           OK,
-		"add session on-edge cut-edge moved outage":   OK,
-		"add session on-edge cut-edge session second": OK,
-		"add session on-edge restart":                 OK,
+		"optional session on-edge cut-edge":           finding.OK,
+		"add session on-edge cut-edge moved outage":   finding.OK,
+		"add session on-edge cut-edge session second": finding.OK,
+		"add session on-edge restart":                 finding.OK,
 		"add session on-edge restart outage":          serviceUnserved,
 		"add alarm outage":                            serviceUnserved, // the session has expired
-		"optional alarm outage":                       OK,
-		"add alarm outage remove":                     OK,
+		"optional alarm outage":                       finding.OK,
+		"add alarm outage remove":                     finding.OK,
 	} {
 		s, r := withEdge(t, commands)
 		s.judge(r)
-		if r.Service != want || r.Health != OK {
+		if r.Service != want || r.Health != finding.OK {
 			t.Errorf("%s: service %s and health %s, want %s and ok", commands, r.Service, r.Health, want)
 		}
-		if sentence := s.outageSentence(r); (sentence == "") != (want == OK) {
+		if sentence := s.outageSentence(r); (sentence == "") != (want == finding.OK) {
 			t.Errorf("%s: the first sentence is %q", commands, sentence)
 		}
 	}

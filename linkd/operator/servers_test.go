@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -103,7 +104,7 @@ func TestStatusShowsEachServer(t *testing.T) {
 			if got := strings.Join(states, " "); got != tc.states || r.Switches[0].Link != tc.link {
 				t.Errorf("servers %q and link %s, want %q and %s", got, r.Switches[0].Link, tc.states, tc.link)
 			}
-			if diff := cmp.Diff(tc.findings, findings); diff != "" || (r.Health == OK) != (tc.findings == nil) {
+			if diff := cmp.Diff(tc.findings, findings); diff != "" || (r.Health == finding.OK) != (tc.findings == nil) {
 				t.Errorf("health %s, findings (-want +got):\n%s", r.Health, diff)
 			}
 		})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -19,7 +20,7 @@ func (s *Service) startupFindings(now *snapshot, applied *apipb.Applied) (found 
 		self.Findings = s.o.Findings()
 	}
 	// The advice to start a rejected node's former members could cause a split brain after a recovery.
-	if outside := blocking(NodeOutside, self); rejected && outside != nil {
+	if outside := blocking(finding.NodeOutside, self); rejected && outside != nil {
 		return findings{outside}, true
 	}
 	if applied.ClusterId != "" {
@@ -33,9 +34,9 @@ func (s *Service) startupFindings(now *snapshot, applied *apipb.Applied) (found 
 func unloadedState(s *snapshot, self *apipb.Member, formed bool) (found findings, complete bool) {
 	listed := slices.Concat(s.members, s.edges)
 	all := append(slices.Clip(listed), self) // a new spare or edge is not listed yet
-	outside, joining := blocking(NodeOutside, all...), blocking(NotFormed, all...)
+	outside, joining := blocking(finding.NodeOutside, all...), blocking(finding.NotFormed, all...)
 	notReady := func(text string) findings {
-		return findings{ofNode(self.Id, NodeNotReady.Finding(Degraded, self.Id, "", "%s", text))}
+		return findings{ofNode(self.Id, finding.NodeNotReady.New(finding.Degraded, self.Id, "", "%s", text))}
 	}
 	voters, lost := s.voters()
 	switch {
@@ -52,10 +53,10 @@ func unloadedState(s *snapshot, self *apipb.Member, formed bool) (found findings
 }
 
 // blocking returns the members' first finding of a kind, raised to unhealthy; nil if they have none.
-func blocking(k Kind, members ...*apipb.Member) *apipb.Finding {
+func blocking(k finding.Kind, members ...*apipb.Member) *apipb.Finding {
 	for _, m := range members {
-		if i := slices.IndexFunc(m.Findings, k.matches); i >= 0 {
-			return ofNode(m.Id, k.Finding(Unhealthy, m.Id, m.Findings[i].Todo, "%s", m.Findings[i].Text))
+		if i := slices.IndexFunc(m.Findings, k.Matches); i >= 0 {
+			return ofNode(m.Id, k.New(finding.Unhealthy, m.Id, m.Findings[i].Todo, "%s", m.Findings[i].Text))
 		}
 	}
 	return nil
@@ -66,12 +67,12 @@ func awaitedPeers(members []*apipb.Member) (found findings) {
 	for _, m := range members {
 		for _, u := range m.Unreached {
 			todo := remedy(u.Error, "check that linkd is running there with that node.id, and that every node's configuration file lists the same peers")
-			found = append(found, ofNode(u.Id, NotFormed.Finding(Unhealthy, u.Id, todo,
+			found = append(found, ofNode(u.Id, finding.NotFormed.New(finding.Unhealthy, u.Id, todo,
 				"is missing: the cluster forms once every peer is up, and %s cannot reach it at %s%s", m.Id, u.Address, because(u.Error))))
 		}
 	}
 	if len(found) > 0 {
 		return found
 	}
-	return findings{cmp.Or(blocking(NotFormed, members...), NotFormed.Finding(Unhealthy, "", "", "the cluster is being formed"))}
+	return findings{cmp.Or(blocking(finding.NotFormed, members...), finding.NotFormed.New(finding.Unhealthy, "", "", "the cluster is being formed"))}
 }

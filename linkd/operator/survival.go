@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/cluster/succession"
 	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -42,7 +43,7 @@ func (s *Service) outageSentence(r *apipb.StatusResponse) string {
 		return fmt.Sprintf("Edge %s has lost the cluster, and serves no clients: %s.", s.o.NodeID, askAVoter)
 	}
 	for _, f := range r.Findings {
-		if clientsUnserved.matches(f) {
+		if finding.ClientsUnserved.Matches(f) {
 			return fmt.Sprintf("No required client of switch %s receives events: %s.", f.Object, f.Todo)
 		}
 	}

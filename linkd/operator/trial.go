@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -39,10 +40,10 @@ func switchesOnTrial(s *snapshot) (found findings) {
 			opened := slices.DeleteFunc(s.linksOf(sw.Name), func(l *apipb.LinkInfo) bool { return !open(l) })
 			use = fmt.Sprintf(", and the cluster holds %d of %d associations", max(len(t.Held), len(opened)), t.Budget)
 		}
-		found = append(found, switchOnTrial.Finding(OK, sw.Name, "linkctl trial shows the evidence; linkctl trial end "+sw.Name+" ends it",
+		found = append(found, finding.SwitchOnTrial.New(finding.OK, sw.Name, "linkctl trial shows the evidence; linkctl trial end "+sw.Name+" ends it",
 			"switch %s is on trial: call control and routing are rejected%s", sw.Name, use))
 		if limits := trialLimits(t); len(limits) > 0 {
-			found = append(found, trialLimited.Finding(Degraded, sw.Name, "check that the live system has its monitors, and the switch's limits; then run linkctl trial retry "+sw.Name,
+			found = append(found, finding.TrialLimited.New(finding.Degraded, sw.Name, "check that the live system has its monitors, and the switch's limits; then run linkctl trial retry "+sw.Name,
 				"switch %s has less room than its trial states: %s", sw.Name, strings.Join(limits, "; ")))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -38,8 +39,8 @@ func TestStatusOfANodeWithoutState(t *testing.T) {
 	}{
 		"a new cluster":         {false, nil, []string{"not_formed n2", "not_formed n3"}},
 		"after a power failure": {true, nil, []string{"no_majority", "no_leader", "node_not_ready n1", "node_unreachable n2", "node_unreachable n3"}},
-		"with a replaced disk":  {true, []*apipb.Finding{NotFormed.Finding(Degraded, "n1", "", "")}, []string{"not_formed n1"}},
-		"behind NAT":            {true, []*apipb.Finding{NodeOutside.Finding(Degraded, "n1", "", "")}, []string{"no_majority", "no_leader", "node_not_ready n1", "node_outside n1", "node_unreachable n2", "node_unreachable n3"}},
+		"with a replaced disk":  {true, []*apipb.Finding{finding.NotFormed.New(finding.Degraded, "n1", "", "")}, []string{"not_formed n1"}},
+		"behind NAT":            {true, []*apipb.Finding{finding.NodeOutside.New(finding.Degraded, "n1", "", "")}, []string{"no_majority", "no_leader", "node_not_ready n1", "node_outside n1", "node_unreachable n2", "node_unreachable n3"}},
 	} {
 		o := Options{Replica: fixed{fsm.New()}, Formed: func() bool { return c.formed }, Findings: func() []*apipb.Finding { return c.own }}
 		r, got := alone(t, o, "", raft.Server{ID: "n1"}, raft.Server{ID: "n2"}, raft.Server{ID: "n3"})
@@ -50,7 +51,7 @@ func TestStatusOfANodeWithoutState(t *testing.T) {
 }
 
 func TestStatusNamesEdgesThatMustRejoin(t *testing.T) {
-	rejected := NodeOutside.Finding(Degraded, "e2", "run linkd rejoin", "")
+	rejected := finding.NodeOutside.New(finding.Degraded, "e2", "run linkd rejoin", "")
 	rejected.Edge = true
 	m := machine(t, []*fsmpb.Node{{Id: "n1"}, {Id: "e1", Edge: true}})
 	o := Options{Replica: fixed{m}, Stranded: (*fsm.Node).GetEdge, Findings: func() []*apipb.Finding { return []*apipb.Finding{rejected} }}
@@ -62,7 +63,7 @@ func TestStatusNamesEdgesThatMustRejoin(t *testing.T) {
 		}
 	}
 	slices.Sort(named)
-	if r.EdgeHealth != Degraded || !slices.Equal(named, []string{"e1", "e2"}) {
+	if r.EdgeHealth != finding.Degraded || !slices.Equal(named, []string{"e1", "e2"}) {
 		t.Errorf("edges %s, findings %v", r.EdgeHealth, r.Findings)
 	}
 }
@@ -71,7 +72,7 @@ func TestRejectedNodeDoesNotAdviseStartingItsFormerVoters(t *testing.T) {
 	for name, m := range map[string]*fsm.Machine{"restarted": fsm.New(), "running": machine(t, []*fsmpb.Node{{Id: "n1"}, {Id: "n2"}, {Id: "n3"}})} {
 		yes := func() bool { return true }
 		o := Options{Replica: fixed{m}, Formed: yes, DataRejected: yes, Findings: func() []*apipb.Finding {
-			return []*apipb.Finding{NodeOutside.Finding(Degraded, "n1", "run linkd rejoin", "")}
+			return []*apipb.Finding{finding.NodeOutside.New(finding.Degraded, "n1", "run linkd rejoin", "")}
 		}}
 		r, got := alone(t, o, "", raft.Server{ID: "n1"}, raft.Server{ID: "n2"}, raft.Server{ID: "n3"})
 		if r.Health != leaderless || !slices.Equal(got, []string{"node_outside n1"}) {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/internal/nodefile"
-	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/provision"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -138,13 +138,13 @@ func (d *Checks) ignoredSettings() (out []*apipb.Finding) {
 		check := func() []config.Ignored { return provision.Ignored(v, sw, d.running().Files(sw.Name)) }
 		for _, x := range d.ignored.get(d.configVersion(v), sw.Name, check) {
 			if x.PerNode || d.Node.Role().Leading() {
-				out = append(out, operator.SettingIgnored.Finding(operator.OK, sw.Name+" "+x.Setting, x.Remedy, "reports that %s", x.Text))
+				out = append(out, finding.SettingIgnored.New(finding.OK, sw.Name+" "+x.Setting, x.Remedy, "reports that %s", x.Text))
 			}
 		}
 	}
 	for _, l := range d.Links() {
 		if l.Outdated {
-			out = append(out, operator.SettingIgnored.Finding(operator.OK, l.Name, "linkctl links restart "+l.Name,
+			out = append(out, finding.SettingIgnored.New(finding.OK, l.Name, "linkctl links restart "+l.Name,
 				"still uses the settings from before the last apply for link %s of switch %s", l.Name, l.Switch))
 		}
 	}

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"crypto/x509"
+
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/alarms"
@@ -11,10 +12,10 @@ import (
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/internal/process"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/node"
-	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -67,10 +68,10 @@ func (d *Checks) Findings() (out []*apipb.Finding) {
 
 func (d *Checks) stateFindings() (out []*apipb.Finding) {
 	if err := d.Store.Unsaved(); err != nil {
-		out = append(out, operator.StateNotSaved.Finding(operator.Degraded, d.Config.Node.ID, "free disk space under "+d.Config.Node.DataDir+" on that node: the Raft log grows until the disk is full", "cannot write a Raft snapshot: %v", err))
+		out = append(out, finding.StateNotSaved.New(finding.Degraded, d.Config.Node.ID, "free disk space under "+d.Config.Node.DataDir+" on that node: the Raft log grows until the disk is full", "cannot write a Raft snapshot: %v", err))
 	}
 	if doubt := d.Node.Doubt(); doubt != nil {
-		out = append(out, operator.StatesDiffer.Finding(operator.Degraded, "", "restart linkd on that node, so that it reloads its state", "has a state hash mismatch: %v", doubt))
+		out = append(out, finding.StatesDiffer.New(finding.Degraded, "", "restart linkd on that node, so that it reloads its state", "has a state hash mismatch: %v", doubt))
 	}
 	return out
 }
@@ -81,7 +82,7 @@ func (d *Checks) unsentAlarms() []*apipb.Finding {
 	if err == nil {
 		return nil
 	}
-	return []*apipb.Finding{operator.AlarmsWait.Finding(operator.Degraded, d.Config.Alarms.Syslog, "check the syslog server, the network path to it, and the alarms block in the node's configuration file",
+	return []*apipb.Finding{finding.AlarmsWait.New(finding.Degraded, d.Config.Alarms.Syslog, "check the syslog server, the network path to it, and the alarms block in the node's configuration file",
 		"(leader) cannot send alarms to %s: %v", d.Config.Alarms.Syslog, err)}
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet/authority"
 	"github.com/holdline/holdline/transport/raftnet/secret"
@@ -26,8 +26,8 @@ func TestDiskSpaceThresholds(t *testing.T) {
 		free, size uint64
 		want       string
 	}{
-		{2 * gib, 100 * gib, operator.OK}, {gib - 1, 100 * gib, operator.Degraded}, {128*mib - 1, 100 * gib, operator.Unhealthy},
-		{300 * mib, 2 * gib, operator.OK}, {200 * mib, 2 * gib, operator.Degraded}, {100 * mib, 500 * mib, operator.Unhealthy},
+		{2 * gib, 100 * gib, finding.OK}, {gib - 1, 100 * gib, finding.Degraded}, {128*mib - 1, 100 * gib, finding.Unhealthy},
+		{300 * mib, 2 * gib, finding.OK}, {200 * mib, 2 * gib, finding.Degraded}, {100 * mib, 500 * mib, finding.Unhealthy},
 	} {
 		if got := diskHealth(tc.free, tc.size); got != tc.want {
 			t.Errorf("%d MiB of %d: %s, want %s", tc.free/mib, tc.size/mib, got, tc.want)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -19,7 +19,7 @@ func (d *Checks) clocks() (out []*apipb.Finding) {
 		if off[id] < 0 {
 			how = "behind"
 		}
-		out = append(out, operator.ClockDiffers.Finding(operator.Degraded, id, "synchronise all hosts' clocks with NTP; otherwise log timestamps disagree and certificates may appear expired",
+		out = append(out, finding.ClockDiffers.New(finding.Degraded, id, "synchronise all hosts' clocks with NTP; otherwise log timestamps disagree and certificates may appear expired",
 			"(leader) reports that %s's clock is %s %s its own", id, off[id].Abs().Round(time.Second), how))
 	}
 	return out
@@ -36,14 +36,14 @@ const (
 func (d *Checks) diskFindings() []*apipb.Finding {
 	id, remedy := d.Config.Node.ID, "check the storage under "+d.Config.Node.DataDir+" on that node, and other load on it"
 	if d.DiskFault != nil {
-		return []*apipb.Finding{operator.EdgeInMemory.Finding(operator.Degraded, id, remedy+"; then restart it while its client's HA peer is served",
+		return []*apipb.Finding{finding.EdgeInMemory.New(finding.Degraded, id, remedy+"; then restart it while its client's HA peer is served",
 			"serves from memory, because its data directory was unusable at its start: %v", d.DiskFault)}
 	}
 	switch d.Disk.State() {
 	case diskhealth.Stalled:
-		return []*apipb.Finding{operator.DiskSlow.Finding(operator.Unhealthy, id, remedy, "has a stalled data disk: events wait until it responds")}
+		return []*apipb.Finding{finding.DiskSlow.New(finding.Unhealthy, id, remedy, "has a stalled data disk: events wait until it responds")}
 	case diskhealth.Slow:
-		return append(d.diskSpace(), operator.DiskSlow.Finding(operator.Degraded, id, remedy, "has a slow data disk: its clients receive events late"))
+		return append(d.diskSpace(), finding.DiskSlow.New(finding.Degraded, id, remedy, "has a slow data disk: its clients receive events late"))
 	}
 	return d.diskSpace()
 }
@@ -54,21 +54,21 @@ func (d *Checks) diskSpace() []*apipb.Finding {
 		return nil // if the disk has failed, the next write makes the node exit
 	}
 	health := diskHealth(free, size)
-	if health == operator.OK {
+	if health == finding.OK {
 		return nil
 	}
-	return []*apipb.Finding{operator.DiskNearlyFull.Finding(health, d.Config.Node.ID, "free disk space under "+d.Config.Node.DataDir+" on that node: it exits if it cannot write its Raft log",
+	return []*apipb.Finding{finding.DiskNearlyFull.New(health, d.Config.Node.ID, "free disk space under "+d.Config.Node.DataDir+" on that node: it exits if it cannot write its Raft log",
 		"has %d MiB of %d MiB free on its data disk", free>>20, size>>20)}
 }
 
 func diskHealth(free, size uint64) string {
 	switch {
 	case free < noSpace:
-		return operator.Unhealthy
+		return finding.Unhealthy
 	case free < min(size/10, lowSpace):
-		return operator.Degraded
+		return finding.Degraded
 	}
-	return operator.OK
+	return finding.OK
 }
 
 func (d *Checks) dnsFindings() []*apipb.Finding {
@@ -76,6 +76,6 @@ func (d *Checks) dnsFindings() []*apipb.Finding {
 	if trouble == "" {
 		return nil
 	}
-	return []*apipb.Finding{operator.DNSFailing.Finding(operator.OK, d.Config.Node.ID,
+	return []*apipb.Finding{finding.DNSFailing.New(finding.OK, d.Config.Node.ID,
 		"check the host's DNS servers: a restart or an address change needs them", "is using cached DNS addresses: %s", trouble)}
 }

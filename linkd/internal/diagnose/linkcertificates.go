@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -17,7 +17,7 @@ func (d *Checks) linkCertificates() (out []*apipb.Finding) {
 	}
 	for _, l := range d.Links() {
 		first, err := d.LinkCertificate(l.Name)
-		health := operator.Degraded
+		health := finding.Degraded
 		var text string
 		switch {
 		case err != nil:
@@ -27,11 +27,11 @@ func (d *Checks) linkCertificates() (out []*apipb.Finding) {
 		case time.Now().After(first.NotAfter):
 			text = fmt.Sprintf("cannot reconnect link %s: the certificate %q expired on %s", l.Name, first.Subject, first.NotAfter.UTC().Format(time.DateOnly))
 		default:
-			health = operator.OK
+			health = finding.OK
 			text = fmt.Sprintf("needs the certificate %q for link %s, which expires on %s", first.Subject, l.Name, first.NotAfter.UTC().Format(time.DateOnly))
 		}
 		todo := "renew it at switch " + l.Switch + ", or in that node's tls_ca or tls_cert; then run linkd reload there"
-		out = append(out, operator.CertificateEnds.Finding(health, l.Name+"@"+d.Config.Node.ID, todo, "%s", text))
+		out = append(out, finding.CertificateEnds.New(health, l.Name+"@"+d.Config.Node.ID, todo, "%s", text))
 	}
 	return out
 }

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/links"
-	"github.com/holdline/holdline/linkd/operator"
 )
 
 func TestLinkCertificateIsANoteUntilItHasExpired(t *testing.T) {
-	for days, want := range map[int]string{40: "", 10: operator.OK, -1: operator.Degraded} {
+	for days, want := range map[int]string{40: "", 10: finding.OK, -1: finding.Degraded} {
 		d := &Checks{
 			Config: new(config.Config),
 			Links:  func() []links.LinkInfo { return []links.LinkInfo{{Name: "a"}} },

@@ -7,7 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -15,7 +15,7 @@ func (d *Checks) listenerFindings() (out []*apipb.Finding) {
 	v := d.Node.Replica().View()
 	for _, l := range d.running().ClientPorts() {
 		if _, ok := v.Switch(l.Switch); !ok && v.ClusterID() != "" && !v.Seeding() {
-			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add switch \""+l.Switch+"\" with linkctl apply, or correct the node's "+l.Block+" block and run linkd reload",
+			out = append(out, finding.ListenerUseless.New(finding.Unhealthy, l.Name, "add switch \""+l.Switch+"\" with linkctl apply, or correct the node's "+l.Block+" block and run linkd reload",
 				"has listener %s for switch %s, which is not configured in the cluster: it serves no clients", l.Name, l.Switch))
 		}
 		if l.Scope != clients.LocalScope {
@@ -23,12 +23,12 @@ func (d *Checks) listenerFindings() (out []*apipb.Finding) {
 		}
 		n := d.siteless.get(d.configVersion(v), l.Switch, func() int { return siteless(v, l.Switch) })
 		if n > 0 {
-			out = append(out, operator.ListenerUseless.Finding(operator.Degraded, l.Name, "set site in switch \""+l.Switch+"\", or in its dn_range or dn blocks, and run linkctl apply",
+			out = append(out, finding.ListenerUseless.New(finding.Degraded, l.Name, "set site in switch \""+l.Switch+"\", or in its dn_range or dn blocks, and run linkctl apply",
 				"has listener %s with scope = \"local\", but %d DNs of switch %s have no site: its clients receive no events for them", l.Name, n, l.Switch))
 		}
 	}
 	for _, name := range missingListeners(v, d.Config.Node.ID) {
-		out = append(out, operator.FileDiffers.Finding(operator.OK, name, "if that is unintended, add the listener to the node's configuration file and run linkd reload",
+		out = append(out, finding.FileDiffers.New(finding.OK, name, "if that is unintended, add the listener to the node's configuration file and run linkd reload",
 			"lacks listener %s, which all other nodes have: its clients cannot fail over to this node", name))
 	}
 	return out
@@ -76,7 +76,7 @@ func siteless(v *fsm.State, sw string) (n int) {
 func (d *Checks) refusals() (out []*apipb.Finding) {
 	for _, l := range d.Listeners() {
 		for _, p := range l.Refused() {
-			out = append(out, operator.ClientRefused.Finding(operator.Degraded, p.Address.String(), p.HowNamed(), "refuses %s on listener %s: no client block matches it", p, l.Name()))
+			out = append(out, finding.ClientRefused.New(finding.Degraded, p.Address.String(), p.HowNamed(), "refuses %s on listener %s: no client block matches it", p, l.Name()))
 		}
 	}
 	return out
@@ -87,16 +87,16 @@ func (d *Checks) appFindings() (out []*apipb.Finding) {
 	for _, l := range d.running().Apps {
 		for _, sw := range l.Served() {
 			if _, ok := v.Switch(sw); !ok && sw != clients.AllSwitches && v.ClusterID() != "" && !v.Seeding() {
-				out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add the switch with linkctl apply, or correct the app_listener block",
+				out = append(out, finding.ListenerUseless.New(finding.Unhealthy, l.Name, "add the switch with linkctl apply, or correct the app_listener block",
 					"has app_listener %s for switch %s, which is not configured in the cluster", l.Name, sw))
 			}
 		}
 	}
 	for _, r := range d.AppShares.Reached() {
-		out = append(out, operator.LimitReached.Finding(operator.Degraded, r.Client, r.Remedy, "%s", r.Condition))
+		out = append(out, finding.LimitReached.New(finding.Degraded, r.Client, r.Remedy, "%s", r.Condition))
 	}
 	for _, t := range d.Webhooks.Troubles(d.Node.Role().Leading()) {
-		out = append(out, operator.WebhookFailing.Finding(operator.Degraded, t.Webhook, t.Remedy, "%s", t.Condition))
+		out = append(out, finding.WebhookFailing.New(finding.Degraded, t.Webhook, t.Remedy, "%s", t.Condition))
 	}
 	return out
 }

@@ -9,76 +9,76 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 // membership reports this node's standing in the cluster, and its open ports and configuration drift.
 func (d *Checks) membership() (out []*apipb.Finding) {
 	id := d.Config.Node.ID
-	say := func(k operator.Kind, health, todo, text string, args ...any) {
-		out = append(out, k.Finding(health, id, todo, text, args...))
+	say := func(k finding.Kind, health, todo, text string, args ...any) {
+		out = append(out, k.New(health, id, todo, text, args...))
 	}
 	for _, why := range d.Waiting() {
-		say(operator.NodeNotReady, operator.Degraded, "", "%s", why)
+		say(finding.NodeNotReady, finding.Degraded, "", "%s", why)
 	}
 	if why := d.Node.Forming(); why != "" {
-		say(operator.NotFormed, operator.Degraded, "", "has not joined a cluster yet: %s", why)
+		say(finding.NotFormed, finding.Degraded, "", "has not joined a cluster yet: %s", why)
 	}
 	if rival := d.Node.Rival(); rival != "" {
-		say(operator.TwoClusters, operator.Unhealthy, "choose the cluster to keep, and run linkd rejoin on each host of the other (docs/guides/backup-restore.md)",
+		say(finding.TwoClusters, finding.Unhealthy, "choose the cluster to keep, and run linkd rejoin on each host of the other (docs/guides/backup-restore.md)",
 			"leads one cluster and %s leads another (split brain): %s", rival, d.Node.SplitReport())
 	} else if strangers := d.absentPeers(); len(strangers) > 0 {
-		say(operator.PeerUnknown, operator.OK, "run linkd rejoin on their hosts, or remove them from the file if they are permanently gone",
+		say(finding.PeerUnknown, finding.OK, "run linkd rejoin on their hosts, or remove them from the file if they are permanently gone",
 			"has peer blocks for nodes that are not members: %s", strings.Join(strangers, " and "))
 	}
 	for _, r := range d.Node.Rejected() {
-		health, what := operator.OK, "node"
+		health, what := finding.OK, "node"
 		if r.Edge {
-			health, what = operator.Degraded, "edge"
+			health, what = finding.Degraded, "edge"
 		}
-		f := operator.NodeOutside.Finding(health, r.ID, "run linkd rejoin on the host of "+r.ID+", or stop linkd there",
+		f := finding.NodeOutside.New(health, r.ID, "run linkd rejoin on the host of "+r.ID+", or stop linkd there",
 			"(leader) rejects %s %s, whose data is from before a restore, a recovery or its removal", what, r.ID)
 		f.Edge, out = r.Edge, append(out, f)
 	}
 	if d.Node.Drained(id) && d.Config.IsWitness() {
-		say(operator.NodeDrained, operator.OK, "", "is a witness: it votes, but neither leads nor serves clients")
+		say(finding.NodeDrained, finding.OK, "", "is a witness: it votes, but neither leads nor serves clients")
 	} else if d.Node.Drained(id) {
-		say(operator.NodeDrained, operator.OK, "linkctl members undrain "+id+" returns it to service", "is drained: it neither leads nor serves clients")
+		say(finding.NodeDrained, finding.OK, "linkctl members undrain "+id+" returns it to service", "is drained: it neither leads nor serves clients")
 	}
 	if served := d.Served(); served.Island() != nil {
 		var names []string
 		for sw := range served.AloneOn(id) {
 			names = append(names, sw.Name)
 		}
-		say(operator.NodeAlone, operator.Degraded, "restore the network to the other nodes; the cluster then merges the island's calls automatically (docs/guides/islands.md)",
+		say(finding.NodeAlone, finding.Degraded, "restore the network to the other nodes; the cluster then merges the island's calls automatically (docs/guides/islands.md)",
 			"has been partitioned since %s and serves %s as an island: other switches and configuration changes are unavailable on it", time.UnixMilli(served.WallMS(served.Island().SinceMs)).Local().Format(time.DateTime+" MST"), strings.Join(names, " and "))
 	}
 	if text, todo := Unauthenticated(d.Config); text != "" {
-		say(operator.NodeOpen, operator.OK, todo, "%s", text)
+		say(finding.NodeOpen, finding.OK, todo, "%s", text)
 	}
 	v := d.Node.Replica().View()
 	if text, todo := d.unknownClients(v); text != "" {
-		say(operator.StrangersServed, operator.OK, todo, "%s", text)
+		say(finding.StrangersServed, finding.OK, todo, "%s", text)
 	}
 	for _, edit := range d.IneffectiveEdits(v) {
-		say(operator.FileDiffers, operator.OK, edit.Remedy, "has a configuration file that %s", edit.Condition)
+		say(finding.FileDiffers, finding.OK, edit.Remedy, "has a configuration file that %s", edit.Condition)
 	}
 	if !d.Node.Role().LeaderKnown() {
 		for _, why := range ForeignAddress(d.Config) {
-			say(operator.NodeOutside, operator.Degraded, "correct the node's address in its configuration file, and restart linkd", "may be unreachable at its advertised address: %s", why)
+			say(finding.NodeOutside, finding.Degraded, "correct the node's address in its configuration file, and restart linkd", "may be unreachable at its advertised address: %s", why)
 		}
 	}
 	if lost := d.Node.Orphaned(); len(lost) > 0 {
-		say(operator.NoMajority, operator.Unhealthy, "if that data is permanently lost, run linkd recover on this host (docs/guides/backup-restore.md)",
+		say(finding.NoMajority, finding.Unhealthy, "if that data is permanently lost, run linkd recover on this host (docs/guides/backup-restore.md)",
 			"has the cluster's data, but %s restarted with empty data directories: quorum is lost", strings.Join(lost, " and "))
 	}
 	if are, wanted := d.Node.Votes(); are < wanted {
-		say(operator.VotesMissing, operator.Degraded, "check in linkctl members whether a non-voter is catching up; if not, start another node, or remove permanently lost peers from the leader's configuration file",
+		say(finding.VotesMissing, finding.Degraded, "check in linkctl members whether a non-voter is catching up; if not, start another node, or remove permanently lost peers from the leader's configuration file",
 			"leads a cluster with only %d of its %d voters: the next failure may cause an outage", are, wanted)
 	}
 	if why := d.Node.Outside(); why != "" {
-		say(operator.NodeOutside, operator.Degraded, "docs/guides/troubleshooting.md explains each reason", "is excluded from the cluster: %s", why)
+		say(finding.NodeOutside, finding.Degraded, "docs/guides/troubleshooting.md explains each reason", "is excluded from the cluster: %s", why)
 	}
 	return out
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/internal/footprint"
 	"github.com/holdline/holdline/linkd/internal/process"
-	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -38,7 +38,7 @@ func memoryShortage(node string, heap footprint.Heap, limits process.MemoryLimit
 	}
 	const stepMiB = 50
 	needsMiB := (lowest.needs>>20/stepMiB + 1) * stepMiB
-	return []*apipb.Finding{operator.MemoryShort.Finding(operator.OK, node, lowest.remedy+suggestSettings(heap),
+	return []*apipb.Finding{finding.MemoryShort.New(finding.OK, node, lowest.remedy+suggestSettings(heap),
 		"needs about %d MiB of memory once the configured limits are reached, but its %s is %d MiB", needsMiB, lowest.name, lowest.has>>20)}
 }
 

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/internal/footprint"
 	"github.com/holdline/holdline/linkd/internal/process"
-	"github.com/holdline/holdline/linkd/operator"
 )
 
 func TestMemoryShortageNamesTheLowestLimit(t *testing.T) {
@@ -27,7 +27,7 @@ func TestMemoryShortageNamesTheLowestLimit(t *testing.T) {
 		var got string
 		for _, f := range memoryShortage("n1", heap, have) {
 			got = f.Text + ": " + f.Todo
-			if f.Health != operator.OK {
+			if f.Health != finding.OK {
 				t.Errorf("%+v: health %s, want a note", have, f.Health)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -71,19 +71,19 @@ func (m *MonitorResponses) finding(v *fsm.State, sw *fsm.Switch) *apipb.Finding 
 	}
 	const todo = "compare the DNs with the switch's, and check the link's rights and monitor licences; linkctl dn list shows each DN"
 	say := func(health, which string) *apipb.Finding {
-		return operator.MonitorsRefused.Finding(health, sw.Name, todo, "(leader) reports that switch %s refuses %s (%s)", sw.Name, which, cause)
+		return finding.MonitorsRefused.New(health, sw.Name, todo, "(leader) reports that switch %s refuses %s (%s)", sw.Name, which, cause)
 	}
 	monitored := v.Census(sw.Name).Monitored
 	last, _ := v.Device(sw.Name, r.device)
 	switch {
 	case monitorsPending(v, sw):
 	case wanted > 0 && monitored == 0:
-		return say(operator.Unhealthy, "every monitor")
+		return say(finding.Unhealthy, "every monitor")
 	case wanted > 0:
-		return say(operator.OK, fmt.Sprintf("%d of %d monitors", wanted, wanted+monitored))
+		return say(finding.OK, fmt.Sprintf("%d of %d monitors", wanted, wanted+monitored))
 	case monitored == 0 && !r.accepted && last.GetProvisioned() && last.Refused:
 		// A client's monitor ends with its refusal, so no DN is wanted any more.
-		return say(operator.Degraded, "every monitor that clients have requested")
+		return say(finding.Degraded, "every monitor that clients have requested")
 	}
 	return nil
 }

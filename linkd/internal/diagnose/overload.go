@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -26,5 +26,5 @@ func (d *Checks) overloadFindings() []*apipb.Finding {
 	if o.Waiting > 0 {
 		condition += fmt.Sprintf("; clients waiting to start their monitors: %d", o.Waiting)
 	}
-	return []*apipb.Finding{operator.Overloaded.Finding(operator.Degraded, d.Config.Node.ID, "if it does not end by itself, "+remedy, "is overloaded: %s", condition)}
+	return []*apipb.Finding{finding.Overloaded.New(finding.Degraded, d.Config.Node.ID, "if it does not end by itself, "+remedy, "is overloaded: %s", condition)}
 }

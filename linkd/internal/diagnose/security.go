@@ -8,8 +8,8 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/internal/servercert"
-	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/tlsfiles"
 )
@@ -51,7 +51,7 @@ func (d *Checks) secretFile() []*apipb.Finding {
 		return nil
 	}
 	if err := secret.Check(); err != nil {
-		return []*apipb.Finding{operator.SecretUnusable.Finding(operator.Unhealthy, d.Config.Node.ID, "correct the secret file; it is reloaded without a restart",
+		return []*apipb.Finding{finding.SecretUnusable.New(finding.Unhealthy, d.Config.Node.ID, "correct the secret file; it is reloaded without a restart",
 			"cannot use its secret file, so the previous secrets and their tokens stay valid, and a restart would fail: %v", err)}
 	}
 	return nil
@@ -66,15 +66,15 @@ func (d *Checks) certificates() (out []*apipb.Finding) {
 		ends, err := tlsfiles.Ends(cert, key, ca)
 		todo := "replace the files named in " + block + " on that node; they are reloaded without a restart"
 		say := func(health, text string, args ...any) {
-			out = append(out, operator.CertificateEnds.Finding(health, d.Config.Node.ID, todo, text, args...))
+			out = append(out, finding.CertificateEnds.New(health, d.Config.Node.ID, todo, text, args...))
 		}
 		switch left := time.Until(ends); {
 		case err != nil:
-			say(operator.Unhealthy, "has an unusable certificate: %v", err)
+			say(finding.Unhealthy, "has an unusable certificate: %v", err)
 		case left < 0:
-			say(operator.Unhealthy, "has a certificate that expired on %s", ends.UTC().Format(time.DateOnly))
+			say(finding.Unhealthy, "has a certificate that expired on %s", ends.UTC().Format(time.DateOnly))
 		case left < expiryWarning:
-			say(operator.Degraded, "has a certificate that expires on %s", ends.UTC().Format(time.DateOnly))
+			say(finding.Degraded, "has a certificate that expires on %s", ends.UTC().Format(time.DateOnly))
 		}
 	}
 	if t := d.Config.TLS; t != nil {
@@ -86,15 +86,15 @@ func (d *Checks) certificates() (out []*apipb.Finding) {
 		if mismatch == "" {
 			continue
 		}
-		health, remedy := operator.OK, cert.Remedy()
+		health, remedy := finding.OK, cert.Remedy()
 		if cert.ForApplications {
 			if other := d.otherNodeNamedBy(cert); other != "" { // a failover to this node would fail
-				health, mismatch = operator.Degraded, mismatch+", and belongs to node "+other
+				health, mismatch = finding.Degraded, mismatch+", and belongs to node "+other
 			} else {
 				remedy += ", unless all applications connect through a load balancer"
 			}
 		}
-		out = append(out, operator.CertificateMismatch.Finding(health, d.Config.Node.ID+" "+cert.Block, remedy, "has %s", mismatch))
+		out = append(out, finding.CertificateMismatch.New(health, d.Config.Node.ID+" "+cert.Block, remedy, "has %s", mismatch))
 	}
 	return out
 }

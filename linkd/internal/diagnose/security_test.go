@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/internal/testkit/fixture"
-	"github.com/holdline/holdline/linkd/operator"
 )
 
 func TestCheckAndStatusReportAnotherHostsCertificate(t *testing.T) {
@@ -33,13 +33,13 @@ func TestCheckAndStatusReportAnotherHostsCertificate(t *testing.T) {
 		return fmt.Sprintf("%s_listener \"l\" {\naddress = \"127.0.0.1:0\"\nswitch = \"pbx\"\n%s\ntls %s}\n", kind, more, files)
 	}
 	for block, want := range map[string]string{
-		listener("app", ""): operator.Degraded,
-		listener("app", `url = "https://n1.example:8480"`): operator.Degraded,
+		listener("app", ""): finding.Degraded,
+		listener("app", `url = "https://n1.example:8480"`): finding.Degraded,
 		listener("app", `url = "https://n2.example:8480"`): "",
-		listener("csta", ""):  operator.OK,
-		listener("cisco", ""): operator.OK,
-		listener("ivr", ""):   operator.OK,
-		"https " + files:      operator.OK,
+		listener("csta", ""):  finding.OK,
+		listener("cisco", ""): finding.OK,
+		listener("ivr", ""):   finding.OK,
+		"https " + files:      finding.OK,
 	} {
 		path := filepath.Join(t.TempDir(), "linkd.hcl")
 		if err := os.WriteFile(path, fmt.Appendf(nil, node, t.TempDir(), block), 0o600); err != nil {
@@ -62,14 +62,14 @@ func TestCheckAndStatusReportAnotherHostsCertificate(t *testing.T) {
 
 func TestOnlyAnotherNodesCertificateDegrades(t *testing.T) {
 	for names, want := range map[string]string{
-		"cti.example.com":           operator.OK,
-		"*.example.com":             operator.OK,
-		"n1.example.com":            operator.OK,
-		"n20.example.com":           operator.OK,
-		"cti.example.com 192.0.2.2": operator.Degraded,
-		"n2":                        operator.Degraded,
-		"N3.example.com":            operator.Degraded,
-		"north.example.net":         operator.Degraded,
+		"cti.example.com":           finding.OK,
+		"*.example.com":             finding.OK,
+		"n1.example.com":            finding.OK,
+		"n20.example.com":           finding.OK,
+		"cti.example.com 192.0.2.2": finding.Degraded,
+		"n2":                        finding.Degraded,
+		"N3.example.com":            finding.Degraded,
+		"north.example.net":         finding.Degraded,
 	} {
 		cert, key := fixture.Certificate(t, strings.Fields(names)...)
 		c, err := config.Parse("linkd.hcl", fmt.Appendf(nil, `

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
@@ -53,7 +54,7 @@ func (a *advice) check(p *picture) {
 	maps.DeleteFunc(a.strays, func(endpoint, dn string) bool { return p.DN(endpoint) != "" || p.DN(dn) == "" })
 	for _, endpoint := range slices.Sorted(maps.Keys(a.strays)) {
 		found = append(found, driver.Advice{
-			Name: driver.AliasMissing, Text: fmt.Sprintf("sends calls for DN %s to endpoint %s, which is not its alias", a.strays[endpoint], endpoint),
+			Name: finding.AliasMissing.Name, Text: fmt.Sprintf("sends calls for DN %s to endpoint %s, which is not its alias", a.strays[endpoint], endpoint),
 			Remedy: fmt.Sprintf("add %q to the aliases of DN %s, then run linkctl apply", endpoint, a.strays[endpoint]),
 		})
 	}
@@ -61,7 +62,7 @@ func (a *advice) check(p *picture) {
 		p.lastSign = tenantSign{} // the configuration may have changed without an event
 		if sign := p.SharedBecause(); sign != "" {
 			found = append(found, driver.Advice{
-				Name: driver.PublicNumbersMissing, Text: "has no records of callers who reach no DN, because " + sign,
+				Name: finding.PublicNumbersMissing.Name, Text: "has no records of callers who reach no DN, because " + sign,
 				Remedy: "list the numbers that its callers dial in public_numbers, then run linkctl apply",
 			})
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
@@ -202,11 +203,11 @@ func (s surveyed) advice(own *Settings, names census) (found []driver.Advice) {
 		modules = append(modules, inventory.EndpointModule)
 	}
 	for _, m := range modules {
-		found = append(found, driver.Advice{Name: driver.ModuleMissing, Text: m.Problem(), Remedy: m.Remedy()})
+		found = append(found, driver.Advice{Name: finding.ModuleMissing.Name, Text: m.Problem(), Remedy: m.Remedy()})
 	}
 	if s.lacksContext {
 		found = append(found, driver.Advice{
-			Name: driver.ContextMissing, Text: fmt.Sprintf("has no dialplan context %s, so requests that dial in it fail", own.Context),
+			Name: finding.ContextMissing.Name, Text: fmt.Sprintf("has no dialplan context %s, so requests that dial in it fail", own.Context),
 			Remedy: "set context to that of the phones, which linkd probe names, then run linkctl apply",
 		})
 	}
@@ -218,7 +219,7 @@ func (s surveyed) advice(own *Settings, names census) (found []driver.Advice) {
 	}
 	if len(elsewhere) > 0 && !own.PhoneContexts {
 		found = append(found, driver.Advice{
-			Name: driver.ContextDiffers, Text: fmt.Sprintf("dials requests in context %s, but has phones in another: %s", own.Context, graphlink.SomeOf(elsewhere)),
+			Name: finding.ContextDiffers.Name, Text: fmt.Sprintf("dials requests in context %s, but has phones in another: %s", own.Context, graphlink.SomeOf(elsewhere)),
 			Remedy: "set phone_contexts = true, then run linkctl apply",
 		})
 	}

@@ -244,12 +244,12 @@ type Scope interface {
 
 // Advice is a setting that a driver finds missing.
 type Advice struct {
-	Name   string // one of the names below
+	Name   string // of a kind of finding; status reports any other name as assumption_broken
 	Text   string // completes "the switch ..."
 	Remedy string
 }
 
-// The names of Advice.
+// Names of Advice, for drivers that cannot import the internal catalogue of findings.
 const (
 	AliasMissing         = "alias_missing"
 	PublicNumbersMissing = "public_numbers_missing"

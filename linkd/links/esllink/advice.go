@@ -3,6 +3,7 @@ package esllink
 import (
 	"slices"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
@@ -15,7 +16,7 @@ func (c *Conn) Advice() []driver.Advice {
 		return found
 	}
 	return append(found, driver.Advice{
-		Name: driver.ModuleMissing, Text: "reports no queues or agents, because FreeSWITCH has not loaded mod_callcenter",
+		Name: finding.ModuleMissing.Name, Text: "reports no queues or agents, because FreeSWITCH has not loaded mod_callcenter",
 		Remedy: `add mod_callcenter to modules.conf.xml, and run fs_cli -x "load mod_callcenter"`,
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
 	"github.com/holdline/holdline/linkd/links/internal/ownset"
@@ -137,7 +138,7 @@ func (c *Conn) standbyAdvice() (all []driver.Advice) {
 	node := c.o.state().Node()
 	if ch.owner.set.Status().Limited {
 		all = append(all, driver.Advice{
-			Name:   subscriptionRefused,
+			Name:   finding.SubscriptionRefused.Name,
 			Text:   "refuses subscriptions of the hot standby on " + node + ", which the leader has",
 			Remedy: "have the server's limit on subscriptions raised to one per node, user and package, or shorten the packages setting",
 		})

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
 )
@@ -20,8 +21,6 @@ import (
 // refused package with the server's own words, and the audit tries it again.
 
 const (
-	// subscriptionRefused names the finding.
-	subscriptionRefused = "subscription_refused"
 	// retriesPerAudit is how many refusals one audit may cause.
 	retriesPerAudit = 8
 	// namedDevices is how many devices a finding names.
@@ -141,7 +140,7 @@ func (c *Conn) Advice() (all []driver.Advice) {
 	}
 	for _, rest := range slices.Sorted(maps.Keys(packages)) {
 		all = append(all, driver.Advice{
-			Name:   subscriptionRefused,
+			Name:   finding.SubscriptionRefused.Name,
 			Text:   "refuses subscriptions to " + strings.Join(packages[rest], ", ") + ", and sends no such events, for " + rest,
 			Remedy: "if those users have the service, have the server's limit on subscriptions raised, or shorten the packages setting",
 		})

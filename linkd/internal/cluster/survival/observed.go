@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -23,9 +24,9 @@ func Observed(v *fsm.State, r *apipb.StatusResponse) *Layout {
 		n.Lag = time.Duration(m.LagMs) * time.Millisecond
 		n.Up = slices.Contains([]string{"leader", "follower", "candidate", "drained"}, m.State)
 		for _, f := range m.Findings {
-			if f.Name == "disk_slow" {
+			if finding.DiskSlow.Matches(f) {
 				n.SlowDisk = true
-				n.Up = n.Up && f.Health != "unhealthy" // a stalled disk acknowledges nothing
+				n.Up = n.Up && !finding.IsStalledDisk(f) // a stalled disk acknowledges nothing
 			}
 		}
 		for _, other := range m.Unreached {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
 )
@@ -65,8 +66,8 @@ func (m *MissingDNs) Advice(l *driver.Link) (found []driver.Advice) {
 			found = append(found, driver.Advice{Name: advice, Text: text + SomeOf(missing), Remedy: "linkctl dn sync --switch " + l.Switch})
 		}
 	}
-	add(driver.AgentMissing, "has agents that the agent list lacks, because their phones are not DNs: ", surveyed.Agents)
-	add(driver.DNMissing, "has phones or queues that are not DNs: ", surveyed.Others)
+	add(finding.AgentMissing.Name, "has agents that the agent list lacks, because their phones are not DNs: ", surveyed.Agents)
+	add(finding.DNMissing.Name, "has phones or queues that are not DNs: ", surveyed.Others)
 	return found
 }
 

@@ -1,0 +1,30 @@
+package finding
+
+import (
+	"testing"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+func TestEachNameHasOneRow(t *testing.T) {
+	seen := make(map[string]bool)
+	for _, k := range Kinds() {
+		if seen[k.Name] || k.Cause == "" {
+			t.Errorf("%+v is a duplicate, or has no cause", k)
+		}
+		seen[k.Name] = true
+	}
+	for _, name := range []string{fsm.StuckCallsCleared, fsm.ClientLostEvents} {
+		if !seen[name] {
+			t.Errorf("the state machine's alarm %s has no row", name)
+		}
+	}
+}
+
+func TestKindOfANewerReleaseCountsForTheCluster(t *testing.T) {
+	f := &apipb.Finding{Name: "newer", Health: Degraded}
+	if ScopeOf(f) != Cluster || !IsProblem(f) || KindOf(f).Cause != "other" {
+		t.Errorf("its kind is %+v", KindOf(f))
+	}
+}
