@@ -55,6 +55,7 @@ func (s *Session) attachIfDue() {
 
 // startClaim proposes an attachment in a task.
 func (s *Session) startClaim() {
+	s.hasClaimed = true
 	c, open, had, others := s.c, s.openCommand(), s.ID, s.Others
 	open.Attach = &fsmpb.AttachSession{Node: c.l.d.Node, Nonce: s.nonce, Edition: s.Edition, Peer: c.slot.addr}
 	c.sessionTask(func(ctx context.Context) (done, undo func()) {
@@ -126,9 +127,7 @@ func (s *Session) findAttachment(feed *fsm.Feed, after fsm.Position) (number uin
 // abandon detaches a session that this connection will not use, so that the next one need not wait for it.
 func (s *Session) abandon(id, number uint64) {
 	if id != 0 {
-		s.c.l.proposeLater(id, &fsmpb.Command{Kind: &fsmpb.Command_DetachSession{
-			DetachSession: &fsmpb.DetachSession{Session: id, Attachment: number, Reason: label(ErrGone)},
-		}})
+		s.c.l.proposeLater(id, detachSession(id, number, label(ErrGone)))
 	}
 }
 

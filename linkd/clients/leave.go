@@ -56,29 +56,32 @@ func (s *Session) release(why error) {
 	defer cancel()
 	p, _ := positionsOf(s.reports.delivery)
 	p.confirmed = p.delivered // as finalPositions will
-	s.commitPositions(ctx, p)
+	s.c.l.commitPositions(ctx, s.reports.item(p))
 }
 
 // endsService reports whether a connection ends because its node stops, or no longer serves clients.
 func endsService(why error) bool { return errors.Is(why, errShutdown) || errors.Is(why, ErrOffline) }
 
-func (s *Session) commitPositions(ctx context.Context, p positions) bool {
-	return s.c.l.propose(ctx, s.ID, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: &fsmpb.SessionProgress{
-		Items: []*fsmpb.SessionProgress_Item{s.reports.item(p)},
+func (l *Listener) commitPositions(ctx context.Context, item *fsmpb.SessionProgress_Item) bool {
+	return l.propose(ctx, item.Session, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: &fsmpb.SessionProgress{
+		Items: []*fsmpb.SessionProgress_Item{item},
 	}}})
 }
 
 // leave commits the final positions of a closed connection, and detaches its session. at is the acknowledged
 // position. An explicit session that was never used ends.
 func (s *Session) leave(why error, at fsm.Position) {
-	if s.stream == nil && (s.ID == 0 || s.ID == s.Resume) {
-		return
-	}
-	var final positions
+	d := departure{at: time.Now(), reason: label(why)}
 	if s.reports != nil {
 		s.reports.Leave()
-		final = s.c.finalPositions(why, at)
+		d.final = s.reports.item(s.c.finalPositions(why, at))
 		s.c.l.delivered.Add(s.ID, at)
+	}
+	if s.hasClaimed {
+		s.c.l.departures.Add(s.nonce, d)
+	}
+	if s.stream == nil && (s.ID == 0 || s.ID == s.Resume) {
+		return
 	}
 	if errors.Is(why, ErrSuperseded) || errors.Is(why, ErrSessionEnd) || errors.Is(why, ErrStopped) {
 		s.closeStream()
@@ -94,15 +97,13 @@ func (s *Session) leave(why error, at fsm.Position) {
 		ctx, cancel := context.WithTimeout(context.Background(), cleanupLimit)
 		defer cancel()
 		defer s.closeStream()
-		if s.reports != nil && !s.commitPositions(ctx, final) {
+		if d.final != nil && !l.commitPositions(ctx, d.final) {
 			return
 		}
 		if finishes {
 			s.awaitApplied(ctx)
 		}
-		l.propose(ctx, s.ID, &fsmpb.Command{Kind: &fsmpb.Command_DetachSession{
-			DetachSession: &fsmpb.DetachSession{Session: s.ID, Attachment: s.attachment.Number, Reason: label(why)},
-		}})
+		l.propose(ctx, s.ID, detachSession(s.ID, s.attachment.Number, d.reason))
 	})
 }
 

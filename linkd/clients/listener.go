@@ -74,6 +74,7 @@ type Listener struct {
 	tasks sync.WaitGroup                // connections, and what is proposed after they ended
 
 	dispatcher *dispatcher
+	departures *lru.Cache[string, departure] // by the connection's nonce
 
 	probing sync.Mutex // guards vital, and is held during a node's probe
 	vital   map[string]vital
@@ -88,6 +89,7 @@ type Listener struct {
 // that serve. said decodes the protocol's traces; with nil, none are recorded.
 func New(protocol string, at Place, serve Serve, o Options, d Deps, said *trace.Protocol, speak func(*Conn) Dialect) (*Listener, error) {
 	delivered, _ := lru.New[uint64, fsm.Position](4096) // sessions
+	departures, _ := lru.New[string, departure](maxDepartures)
 	count, err := NewCount(d.Metrics, protocol, at.Name)
 	if err != nil {
 		return nil, fmt.Errorf("metrics of listener %q: %w", at.Name, err)
@@ -95,7 +97,7 @@ func New(protocol string, at Place, serve Serve, o Options, d Deps, said *trace.
 	l := &Listener{
 		place: at, serve: serve, o: o, d: d, log: d.Logger.With("listener", at.Name, "switch", at.Switch), speak: speak, said: said, count: count,
 		conns: make(map[*Conn]struct{}), vital: make(map[string]vital), refused: make(map[string]refusal), delivered: delivered,
-		dispatcher: newDispatcher(), kind: activity.Kind(protocol),
+		dispatcher: newDispatcher(), departures: departures, kind: activity.Kind(protocol),
 	}
 	for _, k := range d.Known {
 		l.known = append(l.known, k.Setup())
@@ -113,6 +115,7 @@ func (l *Listener) Serve(ctx context.Context, ln net.Listener) error {
 	conns, cancel := context.WithCancel(ctx)
 	defer cancel()
 	l.tasks.Go(func() { l.dispatch(conns) })
+	l.tasks.Go(func() { l.detachDeparted(conns) })
 	for delay := time.Duration(0); ; {
 		nc, err := ln.Accept()
 		switch {

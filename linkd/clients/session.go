@@ -29,6 +29,8 @@ type Session struct {
 	c *Conn
 	// nonce identifies this connection in the Raft log. It never changes.
 	nonce string
+	// hasClaimed is true once an attachment has been proposed. It is never cleared.
+	hasClaimed bool
 	// attachment changes only in observeNumber.
 	attachment attachment.State
 	// bound equals attachment.IsBound. Tasks may read it.

@@ -79,3 +79,33 @@ func TestResumeBelowTheFloor(t *testing.T) {
 		}
 	})
 }
+
+func TestSessionIsDetachedOnceItsEndCanBeCommitted(t *testing.T) {
+	for name, use := range map[string]func(*cluster, *client){
+		"quorum loss": func(cl *cluster, c *client) {
+			c.session("", "1")
+			cl.Mute(true)
+		},
+		"late claim": func(cl *cluster, c *client) {
+			cl.Lag(20 * time.Second)
+			c.send("0001", "<MonitorStart><monitorObject><deviceObject>1000</deviceObject></monitorObject></MonitorStart>")
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cl := newCluster(t, "1000")
+			c := start(t, cl, Options{}).client(4)
+			use(cl, c)
+			time.Sleep(time.Second)
+			c.close()
+			cl.Lag(0)
+			time.Sleep(time.Minute)
+			cl.Mute(false)
+			time.Sleep(15 * time.Second)
+			for s := range cl.View().Sessions() {
+				if s.Attachment != 0 {
+					t.Errorf("%s: session %d is still attached", name, s.Id)
+				}
+			}
+		})
+	}
+}
