@@ -104,7 +104,7 @@ func (g *Guard) begin(ctx context.Context, procedure string, msg any) (id uint64
 	if err != nil || !rights[method].changes || who.handsOn || !ok || looks(m) || g.o.Replica.View().Level() < fsm.LevelOperators {
 		return 0, func(string) {}, err
 	}
-	id, err = g.note(&fsmpb.Action{Who: who.who, From: who.from, What: describe(method, m)})
+	id, err = g.note(&fsmpb.Action{Who: who.who, From: who.from, What: describe(method, m)}, limitWithin(ctx))
 	switch {
 	case err != nil && set(m, "stale"): // a stale backup must work without a quorum
 		g.o.Logger.Warn("stale request continues without an audit log entry", "method", method, "who", who.who, "error", err)
@@ -115,8 +115,17 @@ func (g *Guard) begin(ctx context.Context, procedure string, msg any) (id uint64
 		return 0, nil, connect.NewError(connect.CodeUnavailable, fmt.Errorf("nothing was changed, because the audit log entry could not be committed: %w", err))
 	}
 	return id, func(outcome string) {
-		_, _ = g.note(&fsmpb.Action{Id: id, Outcome: outcome}) // best effort: the action stands there already
+		_, _ = g.note(&fsmpb.Action{Id: id, Outcome: outcome}, noteLimit) // best effort: the action stands there already
 	}, nil
+}
+
+// limitWithin shortens noteLimit, so that a client learns before its deadline that nothing was changed.
+func limitWithin(ctx context.Context) time.Duration {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return noteLimit
+	}
+	return min(noteLimit, time.Until(deadline)*3/4)
 }
 
 // outcome is how an action ended; of a file that was applied, what that changed.
@@ -143,8 +152,8 @@ func outcome(res connect.AnyResponse, err error) string {
 }
 
 // note puts an action into the log. It outlives whoever asked.
-func (g *Guard) note(a *fsmpb.Action) (id uint64, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), noteLimit)
+func (g *Guard) note(a *fsmpb.Action, limit time.Duration) (id uint64, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	a.Node, a.Key, a.TimeMs = g.o.NodeID, rand.Uint64(), now()
 	r, err := g.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_NoteAction{NoteAction: &fsmpb.NoteAction{Action: a}}})

@@ -179,7 +179,7 @@ func (g *Guard) refuse(q api.Question, reason, name string, why error) error {
 	g.o.Logger.Warn("operator request refused; repeats are only counted", "from", q.Address, "asked", q.Method, "reason", reason, "token", name)
 	if name != "" {
 		g.apart(func() {
-			_, _ = g.note(&fsmpb.Action{Who: name, From: q.Address, What: q.Method, Outcome: "refused: " + reason}) // the log line is there
+			_, _ = g.note(&fsmpb.Action{Who: name, From: q.Address, What: q.Method, Outcome: "refused: " + reason}, noteLimit) // the log line is there
 		})
 	}
 	return connect.NewError(code, why)

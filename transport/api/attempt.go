@@ -18,6 +18,10 @@ import (
 // electionPause is how long a client waits before it asks again for a leader.
 const electionPause = 200 * time.Millisecond
 
+// shortestRound is the time that a change needs for another round. A response that came after the deadline
+// would turn "no leader" into an unknown outcome.
+const shortestRound = time.Second
+
 // request is one thing asked of the cluster: do is called for one endpoint after
 // another until one of them settles it.
 type request struct {
@@ -33,6 +37,7 @@ type request struct {
 func (c *Client) ask(ctx context.Context, r request) error {
 	limit, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
+	deadline, _ := limit.Deadline()
 	for before := (*Error)(nil); ; {
 		f := &Error{Op: r.op}
 		done, err := c.round(ctx, limit, r, f)
@@ -44,7 +49,7 @@ func (c *Client) ask(ctx context.Context, r request) error {
 			return before // silence after "no leader" tells less than that did
 		case done:
 			return err
-		case f.Kind != ErrNoLeader:
+		case f.Kind != ErrNoLeader, r.change && time.Until(deadline) < shortestRound:
 			return f
 		}
 		before = f
