@@ -23,9 +23,10 @@ func gapsCommand() *cli.Command {
 	}
 }
 
-// gapCauses explains the causes of a gap that are not in failoverCauses.
+// gapCauses explains the causes of a gap where failoverCauses does not fit.
 var gapCauses = map[string]string{
 	"":              "unknown",
+	"planned":       "leadership transfer", // the cluster also makes one after a fault
 	"no_link":       "no link",
 	"link_change":   "change of link",
 	"server_lost":   "server lost",

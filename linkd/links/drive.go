@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/failoverlog"
 	"github.com/holdline/holdline/linkd/links/internal/active"
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
 	"github.com/holdline/holdline/linkd/links/internal/health"
@@ -15,7 +16,7 @@ import (
 
 // This file has a tenure's actions after its claim. Package phase defines them, and their order.
 
-var errGivenUp = errors.New("the leader released the link")
+var errGivenUp = errors.New(failoverlog.LinkReleased)
 
 // serve runs the active link and watches its spares. It returns the reason for leaving the link.
 func (t *tenure) serve(ctx context.Context) error {

@@ -21,7 +21,7 @@ export async function history() {
 }
 
 const gapCauses = {...causes, no_link: "no link", link_change: "change of link", server_lost: "server lost", switch_fault: "switch fault",
-  monitor_lost: "monitor lost", missed_events: "missed events"};
+  monitor_lost: "monitor lost", missed_events: "missed events", planned: "leadership transfer"};
 
 function gapSection({gaps = [], clientLosses = [], partial}) {
   const rows = gaps.toReversed().map(g => [

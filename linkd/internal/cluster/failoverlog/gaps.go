@@ -10,6 +10,9 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
+// LinkReleased is the stored reason for the end of an active link that has not failed.
+const LinkReleased = "the leader released the link"
+
 // CountGaps gives a term's claims the devices of the gaps that the state lists for that term. Until the resync
 // has listed one, and below fsm.LevelGapList, a claim keeps its own estimate.
 func CountGaps(v *fsm.State, term uint64, claims []*apipb.FailoverGap) {
@@ -43,7 +46,8 @@ func Gaps(v *fsm.State, history []*apipb.PastFailover) (all []*apipb.GapInfo) {
 }
 
 // causeOf names a failover's gap after its first failover, or after a later time without a leader: a
-// shutdown of all nodes begins with a switchover.
+// shutdown of all nodes begins with a switchover. If leadership has moved because of a failed link, that link is
+// the cause.
 func causeOf(g *fsmpb.Outage, history []*apipb.PastFailover) string {
 	if g.Cause != fsm.GapOfFailover {
 		return g.Cause
@@ -53,6 +57,10 @@ func causeOf(g *fsmpb.Outage, history []*apipb.PastFailover) string {
 		if includes(g, f.Term) && (kind == "" || f.Kind == string(failover.Start)) {
 			kind = f.Kind
 		}
+	}
+	linkFailed := g.Detail != "" && g.Detail != LinkReleased
+	if kind == string(failover.Planned) && linkFailed {
+		return "no_link"
 	}
 	return cmp.Or(kind, g.Cause)
 }

@@ -30,17 +30,17 @@ func (a *anchors) Violations(v *fsm.State) (all []Violation) {
 	a.mu.Lock()
 	late := a.lags.last
 	a.mu.Unlock()
-	if time.Since(reordered.At) < reportedFor {
+	switch {
+	case time.Since(reordered.At) < reportedFor:
 		all = append(all, Violation{
 			"event_order", fmt.Sprintf("sent the events of device %s differently on two links: a failover can cause messagesLost", reordered.Device),
 			"compare the links with linkctl trace link, and ask the switch's vendor why they differ",
 		})
-	}
-	if time.Since(overtaken.At) < reportedFor {
+	case time.Since(overtaken.At) < reportedFor: // omitted events also move an offset, so it counts only while the links agree
 		all = append(all, Violation{
 			"response_order", fmt.Sprintf("let responses overtake an event of device %s by at least %v: a failover to a young standby can lose or duplicate events",
 				overtaken.Device, overtaken.Lag.Round(10*time.Millisecond)),
-			setLag(overtaken.Lag + slowRoundGap),
+			"events that a server omits while a standby starts look the same; if the note returns after the standby's restart, " + setLag(overtaken.Lag+slowRoundGap),
 		})
 	}
 	if remedy := a.lagRemedy(v, late.Lag); time.Since(late.At) < reportedFor && remedy != "" {
