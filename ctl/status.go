@@ -22,12 +22,14 @@ func statusCommand() *cli.Command {
 			"With --wait, it exits with 0 as soon as any one node could be lost without losing events, whatever\n" +
 			"the health, except for a split brain. After --timeout, here 2m by default, it names what is missing and fails.\n" +
 			"It also waits until every edge serves, and for a minute after an edge's start, until its clients are back.\n" +
-			"A client that stays absent causes a warning, or with --clients a failure.\n\n" +
+			"A client that stays absent causes a warning, or with --clients a failure. One that has never\n" +
+			"connected fails only if --client names it.\n\n" +
 			examples("linkctl status", "linkctl status --watch 2s", "linkctl status --wait --clients --timeout 5m", "linkctl --json status"),
 		Flags: []cli.Flag{
 			&cli.DurationFlag{Name: "watch", Usage: "refresh every `TIME` until interrupted"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "wait", Usage: "wait until a node could be lost without losing events, as in a rolling restart"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "clients", Usage: "also fail if required CSTA or Cisco clients are not served"},
+			&cli.StringSliceFlag{Name: "client", Usage: "also fail unless the CSTA or Cisco clients with these `NAMES` are attached"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "counters", Usage: "include the responding node's counters"},
 		},
 		Action: do(status),
@@ -40,6 +42,8 @@ func status(ctx context.Context, c *cmd) error {
 		return usagef("--watch %s: use a positive duration, such as 2s", every)
 	}
 	switch {
+	case slices.Contains(c.StringSlice("client"), ""):
+		return usagef("--client: name a client, as linkctl client list does")
 	case every > 0 && c.Bool("wait"):
 		return usagef("use either --watch or --wait")
 	case c.Bool("wait"):
@@ -54,7 +58,8 @@ func status(ctx context.Context, c *cmd) error {
 	if err := c.out.show(v); err != nil {
 		return err
 	}
-	return v.verdict()
+	v.warnOfUnseenClients(c)
+	return v.result()
 }
 
 // watchStatus goes on through failures: it is what one looks at during them.
@@ -91,7 +96,8 @@ type statusView struct {
 	*apipb.StatusResponse
 	applied      applied
 	showCounters bool
-	withClients  bool // the clients count for the first word and the exit status
+	withClients  bool     // the clients count for the first word and the exit status
+	namedClients []string // they must be attached
 }
 
 // MarshalJSON writes the judgement first.
@@ -105,7 +111,7 @@ func (v *statusView) MarshalJSON() ([]byte, error) {
 	if v.Survival != nil {
 		survival = objectOf(v.Survival)
 	}
-	o := object{{"health", v.Health}, {"survival", survival}, {"problems", problems}, {"findings", objectsOf(v.Findings)}, {"applied", v.applied}}
+	o := object{{"health", v.Health}, {"verdict", objectOf(v.Verdict)}, {"survival", survival}, {"problems", problems}, {"findings", objectsOf(v.Findings)}, {"applied", v.applied}}
 	o = append(o, objectOf(v.StatusResponse)...)
 	return append(o, object{{"links", objectsOf(v.Links)}, {"links_error", ""}, {"counters", counters}}...).MarshalJSON()
 }
@@ -118,49 +124,47 @@ func fetchStatus(ctx context.Context, c *cmd) (*statusView, error) {
 	if r.Health == "" {
 		c.judgeOld(ctx, r)
 	}
-	return &statusView{StatusResponse: r, applied: appliedOf(r.Applied), showCounters: c.Bool("counters"), withClients: c.Bool("clients")}, nil
+	r.Verdict = verdictOf(r)
+	return &statusView{
+		StatusResponse: r, applied: appliedOf(r.Applied),
+		showCounters: c.Bool("counters"), withClients: c.Bool("clients"), namedClients: c.StringSlice("client"),
+	}, nil
 }
 
 // health is the first word of the output.
 func (v *statusView) health() string {
-	if v.withClients && v.unserved() {
-		return "unhealthy"
+	if v.withClients {
+		return v.Verdict.HealthWithClients
 	}
 	return v.Health
 }
 
-// unserved reports whether a switch has no required client left. A node before 0.16 does not decide
-// that, so the absence of every client counts instead.
-func (v *statusView) unserved() bool {
-	if v.Service != "" {
-		return v.Service == "unserved"
-	}
-	hasSession := func(c *apipb.ClientStatus) bool {
-		return c.State == "connected" && (c.Kind == "csta" || c.Kind == "cisco")
-	}
-	return len(v.absentClients()) > 0 && !slices.ContainsFunc(v.Clients, hasSession)
-}
-
-func (v *statusView) absentClients() (names []string) {
-	for _, f := range v.Findings {
-		if f.Name == "client_absent" {
-			names = append(names, f.Object)
-		}
-	}
-	return names
-}
-
-// verdict is what the command exits with.
-func (v *statusView) verdict() error {
-	switch v.health() {
-	case "ok":
-		return nil
-	case "no_leader":
+// result is the error for the exit status.
+func (v *statusView) result() error {
+	switch unattached := v.unattachedClients(); {
+	case v.health() == "no_leader":
 		return statusError{exitNoLeader, "no leader"}
+	case unattached != "":
+		return statusError{exitUnhealthy, unattached}
+	case v.health() != "ok":
+		return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.health(), plural(len(v.Verdict.Problems), "problem"))}
 	}
-	problems := slices.DeleteFunc(slices.Clone(v.Findings), func(f *apipb.Finding) bool { return isNote(f) || isConsequence(v.Findings, f) })
-	return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.health(), plural(len(problems), "problem"))}
+	return nil
 }
 
-// isNote reports whether a finding leaves the cluster healthy.
-func isNote(f *apipb.Finding) bool { return f.Health == "ok" }
+// unattachedClients names the clients of --client that are not attached, or is empty.
+func (v *statusView) unattachedClients() string {
+	isAttached := func(name string) bool { return slices.Contains(v.Verdict.AttachedClients, name) }
+	names := slices.DeleteFunc(slices.Clone(v.namedClients), isAttached)
+	if len(names) == 0 {
+		return ""
+	}
+	return "these clients have no attached session: " + someOf(names, 5) + "; check their links, and their names in linkctl client list"
+}
+
+// warnOfUnseenClients names the clients that --clients does not check.
+func (v *statusView) warnOfUnseenClients(c *cmd) {
+	if names := v.Verdict.UnseenClients; v.withClients && len(names) > 0 {
+		fmt.Fprintf(c.std.Err, "linkctl: warning: these clients have not connected yet: %s; require one with --client NAME\n", clean(someOf(names, 5)))
+	}
+}

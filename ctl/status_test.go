@@ -170,7 +170,8 @@ func TestLostSiteCountsAsOneProblem(t *testing.T) {
 	v := &statusView{StatusResponse: &apipb.StatusResponse{Health: "degraded", Findings: []*apipb.Finding{
 		{Name: "site_cut_off", Object: "east"}, {Name: "node_unreachable", LostSite: "east"}, {Name: "link_lost", LostSite: "east"},
 	}}}
-	if err := v.verdict(); err == nil || err.Error() != "degraded: 1 problem" {
+	v.Verdict = verdictOf(v.StatusResponse)
+	if err := v.result(); err == nil || err.Error() != "degraded: 1 problem" {
 		t.Errorf("got %v, want one problem", err)
 	}
 }

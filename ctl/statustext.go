@@ -2,7 +2,6 @@ package ctl
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -15,7 +14,7 @@ func (v *statusView) text(s *screen) {
 	} else {
 		s.linef("  %s", v.leaderLine())
 	}
-	showFindings(s, v.Findings)
+	showFindings(s, v.Verdict)
 	v.showTotals(s)
 	s.gap()
 	s.table("MEMBER SITE STATE VOTER BEHIND VERSION", each(v.Members, func(m *apipb.Member) []string {
@@ -30,42 +29,26 @@ func (v *statusView) text(s *screen) {
 	}
 }
 
-func showFindings(s *screen, findings []*apipb.Finding) {
-	for _, f := range findings {
-		if isConsequence(findings, f) {
-			continue
-		}
-		mark := "!"
-		if isNote(f) && f.Name != "agent_missing" && f.Name != "subscription_refused" { // the cluster is healthy, but lacks agents' states
-			mark = "note:"
-		}
-		s.linef("%s %s", mark, f.Text)
-		if f.Todo != "" {
-			s.linef("  %s", f.Todo)
-		}
-		if f.Name == "site_cut_off" {
-			for _, effect := range consequences(findings, f.Object) {
-				s.linef("  - %s", effect.Text)
-			}
+func showFindings(s *screen, v *apipb.Verdict) {
+	for _, p := range v.Problems {
+		showFinding(s, "!", p.Finding)
+		for _, effect := range p.Consequences {
+			s.linef("  - %s", effect.Text)
 		}
 	}
-	if len(findings) > 0 {
+	for _, f := range v.Notes {
+		showFinding(s, "note:", f)
+	}
+	if len(v.Problems)+len(v.Notes) > 0 {
 		s.gap()
 	}
 }
 
-func isConsequence(findings []*apipb.Finding, f *apipb.Finding) bool {
-	return slices.Contains(consequences(findings, f.LostSite), f)
-}
-
-// consequences returns the findings that are listed below a lost site, without their own remedies. A single
-// one is not, because only that node may have failed.
-func consequences(findings []*apipb.Finding, site string) []*apipb.Finding {
-	all := slices.DeleteFunc(slices.Clone(findings), func(f *apipb.Finding) bool { return f.LostSite != site })
-	if site == "" || len(all) < 2 {
-		return nil
+func showFinding(s *screen, mark string, f *apipb.Finding) {
+	s.linef("%s %s", mark, f.GetText())
+	if f.GetTodo() != "" {
+		s.linef("  %s", f.Todo)
 	}
-	return all
 }
 
 func (v *statusView) leaderLine() string {
@@ -82,6 +65,9 @@ func (v *statusView) showTotals(s *screen) {
 	}
 	if v.EdgeHealth != "" {
 		s.linef("edges %s", v.EdgeHealth)
+	}
+	if n := v.Verdict.RecentGaps; n > 0 {
+		s.linef("%s in the last 24 hours: see linkctl gaps", plural(int(n), "gap"))
 	}
 	s.linef("calls %d  sessions %d  monitors %d  streams %d", v.Calls, v.Sessions, v.Monitors, v.Streams)
 	at, version := fmt.Sprint(v.applied.Index), v.Version

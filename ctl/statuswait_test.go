@@ -87,8 +87,33 @@ func TestStatusIsUnsettledAfterARestart(t *testing.T) {
 		{Findings: []*apipb.Finding{{Name: "node_not_ready"}}},
 		{Findings: []*apipb.Finding{{Name: "two_clusters"}}},
 	} {
-		if (&statusView{StatusResponse: r}).settled() {
+		if verdictOf(r).Settled {
 			t.Errorf("%v is settled", r)
 		}
+	}
+}
+
+func TestStatusFollowsTheNodesVerdict(t *testing.T) {
+	const wait = "--wait --timeout 10ms "
+	primary := []string{"primary"}
+	for _, c := range []struct {
+		verdict *apipb.Verdict
+		flags   string
+		code    int
+		text    string
+	}{
+		{&apipb.Verdict{Obstacles: []string{"a new obstacle"}}, wait, exitUnhealthy, "a new obstacle"},
+		{&apipb.Verdict{ClientObstacle: "ts is out"}, wait, exitOK, "warning: ts is out"},
+		{&apipb.Verdict{ClientObstacle: "ts is out"}, wait + "--clients", exitUnhealthy, "ts is out"},
+		{&apipb.Verdict{UnseenClients: primary}, wait + "--clients", exitOK, "not connected yet: primary"},
+		{&apipb.Verdict{UnseenClients: primary}, wait + "--client primary", exitUnhealthy, "session: primary"},
+		{&apipb.Verdict{AttachedClients: primary}, wait + "--client primary", exitOK, ""},
+		{&apipb.Verdict{AttachedClients: primary}, "--client primary,backup", exitUnhealthy, "session: backup"},
+		{nil, wait + "--client primary", exitUnhealthy, "session: primary"},
+		{nil, "--client=", exitUsage, "name a client"},
+	} {
+		f := newFake()
+		f.status.Verdict = c.verdict
+		run(t, []string{serve(t, f)}, strings.Fields("status "+c.flags)...).want(t, c.code, c.text)
 	}
 }

@@ -3,10 +3,11 @@ package ctl
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 const (
@@ -17,10 +18,6 @@ const (
 	firstProgress = time.Second
 	nextProgress  = 5 * time.Second
 )
-
-// startingStandby matches a leader's refusal while a standby starts its monitors. Leaders of 0.14 mark it
-// in no other way.
-var startingStandby = regexp.MustCompile(`the standby of (\S+) is still starting, and (\d+) devices`)
 
 // awaitStandby repeats a request for a planned switchover while the leader refuses it for a starting
 // standby, and prints the progress to standard error.
@@ -38,10 +35,25 @@ func (c *cmd) awaitStandby(request func(progressMS uint32) error) error {
 		if !errors.Is(err, api.ErrRefused) || time.Until(end) < firstProgress {
 			return err
 		}
-		standby := startingStandby.FindStringSubmatch(err.Error())
+		standby := startingStandby(err)
 		if standby == nil {
 			return err
 		}
-		fmt.Fprintf(c.std.Err, "waiting for the standby of %s: %s devices are not covered yet\n", clean(standby[1]), standby[2])
+		fmt.Fprintf(c.std.Err, "waiting for the standby of %s: %d devices are not covered yet\n", clean(standby.Node), standby.Uncovered)
 	}
+}
+
+// startingStandby returns the standby for which a leader has refused a switchover, or nil.
+func startingStandby(err error) *apipb.StandbyStarting {
+	refusal, ok := errors.AsType[*connect.Error](err)
+	if !ok {
+		return nil
+	}
+	for _, detail := range refusal.Details() {
+		value, _ := detail.Value() // nil for a newer release's type
+		if standby, ok := value.(*apipb.StandbyStarting); ok {
+			return standby
+		}
+	}
+	return oldStartingStandby(refusal.Message())
 }

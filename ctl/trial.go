@@ -50,7 +50,7 @@ func showEvidence(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
-	notes := slices.DeleteFunc(r.Findings, func(f *apipb.Finding) bool { return f.Name != "switch_on_trial" && f.Name != "trial_limited" })
+	notes := verdictOf(r).Trials
 	standbys := slices.DeleteFunc(r.Links, func(l *apipb.LinkInfo) bool { return l.Standby != "hot" && l.Matched+l.Differed+l.Missing == 0 })
 	at := appliedOf(r.Applied)
 	return c.out.show(reply{object{{"applied", at}, {"findings", objectsOf(notes)}, {"standbys", objectsOf(standbys)}}, func(s *screen) {

@@ -258,9 +258,9 @@ func TestMetricsAreReal(t *testing.T) {
 			}
 		}
 	}
-	name := regexp.MustCompile(`(?:counter|vec|desc|lossDesc|Name:)[ (]*"([a-z_]+)"`)
+	name := regexp.MustCompile(`(?:counter|vec|desc|verdictDesc|Name:)[ (]*"([a-z_]+)"`)
 	real := map[string]bool{"cisco_client_": true} // one row says that they are those of csta_client_
-	for file, prefix := range map[string]string{"clients/metrics.go": "csta_client_", "clients/overload.go": "", "links/metrics.go": "link_", "links/gauges.go": "link_", "failover/trace.go": "failover_", "store/store.go": "store_", "operator/gauges.go": "", "internal/daemon/survival.go": "", "ivr/server.go": "ivr_", "internal/apps/appserver/server.go": "app_", "internal/apps/report/metrics.go": "queue_", "internal/apps/webhook/webhooks.go": "webhook_", "registrar/metrics.go": "sip_"} {
+	for file, prefix := range map[string]string{"clients/metrics.go": "csta_client_", "clients/overload.go": "", "links/metrics.go": "link_", "links/gauges.go": "link_", "failover/trace.go": "failover_", "store/store.go": "store_", "operator/gauges.go": "", "internal/daemon/verdict.go": "", "ivr/server.go": "ivr_", "internal/apps/appserver/server.go": "app_", "internal/apps/report/metrics.go": "queue_", "internal/apps/webhook/webhooks.go": "webhook_", "registrar/metrics.go": "sip_"} {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

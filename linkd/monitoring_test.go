@@ -64,7 +64,7 @@ var (
 // Alerts and the board watch series and labels that docs/reference/metrics.md lists;
 // TestMetricsAreReal has it that there are no others.
 func TestWatchedSeriesExist(t *testing.T) {
-	listed := map[string][]string{"up": nil, "process_cpu_seconds_total": nil, "process_resident_memory_bytes": nil}
+	listed := map[string][]string{"up": nil, "process_start_time_seconds": nil, "process_cpu_seconds_total": nil, "process_resident_memory_bytes": nil}
 	for _, table := range tables(pages(t)["docs/reference/metrics.md"], "metric") {
 		for _, row := range table {
 			for _, m := range listedSeries.FindAllStringSubmatch(row[0], -1) {

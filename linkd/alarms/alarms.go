@@ -68,7 +68,6 @@ func (a *Alarms) Lead(ctx context.Context, term uint64) error {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	tasks.Go(func() { a.tell(ctx, term, changed) })
-	tasks.Go(func() { a.reportShortOutages(ctx, term, changed) })
 	if a.o.Failovers != nil {
 		tasks.Go(func() { a.recordFailovers(ctx, term) })
 	}

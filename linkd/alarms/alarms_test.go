@@ -10,7 +10,6 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/finding"
-	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -23,8 +22,12 @@ func TestEachOnceWhoeverLeads(t *testing.T) {
 		r.lead()
 		var wrong []*apipb.Finding
 		var raised, all []string
-		for i, name := range operator.Kinds() {
-			wrong = append(wrong, finding.Kinds()[i].New(finding.Unhealthy, "x", "", "is wrong"))
+		for _, kind := range finding.Kinds() {
+			if kind.Scope == finding.Promises { // promises_test.go has their timing
+				continue
+			}
+			name := kind.Name
+			wrong = append(wrong, kind.New(finding.Unhealthy, "x", "", "is wrong"))
 			raised = append(raised, name+" x critical")
 			all = append(all, name+" x critical", name+" x cleared")
 		}

@@ -6,6 +6,6 @@
 // when it died is sent by the next one: perhaps twice, never not at all. A node that hears no
 // leader says so itself. The leader also records past failovers beside the alarms.
 //
-// It never judges (package operator does), and never holds up anything else: while the syslog
+// It never judges (package status does), and never holds up anything else: while the syslog
 // server is away, what it would have been told waits in the state.
 package alarms

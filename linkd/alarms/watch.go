@@ -1,6 +1,7 @@
 package alarms
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -24,8 +25,9 @@ type subject struct{ name, object string }
 
 // watch is what a leader has seen since it leads.
 type watch struct {
-	found map[subject]int // looks in a row with a finding that is no alarm yet
-	rests map[uint64]rest // by the ID of a raised alarm
+	found    map[subject]int // looks in a row with a finding that is no alarm yet
+	rests    map[uint64]rest // by the ID of a raised alarm
+	progress progress
 }
 
 // rest is for how long nothing was found.
@@ -34,58 +36,87 @@ type rest struct {
 	count uint64 // of what is over at once, when it was last seen to grow
 }
 
-// look says what is to be raised and cleared.
+// look returns the alarms to raise and to clear.
 func (w *watch) look(s *apipb.StatusResponse, v *fsm.State) *fsmpb.ChangeAlarms {
-	c := new(fsmpb.ChangeAlarms)
-	now := make(map[subject]bool)
-	for _, f := range s.Findings {
-		if f.Health != finding.OK {
-			now[subject{f.Name, f.Object}] = true
+	w.progress.observe(s)
+	var faults []*apipb.Finding // the worst of each subject
+	present := make(map[subject]*apipb.Finding)
+	for _, f := range slices.Concat(s.Findings, s.Verdict.GetPending()) {
+		about := subject{f.Name, f.Object}
+		if f.Health != finding.OK && present[about] == nil {
+			present[about] = f
+			faults = append(faults, f)
 		}
 	}
-	silent := make(map[string]bool) // what is wrong on a node that can't be asked is still wrong
+	cleared, active := w.review(s, v, present)
+	return &fsmpb.ChangeAlarms{Clear: cleared, Raise: w.raise(faults, active)}
+}
+
+// review returns the IDs of the alarms that have ended, and the health of those that stay active.
+func (w *watch) review(s *apipb.StatusResponse, v *fsm.State, present map[subject]*apipb.Finding) (cleared []uint64, active map[subject]string) {
+	unreachable := make(map[string]bool) // such a node's faults are assumed to last
 	for _, m := range s.Members {
-		silent[m.Id] = m.Error != ""
+		unreachable[m.Id] = m.Error != ""
 	}
-	raised, rests := make(map[subject]string), make(map[uint64]rest) // the health of each
+	active = make(map[subject]string)
+	rests := make(map[uint64]rest)
 	for a := range v.Alarms() {
 		if a.ClearedMs != 0 {
 			continue
 		}
 		about := subject{a.Name, a.Object}
-		raised[about] = a.Health
 		r := w.rests[a.Id]
-		if r.looks++; now[about] || silent[a.Node] || a.Count != r.count {
+		r.looks++
+		if present[about] != nil || unreachable[a.Node] || a.Count != r.count {
 			r = rest{count: a.Count}
 		}
-		long := a.Count > 0 && v.TimeMS()-a.RaisedMs >= summed.Milliseconds()
-		if rests[a.Id] = r; r.looks >= calm || long {
-			c.Clear = append(c.Clear, a.Id)
+		rests[a.Id] = r
+		overdue := a.Count > 0 && v.TimeMS()-a.RaisedMs >= summed.Milliseconds()
+		if r.looks >= calm || overdue || isNextIncident(present[about], a) {
+			cleared = append(cleared, a.Id)
+		} else {
+			active[about] = a.Health
 		}
 	}
+	w.rests = rests
+	return cleared, active
+}
+
+// isNextIncident reports whether a finding, which may be nil, replaces the alarm of its subject.
+func isNextIncident(f *apipb.Finding, a *fsm.Alarm) bool {
+	return f != nil && finding.KindOf(f).Incident && f.Text != a.Text
+}
+
+// raise returns the alarms for the faults that have lasted, and are worse than their active alarms.
+func (w *watch) raise(faults []*apipb.Finding, active map[subject]string) (alarms []*fsm.Alarm) {
 	found := make(map[subject]int)
-	for _, f := range s.Findings {
+	for _, f := range faults {
 		about := subject{f.Name, f.Object}
-		worse := raised[about] == "" || f.Health == finding.Unhealthy && raised[about] != f.Health
-		if !now[about] || !worse || found[about] > 0 {
+		if finding.Severity(f.Health) <= finding.Severity(active[about]) {
 			continue
 		}
 		found[about] = w.found[about] + 1
-		if found[about] >= looksUntilAlarm(f) {
-			c.Raise = append(c.Raise, alarmOf(f))
+		if w.isDue(f, found[about]) {
+			alarms = append(alarms, alarmOf(f))
 		}
 	}
-	w.found, w.rests = found, rests
-	return c
+	w.found = found
+	return alarms
+}
+
+// isDue reports whether a finding becomes an alarm after so many looks in a row.
+func (w *watch) isDue(f *apipb.Finding, looks int) bool {
+	switch kind := finding.KindOf(f); {
+	case kind.Incident:
+		return true
+	case kind.Grace > 0:
+		return looks > int(kind.Grace/lookEvery) && w.progress.hasStalled()
+	case f.Client && f.Health != finding.Unhealthy:
+		return looks >= lastingForClients
+	}
+	return looks >= lasting
 }
 
 func alarmOf(f *apipb.Finding) *fsm.Alarm {
 	return &fsm.Alarm{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo, Node: f.Node}
-}
-
-func looksUntilAlarm(f *apipb.Finding) int {
-	if f.Client && f.Health != finding.Unhealthy {
-		return lastingForClients
-	}
-	return lasting
 }

@@ -4,9 +4,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/config"
 )
+
+var clientCommands = map[string]*fsmpb.Command{
+	"form":   {Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: fsm.MaxLevel, Settings: fsm.DefaultSettings()}}},
+	"switch": {Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsm.Switch{Name: "pbx"}}}},
+	"add":    {Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: &fsm.Client{Name: "ts", Addresses: []string{"192.0.2.1"}}}}},
+	"open":   {Kind: &fsmpb.Command_OpenSession{OpenSession: &fsmpb.OpenSession{Switch: "pbx", Identity: "client:ts", Name: "ts", LifeMs: 60_000}}},
+}
 
 func TestApplyWarnsOfTheSessionsThatItEnds(t *testing.T) {
 	for name, test := range map[string]struct {
@@ -18,8 +27,8 @@ func TestApplyWarnsOfTheSessionsThatItEnds(t *testing.T) {
 		"restricted without a session": {"add", clients.Known{Name: "ts", DNs: []string{"1000"}}, false},
 		"moved":                        {"add open", clients.Known{Name: "ts", Addresses: []string{"192.0.2.2"}}, false},
 	} {
-		m, apply := threeSiteMachine(t)
-		for command := range strings.FieldsSeq(test.commands) {
+		m, apply := newMachine(t, 1)
+		for command := range strings.FieldsSeq("form switch " + test.commands) {
 			apply(clientCommands[command])
 		}
 		got := strings.Join(resetClients(m.View(), &config.Shared{Clients: []clients.Known{test.to}}), "\n")

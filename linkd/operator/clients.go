@@ -125,3 +125,13 @@ func clientsByName(v *fsm.State) map[string]*fsm.Client {
 func hasClientBlock(row *apipb.ClientInfo) bool {
 	return row.Configured && row.Kind != string(activity.Webhook)
 }
+
+// ownUses returns this node's observations of clients.
+func (s *Service) ownUses() (all []*apipb.ClientStatus) {
+	for _, u := range s.o.Activity.Uses() {
+		all = append(all, &apipb.ClientStatus{
+			Name: u.Name, Configured: u.Configured, Kind: string(u.Kind), State: string(u.Presence), Node: s.o.NodeID, Listener: u.Listener, Proxied: u.Proxied,
+		})
+	}
+	return all
+}

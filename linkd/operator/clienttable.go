@@ -3,14 +3,13 @@ package operator
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api/apipb"
-	"github.com/holdline/holdline/transport/csta"
 )
 
 // clientTable has each client's rows, one per node.
@@ -79,7 +78,7 @@ func (t clientTable) addSessions(v *fsm.State, unreachable []string) {
 		if s.FormerIdentity != "" { // it has expired
 			continue
 		}
-		row := t.on(clientOfSession(s), s.Node)
+		row := t.on(status.ClientOfSession(s), s.Node)
 		row.Peer = cmp.Or(row.Peer, s.Peer)
 		switch {
 		case s.Attachment != 0 && slices.Contains(unreachable, s.Node):
@@ -92,14 +91,6 @@ func (t clientTable) addSessions(v *fsm.State, unreachable []string) {
 			row.Lag = max(row.Lag, uint64(v.Feed().Behind(fsm.PositionOf(s.Delivered))))
 		}
 	}
-}
-
-func clientOfSession(s *fsm.Session) activity.Client {
-	c := activity.Client{Kind: activity.CSTA, Name: s.Name, Configured: strings.HasPrefix(s.Identity, "client:")}
-	if s.Edition > uint32(csta.Ed6) { // it is a version of GED-188
-		c.Kind = activity.Cisco
-	}
-	return c
 }
 
 // foldRows keeps a client's rows that have connections, or else its latest one. The first of them inherits

@@ -32,3 +32,19 @@ func TestApplyWarnsBeforeItDeletesCallRecords(t *testing.T) {
 		}
 	}
 }
+
+// Before a switch or a client is removed operators are told what that takes away.
+func TestWhatIsLost(t *testing.T) {
+	m := machine(t, nil, "ts")
+	remove := config.Change{Action: "remove", What: `switch "pbx"`}
+	if got := loses(m.View(), remove); got != "" {
+		t.Errorf("nobody is connected: %q", got)
+	}
+	if _, err := m.ApplyEntry(100, 1, &fsmpb.Entry{TimeMs: 1, Level: 1, Commands: []*fsmpb.Command{
+		{Kind: &fsmpb.Command_AttachSession{AttachSession: &fsmpb.AttachSession{Session: 1, Node: "n1", Nonce: "x"}}}}}); err != nil {
+		t.Fatal(err)
+	}
+	if got := loses(m.View(), remove); got != "it has 0 active calls and 1 clients, which lose service" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/linkd/internal/stored"
 	"github.com/holdline/holdline/linkd/internal/userid"
 	"github.com/holdline/holdline/linkd/provision"
@@ -62,25 +63,10 @@ func (s *Service) devices(v *fsm.State, q *apipb.DevicesRequest) (*apipb.Devices
 	return r, nil
 }
 
-// isBeyondPartition reports whether a partition separates this node from the island that serves a device's switch.
-func isBeyondPartition(v *fsm.State, d *fsm.Device) bool {
-	sw, _ := v.Switch(d.Switch)
-	island, _ := v.Node(sw.GetIsland())
-	return island.GetCutOff() && d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH
-}
-
-// serviceOf is a device's service state. The last report of a switch beyond a partition does not count.
-func serviceOf(v *fsm.State, d *fsm.Device) fsmpb.ServiceState {
-	if isBeyondPartition(v, d) {
-		return fsmpb.ServiceState_SERVICE_OUT
-	}
-	return d.Service
-}
-
 // outBecause says why a device is out of service; empty: it isn't.
 func outBecause(v *fsm.State, d *fsm.Device) string {
 	switch {
-	case isBeyondPartition(v, d):
+	case status.IsBeyondPartition(v, d):
 		return "the island node of its switch is not reachable"
 	case d.Service != fsmpb.ServiceState_SERVICE_OUT:
 		return ""
@@ -101,7 +87,7 @@ func deviceInfo(v *fsm.State, d *fsm.Device) *apipb.DeviceInfo {
 	aliases, user := userid.Split(d.Aliases)
 	i := &apipb.DeviceInfo{
 		Switch: d.Switch, Id: d.Id, Kind: word(deviceKinds, d.Kind), Aliases: aliases, UserId: user, ServiceFrom: word(serviceFroms, d.ServiceFrom), Site: d.Site,
-		DefaultRoute: d.DefaultRoute, Provisioned: d.Provisioned, Service: word(services, serviceOf(v, d)), Owner: v.SiteOf(d), Dnd: d.Dnd, Calls: d.Calls, OutBecause: outBecause(v, d),
+		DefaultRoute: d.DefaultRoute, Provisioned: d.Provisioned, Service: word(services, status.ServiceOf(v, d)), Owner: v.SiteOf(d), Dnd: d.Dnd, Calls: d.Calls, OutBecause: outBecause(v, d),
 		Monitors: d.Monitors, OwnerClients: d.OwnerClients, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs, DisplayName: d.DisplayName,
 	}
 	for o := range v.SignOns(d) {

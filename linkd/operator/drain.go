@@ -69,7 +69,7 @@ func (s *Service) checkSuccessor(ctx context.Context, v *fsm.State, but string) 
 		}
 	}
 	if len(candidates) == 0 {
-		return api.Refused("no other voter could lead: undrain another node first, or add one")
+		return api.Refused("no other voter could lead: undrain another node that is no witness, or add one")
 	}
 	ctx, cancel := asking(ctx)
 	defer cancel()
@@ -88,5 +88,5 @@ func (s *Service) checkSuccessor(ctx context.Context, v *fsm.State, but string) 
 		return nil
 	}
 	slices.Sort(down)
-	return api.Refused("no other voter could lead (down or not ready: %s): start one, or undrain another node first", strings.Join(down, ", "))
+	return api.Refused("no other voter could lead (down or not ready: %s): start one, or undrain another node that is no witness", strings.Join(down, ", "))
 }

@@ -6,10 +6,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 )
 
-var (
-	errLostEdge = errors.New("the leader cannot reach it")
-	errStranded = errors.New("it has not rejoined since the recovery")
-)
+var errLostEdge = errors.New("the leader cannot reach it")
 
 func (s *Service) stranded(n *fsm.Node) bool { return s.o.Stranded != nil && s.o.Stranded(n) }
 

@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/status"
 )
 
 // deviceStates are the conditions by which DNs can be listed, apart from agent states.
@@ -36,9 +37,9 @@ func (s *Service) devicesIn(v *fsm.State, state string) (func(*fsm.Device) bool,
 		case "":
 			return true
 		case "in_service":
-			return !partitioned && serviceOf(v, d) == fsmpb.ServiceState_IN_SERVICE
+			return !partitioned && status.ServiceOf(v, d) == fsmpb.ServiceState_IN_SERVICE
 		case "out_of_service":
-			return partitioned || serviceOf(v, d) == fsmpb.ServiceState_SERVICE_OUT
+			return partitioned || status.ServiceOf(v, d) == fsmpb.ServiceState_SERVICE_OUT
 		case "in_call", "idle":
 			return len(d.Calls) > 0 == (state == "in_call")
 		case "monitored", "unmonitored":

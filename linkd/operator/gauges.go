@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -28,6 +29,7 @@ var (
 	callsDesc    = desc("calls", "Active calls.", "switch")
 	statusDesc   = desc("switch_status", "1 for the switch's current system status.", "switch", "status")
 	doubtDesc    = desc("switch_unverified", "Devices that await a resync.", "switch")
+	gapsDesc     = desc("recent_gaps", "Confirmed gaps of the last 24 hours, without local ones.", "switch")
 	serverDesc   = desc("server_state", "1 for the current state of each of a switch's separate servers.", "switch", "link", "state")
 	onServerDesc = desc("server_calls", "Active calls on each of a switch's separate servers.", "switch", "link")
 	dnsDesc      = desc("site_dns", "DNs currently at the site.", "site")
@@ -40,7 +42,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (g *Gauges) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{leadingDesc, hearsDesc, appliedDesc, sessionsDesc, callsDesc, statusDesc, doubtDesc, serverDesc, onServerDesc, dnsDesc, outDesc, cutOffDesc, alarmDesc, raisedDesc, untoldDesc} {
+	for _, d := range []*prometheus.Desc{leadingDesc, hearsDesc, appliedDesc, sessionsDesc, callsDesc, statusDesc, doubtDesc, gapsDesc, serverDesc, onServerDesc, dnsDesc, outDesc, cutOffDesc, alarmDesc, raisedDesc, untoldDesc} {
 		out <- d
 	}
 }
@@ -78,17 +80,18 @@ func (g *Gauges) Collect(out chan<- prometheus.Metric) {
 	for s := range v.Sessions() {
 		sessions[s.Switch]++
 	}
-	for _, s := range switches(v) {
+	for _, s := range status.Switches(v) {
 		set(sessionsDesc, sessions[s.Name], s.Name)
 		set(callsDesc, s.Calls, s.Name)
 		set(statusDesc, 1, s.Name, s.Status)
 		set(doubtDesc, s.Unverified, s.Name)
+		set(gapsDesc, uint64(status.RecentGaps(v, s.Name, g.Replica.NowMS())), s.Name)
 		for _, server := range s.Servers {
 			set(serverDesc, 1, s.Name, server.Link, server.State)
 			set(onServerDesc, server.Calls, s.Name, server.Link)
 		}
 	}
-	for _, i := range sitesOf(v, false) {
+	for _, i := range status.Sites(v, false) {
 		set(dnsDesc, uint64(i.Dns), i.Name)
 		set(outDesc, uint64(i.OutOfService), i.Name)
 		set(cutOffDesc, yes(i.CutOff), i.Name)

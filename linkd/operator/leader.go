@@ -9,6 +9,10 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/finding"
+	"github.com/holdline/holdline/linkd/internal/status"
+	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -26,7 +30,7 @@ func (s *Service) TransferLeader(ctx context.Context, req *connect.Request[apipb
 		return connect.NewResponse(&apipb.TransferLeaderResponse{From: to, To: to, Already: true}), nil
 	}
 	if n, _ := s.o.Replica.View().Node(to); n.GetDrained() {
-		return nil, connect.NewError(connect.CodeFailedPrecondition, fmt.Errorf("node %s is drained and would not keep leadership: run `linkctl members undrain %[1]s` first", to))
+		return nil, s.refuseDrained(ctx, n)
 	}
 	if to != "" {
 		if _, err := s.voter(to); err != nil {
@@ -54,6 +58,23 @@ func (s *Service) TransferLeader(ctx context.Context, req *connect.Request[apipb
 		return nil, err
 	}
 	return connect.NewResponse(&apipb.TransferLeaderResponse{From: s.o.NodeID, To: id}), nil
+}
+
+// refuseDrained explains why a drained node cannot lead. Only the node knows whether it is a witness, for
+// which its finding has no remedy.
+func (s *Service) refuseDrained(ctx context.Context, n *fsm.Node) error {
+	ctx, cancel := asking(ctx)
+	defer cancel()
+	r, err := s.o.Dial(n).Status(ctx, connect.NewRequest(&apipb.StatusRequest{Local: true}))
+	if err != nil {
+		return api.Refused("node %s is drained, and does not respond: choose another voter", n.Id)
+	}
+	for _, f := range status.MemberOf(r.Msg, n.Id).Findings {
+		if finding.NodeDrained.Matches(f) && f.Todo == "" {
+			return api.Refused("node %s is a witness, which does not lead: choose another voter", n.Id)
+		}
+	}
+	return api.Refused("node %s is drained and would not keep leadership: run `linkctl members undrain %[1]s` first", n.Id)
 }
 
 // successors returns the best successors for a transfer. Unless it is forced, it waits for their standbys.

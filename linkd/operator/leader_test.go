@@ -193,6 +193,7 @@ func TestTransferToADrainedNodeIsRefused(t *testing.T) {
 	s := New(Options{
 		NodeID: "n1", Replica: fixed{m}, Raft: with(&fakeRaft{self: "n1", leader: "n1"}),
 		Leading: func() bool { return true }, Members: func() []raft.Server { return nil },
+		Dial: func(*fsm.Node) apipbconnect.OperatorClient { return reporter{self: &apipb.Member{Id: "n2"}} },
 	})
 	_, err := s.TransferLeader(t.Context(), connect.NewRequest(&apipb.TransferLeaderRequest{To: "n2"}))
 	if connect.CodeOf(err) != connect.CodeFailedPrecondition || !strings.Contains(err.Error(), "undrain n2") {

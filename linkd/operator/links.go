@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
@@ -93,7 +94,7 @@ func (s *Service) ChangeLink(ctx context.Context, req *connect.Request[apipb.Cha
 	}
 	v := s.o.Replica.View()
 	sw, _ := v.Switch(l.Switch)
-	r.Active, r.Servers = cmp.Or(activeLinks(v, sw)...), linksUp(serversOf(v, sw))
+	r.Active, r.Servers = cmp.Or(activeLinks(v, sw)...), status.LinksUp(status.Servers(v, sw))
 	return connect.NewResponse(r), nil
 }
 
@@ -102,7 +103,7 @@ func (s *Service) lastLink(l *fsm.Link) bool {
 	v := s.o.Replica.View()
 	sw, _ := v.Switch(l.Switch)
 	return slices.Contains(activeLinks(v, sw), l.Name) && !slices.ContainsFunc(s.o.Links(), func(o *apipb.LinkInfo) bool {
-		return o.Switch == l.Switch && o.Name != l.Name && open(o)
+		return o.Switch == l.Switch && o.Name != l.Name && status.IsOpen(o)
 	})
 }
 
@@ -151,4 +152,15 @@ func (s *Service) await(ctx context.Context, ok func(*fsm.State) bool, late erro
 		return connect.NewError(connect.CodeDeadlineExceeded, late)
 	}
 	return nil
+}
+
+// activeLinks names the links through which a switch, which may be nil, is read now.
+func activeLinks(v *fsm.State, sw *fsm.Switch) []string {
+	switch {
+	case !sw.GetLinkUp():
+		return nil
+	case fsm.SeparateServers(sw):
+		return status.LinksUp(status.Servers(v, sw))
+	}
+	return []string{sw.Link}
 }

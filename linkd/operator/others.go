@@ -10,6 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
 
@@ -75,5 +76,5 @@ func unknownNode(v *fsm.State, id string) *connect.Error {
 	for n := range v.Nodes() {
 		ids = append(ids, n.Id)
 	}
-	return connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown node %q: `linkctl members` lists %s", id, enumerateFew(ids)))
+	return connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown node %q: `linkctl members` lists %s", id, status.EnumerateFew(ids)))
 }

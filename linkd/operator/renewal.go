@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/finding"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/crowd"
@@ -58,11 +59,6 @@ func (s *Service) commit(ctx context.Context, c *fsmpb.Command) error {
 	return nil
 }
 
-// renewal is the remedy for a token that expires.
-func renewal(t *fsm.Token) string {
-	return fmt.Sprintf("linkctl token renew %s, or revoke it if it is no longer needed", t.Name)
-}
-
 // rejectedTokens reports the invalid tokens that clients still present to this node.
 func (s *Service) rejectedTokens(v *fsm.State) (all []*apipb.Finding) {
 	for t := range v.Tokens() {
@@ -85,7 +81,7 @@ func (s *Service) rejectedTokens(v *fsm.State) (all []*apipb.Finding) {
 		case s.o.Secrets.Rotated(t):
 			report(activity.TokenMemory, finding.Degraded, "a secret rotation has invalidated it", replace)
 		case !fsm.Counts(t, time.Now().UnixMilli()):
-			report(activity.TokenMemory, finding.Degraded, "it expired on "+time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly), renewal(t))
+			report(activity.TokenMemory, finding.Degraded, "it expired on "+time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly), status.Renewal(t))
 		}
 	}
 	return all

@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -137,7 +138,7 @@ func (r *resync) progress(v *fsm.State) *apipb.ResyncProgress {
 	p := &apipb.ResyncProgress{
 		Switch: r.sw, Total: r.total, Done: r.total - waiting, Finished: waiting == 0,
 		Cleared: r.cleared, Found: r.found, Unsynced: r.unsynced,
-		Unheard: unheard(v, r.sw, func(d string) bool { return r.about(v, d) }),
+		Unheard: status.Unheard(v, r.sw, func(d string) bool { return r.about(v, d) }),
 	}
 	if sw, ok := v.Switch(r.sw); ok && !sw.LinkUp {
 		p.Error = "no link to the switch is up: the resync continues when one is"

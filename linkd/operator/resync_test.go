@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/status"
 )
 
 // A device without a monitor isn't compared, whatever the list of those that wait for a
@@ -68,7 +69,7 @@ func TestResyncWaitsForMonitors(t *testing.T) {
 			t.Errorf("a resync of %q names %v, want %v", device, p.Unheard, want)
 		}
 	}
-	if s := switches(m.View()); !slices.Equal(s[0].Unheard, []string{"1001"}) {
+	if s := status.Switches(m.View()); !slices.Equal(s[0].Unheard, []string{"1001"}) {
 		t.Errorf("the status names %v", s[0].Unheard)
 	}
 	apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "n1", Level: fsm.MaxLevel}}}})

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/linkd/provision"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -89,11 +90,11 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
 	if name, level := newestSetting(to); v.Level() < level {
-		text := fmt.Sprintf("%s needs version 0.%d on every node: upgrade them first", name, level)
+		text := fmt.Sprintf("%s needs version 0.%d on every node: upgrade them first, and end any hold", name, level)
 		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: text}.Error()}
 		return nil, nil
 	}
-	for _, text := range slices.Concat(deletedRecords(v, now, to), deletedArchives(now, to), resetClients(v, to), endedTrials(v, to)) {
+	for _, text := range slices.Concat(deletedRecords(v, now, to), deletedArchives(now, to), resetClients(v, to), endedTrials(v, to), addedBesideTrial(v, to)) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
 	changes, err := now.ChangesContext(ctx, to)
@@ -113,6 +114,8 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 // newestSetting returns the setting in use that needs the highest feature level, if one needs any.
 func newestSetting(s *config.Shared) (name string, level uint32) {
 	switch {
+	case slices.ContainsFunc(s.Switches, hasHotStandby):
+		return "hot_standby", fsm.LevelOwnSubscriptions
 	case slices.ContainsFunc(s.Switches, func(sw config.Switch) bool { return sw.Trial }):
 		return "trial", fsm.LevelTrials
 	case s.Limits.CallRecords != fsm.DefaultCallRecords:
@@ -125,6 +128,11 @@ func newestSetting(s *config.Shared) (name string, level uint32) {
 		return "call_retention", fsm.LevelRetention
 	}
 	return "", 0
+}
+
+func hasHotStandby(sw config.Switch) bool {
+	own := sw.BroadWorks()
+	return own != nil && own.HotStandby
 }
 
 func hasDisplayNames(sw config.Switch) bool {
@@ -142,9 +150,9 @@ func deletedRecords(v *fsm.State, now, to *config.Shared) (warnings []string) {
 		case j.GetEnded().GetBytes() == 0:
 		case !slices.ContainsFunc(to.Switches, func(s config.Switch) bool { return s.Name == sw.Name }):
 			warnings = append(warnings, fmt.Sprintf("removing or renaming switch %q deletes its call records and undelivered webhook events", sw.Name))
-		case shorter && oldestAgeMS(v, j) >= is.Milliseconds():
+		case shorter && status.OldestAgeMS(v, j) >= is.Milliseconds():
 			warnings = append(warnings, fmt.Sprintf("call_retention deletes the call records of switch %q that are older than %v", sw.Name, is))
-		case to.Limits.CallRecords < now.Limits.CallRecords && fill(j.Ended.Last-j.Ended.Floor, j.Ended.Bytes, uint32(to.Limits.CallRecords)) > 1:
+		case to.Limits.CallRecords < now.Limits.CallRecords && status.Fill(j.Ended.Last-j.Ended.Floor, j.Ended.Bytes, uint32(to.Limits.CallRecords)) > 1:
 			warnings = append(warnings, fmt.Sprintf("call_records deletes all but the newest %d call records of switch %q", to.Limits.CallRecords, sw.Name))
 		case shorter:
 			warnings = append(warnings, fmt.Sprintf("call_retention will delete the call records of switch %q once they are older than %v", sw.Name, is))

@@ -3,13 +3,12 @@ package operator
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
@@ -20,7 +19,7 @@ func (s *Service) Sites(ctx context.Context, req *connect.Request[apipb.SitesReq
 }
 
 func (s *Service) sites(v *fsm.State, _ *apipb.SitesRequest) (*apipb.SitesResponse, error) {
-	r := &apipb.SitesResponse{Applied: s.applied(v), Sites: sitesOf(v, true)}
+	r := &apipb.SitesResponse{Applied: s.applied(v), Sites: status.Sites(v, true)}
 	r.Sites = withLinks(v, r.Sites)
 	for sw := range v.Switches() {
 		r.DnsWithoutSite += uint32(v.Census(sw.Name).Devices)
@@ -57,50 +56,4 @@ func withLinks(v *fsm.State, sites []*apipb.SiteInfo) []*apipb.SiteInfo {
 		}
 	}
 	return sites
-}
-
-// sitesOf are the sites that the state speaks of, by name. Counting their calls reads all calls.
-func sitesOf(v *fsm.State, calls bool) (list []*apipb.SiteInfo) {
-	all := make(map[string]*apipb.SiteInfo)
-	at := func(name string) *apipb.SiteInfo {
-		if all[name] == nil {
-			all[name] = &apipb.SiteInfo{Name: name}
-		}
-		return all[name]
-	}
-	for n := range v.Nodes() {
-		i := at(v.SiteOfNode(n.Id))
-		i.Nodes = append(i.Nodes, n.Id)
-	}
-	for _, i := range all {
-		i.CutOff = v.CutOff(i.Name)
-	}
-	for sw := range v.Switches() {
-		if sw.Site != "" {
-			i := at(sw.Site)
-			i.Switches = append(i.Switches, sw.Name)
-		}
-	}
-	for d := range v.Devices("") {
-		if !v.Sited() {
-			break
-		}
-		if site := v.SiteOf(d); site != "" {
-			i := at(site)
-			if i.Dns++; serviceOf(v, d) == fsmpb.ServiceState_SERVICE_OUT {
-				i.OutOfService++
-			}
-		}
-	}
-	if calls {
-		for c := range v.Calls() {
-			for _, site := range v.SitesOf(c) {
-				at(site).Calls++
-			}
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		list = append(list, all[name])
-	}
-	return list
 }

@@ -10,11 +10,12 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"connectrpc.com/connect"
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/stored"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/raftnet"
@@ -22,21 +23,28 @@ import (
 )
 
 // Status implements the call of this name. Every member is asked what it says of
-// itself; of the cluster the leader's word counts, whoever was asked first. What they say is
-// judged here.
+// itself; of the cluster the leader's word counts, whoever was asked first. Package status
+// makes the verdict.
 func (s *Service) Status(ctx context.Context, req *connect.Request[apipb.StatusRequest]) (*connect.Response[apipb.StatusResponse], error) {
 	if req.Msg.Local {
 		return connect.NewResponse(s.own(ctx, req.Msg.Probe)), nil
 	}
 	r := s.gather(ctx)
-	addCover(r)
-	r.Clients = clientsOf(s.o.Replica.View(), r)
-	s.judge(r)
-	r.Survival = survivalOf(s.o.Replica.View(), r)
-	if r.Survival != nil {
-		r.Survival.Text = cmp.Or(s.outageSentence(r), r.Survival.Text)
-	}
+	status.Judge(r, s.o.Replica.View(), s.o.Replica.NowMS(), s.observer(r.Applied))
 	return connect.NewResponse(r), nil
+}
+
+// observer describes this node for the verdict.
+func (s *Service) observer(applied *apipb.Applied) status.Observer {
+	o := status.Observer{
+		ID: s.o.NodeID, Edge: s.o.Edge, Uptime: time.Since(s.started), PreferredSite: s.o.PreferredSite, Secrets: s.o.Secrets,
+		Formed:       s.o.Formed != nil && s.o.Formed(),
+		DataRejected: s.o.DataRejected != nil && s.o.DataRejected(),
+	}
+	if o.DataRejected || applied.ClusterId == "" {
+		o.Findings = s.o.Findings()
+	}
+	return o
 }
 
 // gather combines all members' reports of themselves and their links.
@@ -59,7 +67,7 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 	var foremost uint64
 	for i, m := range r.Members {
 		if its, ok := said[m.Id]; ok {
-			own := member(its, m.Id)
+			own := status.MemberOf(its, m.Id)
 			own.Address, own.Voter, own.Edge = m.Address, m.Voter, own.Edge || m.Edge
 			own.LagMs = m.LagMs
 			if its.Applied.Island {
@@ -78,7 +86,7 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 		}
 		if r.Applied.ClusterId == "" { // nobody knows others' API addresses yet, only their Raft ports
 			m.State, m.Error = "waiting", ""
-			for _, u := range member(r, r.Applied.Node).Unreached {
+			for _, u := range status.MemberOf(r, r.Applied.Node).Unreached {
 				if u.Id == m.Id {
 					m.State, m.Error = "unreachable", u.Error
 				}
@@ -94,22 +102,6 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 	return r
 }
 
-// addCover gives each switch the best standby among the nodes that could take it over.
-func addCover(r *apipb.StatusResponse) {
-	for _, sw := range r.Switches {
-		sw.Standby = "cold"
-		for _, l := range r.Links {
-			if m := member(r, l.Node); l.Switch != sw.Name || l.Standby == "" || l.Node == sw.Node || !m.Voter || m.State != "follower" {
-				continue
-			}
-			sw.Covered = max(sw.Covered, coveredBy(l, sw, r.Links))
-			if sw.Standby != "hot" {
-				sw.Standby = l.Standby
-			}
-		}
-	}
-}
-
 // worth orders the answers by whose word on the cluster counts: the leader's of the
 // highest term, else that of the node that has applied most. An island knows of nobody.
 func worth(r *apipb.StatusResponse) uint64 {
@@ -117,19 +109,9 @@ func worth(r *apipb.StatusResponse) uint64 {
 		return 0
 	}
 	if r.Applied.IsLeader {
-		return 1<<63 + member(r, r.Applied.Node).GetTerm()
+		return 1<<63 + status.MemberOf(r, r.Applied.Node).GetTerm()
 	}
 	return r.Applied.Index
-}
-
-// member finds one member in an answer.
-func member(r *apipb.StatusResponse, id string) *apipb.Member {
-	for _, m := range r.Members {
-		if m.Id == id {
-			return m
-		}
-	}
-	return &apipb.Member{Id: id}
 }
 
 // everybody asks all members at once, this one included.
@@ -147,7 +129,7 @@ func (s *Service) everybody(ctx context.Context) (said map[string]*apipb.StatusR
 		case id == s.o.NodeID:
 			answer.Msg = s.own(ctx, true)
 		case s.stranded(n):
-			err = errStranded
+			err = status.ErrStranded
 		case isLostEdge(n):
 			err = errLostEdge
 		case n.GetApiAddress() == "":
@@ -175,7 +157,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 	_, leader := s.o.Raft().LeaderWithID()
 	r := &apipb.StatusResponse{
 		Applied: s.applied(v), Leader: string(leader), Calls: uint64(v.CallCount()), Level: v.Level(), Version: s.o.Version,
-		Switches: switches(v), Counters: counters(v), NotReady: s.o.Ready(), Streams: s.o.Activity.Streams(), Clients: s.ownUses(),
+		Switches: status.Switches(v), Counters: counters(v), NotReady: s.o.Ready(), Streams: s.o.Activity.Streams(), Clients: s.ownUses(),
 	}
 	if v.ClusterID() == "" {
 		r.Level = 0 // unknown
@@ -266,51 +248,6 @@ func (s *Service) unreached(ctx context.Context) (out []*apipb.Unreached) {
 	})
 	slices.SortFunc(out, func(a, b *apipb.Unreached) int { return strings.Compare(a.Id, b.Id) })
 	return out
-}
-
-func switches(v *fsm.State) []*apipb.SwitchStatus {
-	var out []*apipb.SwitchStatus
-	for sw := range v.Switches() {
-		st := &apipb.SwitchStatus{Name: sw.Name, Protocol: sw.Protocol, Status: sw.Status, Link: sw.Link, Epoch: sw.Epoch, Reason: stored.Text(sw.DownReason), SinceMs: v.WallMS(sw.SinceMs), PeripheralId: sw.PeripheralId}
-		if l, ok := v.Link(sw.Link); ok {
-			st.Node = l.Node
-		}
-		st.Trial = sw.Trial != nil
-		st.Servers = serversOf(v, sw)
-		if up := linksUp(st.Servers); len(up) > 0 { // the server of the claimed link may be down
-			st.Link = up[0]
-		}
-		n := v.Census(sw.Name)
-		st.Calls, st.Devices, st.Monitored, st.Unverified = uint64(n.Calls), uint64(n.Devices), uint64(n.Monitored), uint64(n.Unverified)
-		st.Unheard = unheard(v, sw.Name, func(string) bool { return true })
-		out = append(out, st)
-	}
-	return out
-}
-
-// maxUnheard bounds the devices that are named.
-const maxUnheard = 10
-
-// unheard names devices that clients monitor and the switch doesn't: it refuses to, or
-// doesn't answer. Nobody knows whether their calls are over. A client that monitors everything
-// doesn't count: a dn_range may have numbers without a phone.
-func unheard(v *fsm.State, sw string, about func(device string) bool) (devices []string) {
-	add := func(d *fsm.Device) {
-		if len(devices) < maxUnheard && about(d.Id) {
-			devices = append(devices, d.Id)
-		}
-	}
-	for d := range v.Refused(sw) {
-		if d.Monitors > 0 {
-			add(d)
-		}
-	}
-	for d := range v.Unwatched(sw) {
-		if v.Wanted(d) && d.Silent > 1 {
-			add(d)
-		}
-	}
-	return devices
 }
 
 // counters gives every counter by its name in the schema.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -114,7 +115,7 @@ func TestASilentMemberIsNamed(t *testing.T) {
 	})
 	// Each endpoint gets half, which ends before a node's own wait for another one would.
 	r := statusAt(t, 2*ask, silent.Addr().String(), l.Addr().String())
-	if m := member(r, "n2"); m.State != "unreachable" || m.Error != "no response in time" {
+	if m := status.MemberOf(r, "n2"); m.State != "unreachable" || m.Error != "no response in time" {
 		t.Errorf("n2 is %s: %q", m.State, m.Error)
 	}
 }

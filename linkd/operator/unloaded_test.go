@@ -44,7 +44,7 @@ func TestStatusOfANodeWithoutState(t *testing.T) {
 	} {
 		o := Options{Replica: fixed{fsm.New()}, Formed: func() bool { return c.formed }, Findings: func() []*apipb.Finding { return c.own }}
 		r, got := alone(t, o, "", raft.Server{ID: "n1"}, raft.Server{ID: "n2"}, raft.Server{ID: "n3"})
-		if r.Health != leaderless || r.Level != 0 || !slices.Equal(got, c.want) {
+		if r.Health != "no_leader" || r.Level != 0 || !slices.Equal(got, c.want) {
 			t.Errorf("%s: health %s, level %d, findings %q, want %q", name, r.Health, r.Level, got, c.want)
 		}
 	}
@@ -75,7 +75,7 @@ func TestRejectedNodeDoesNotAdviseStartingItsFormerVoters(t *testing.T) {
 			return []*apipb.Finding{finding.NodeOutside.New(finding.Degraded, "n1", "run linkd rejoin", "")}
 		}}
 		r, got := alone(t, o, "", raft.Server{ID: "n1"}, raft.Server{ID: "n2"}, raft.Server{ID: "n3"})
-		if r.Health != leaderless || !slices.Equal(got, []string{"node_outside n1"}) {
+		if r.Health != "no_leader" || !slices.Equal(got, []string{"node_outside n1"}) {
 			t.Errorf("%s: health %s, findings %q", name, r.Health, got)
 		}
 	}

@@ -52,27 +52,3 @@ func standard(name fmt.Stringer) string {
 	}
 	return b.String()
 }
-
-// enumerate joins names as in "n1, n2 and n3".
-func enumerate(names []string) string {
-	if last := len(names) - 1; last > 1 {
-		return strings.Join(names[:last], ", ") + " and " + names[last]
-	}
-	return strings.Join(names, " and ")
-}
-
-// enumerateFew is enumerate for a list that may be long.
-func enumerateFew(names []string) string {
-	const most = 5
-	if len(names) > most {
-		names = append(names[:most:most], fmt.Sprint(len(names)-most, " more"))
-	}
-	return enumerate(names)
-}
-
-func because(reason string) string {
-	if reason == "" {
-		return ""
-	}
-	return ": " + reason
-}

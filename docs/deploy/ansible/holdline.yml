@@ -38,10 +38,10 @@
   serial: 1
   vars:
     source: "{{ playbook_dir }}/holdline/{{ inventory_hostname }}"
+    report: "{{ status.stdout | default('{}', true) | from_json }}"
     connected: >-
-      {{ (status.stdout | default('{}', true) | from_json).clients | default([])
-         | selectattr('kind', 'in', ['csta', 'cisco']) | selectattr('state', '==', 'connected')
-         | selectattr('configured') | map(attribute='name') | list }}
+      {{ report.clients | default([]) | selectattr('configured') | map(attribute='name')
+         | select('in', report.verdict.attached_clients | default([])) | list }}
   tasks:
     - name: List the files that linkd.hcl names
       ansible.builtin.find:

@@ -2,24 +2,72 @@
 # points, not measurements of your network.
 groups:
   - name: holdline
+    interval: 15s
     rules:
-      # The leader alone shows alarms: two minutes bridge a change of it.
+      # The critical alerts wake someone. Each stays silent while another one explains it, so that one
+      # cause sends one page. Only the leader exports alarms, so last_over_time bridges a failover.
+      - alert: HoldlineNobodyLeads
+        expr: (sum by (job) (holdline_leading) or sum by (job) (up{job=~"holdline.*"})) == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }}: no leader, so no events or requests are forwarded"
+          description: Two of three nodes must run and reach each other on port 7400. linkctl status shows which paths fail.
       - alert: HoldlineUnhealthy
-        expr: max by (job, name, object) (last_over_time(holdline_alarm{health="unhealthy"}[2m])) == 1
+        expr: |
+          max by (job, name, object) (last_over_time(holdline_alarm{health="unhealthy", name!~"no_leader|no_majority"}[2m])) == 1
+          unless on (job) last_over_time(ALERTS{alertname="HoldlineNobodyLeads", alertstate="firing"}[4m])
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.name }} {{ $labels.object }}: service is affected"
           description: linkctl alarms shows the cause and the remedy.
+      # The gauge falls as soon as a restarted node is back, but its alarm lasts longer.
+      - alert: HoldlineSiteLost
+        expr: |
+          max by (job, site) (holdline_site_cut_off and on (job, instance) max_over_time(holdline_leading[30s]) == 1) == 1
+          and on (job, site) label_replace(last_over_time(holdline_alarm{name="site_cut_off"}[2m]), "site", "$1", "object", "(.*)")
+          unless on (job) last_over_time(holdline_alarm{name=~"switch_out_of_service|clients_unserved"}[2m])
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }}: site {{ $labels.site }} is down or partitioned"
+          description: linkctl status lists the consequences, and linkctl gaps any lost events.
+      - alert: HoldlineProtectionLost
+        expr: |
+          max by (job) (last_over_time(holdline_alarm{name="protection_lost"}[2m])) == 1
+          unless on (job) last_over_time(holdline_alarm{name=~"site_cut_off|clients_unserved|disk_stalled"}[3m])
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }}: the next failure can lose events"
+          description: linkctl status names that failure and the remedy.
+      # A lost site explains only the gaps of its first minutes.
+      - alert: HoldlineGap
+        expr: |
+          max by (job, object) (last_over_time(holdline_alarm{name="events_lost"}[2m])) == 1
+          unless on (job, object) last_over_time(holdline_alarm{health="unhealthy"}[5m])
+          unless on (job) last_over_time(ALERTS{alertname="HoldlineNobodyLeads", alertstate="firing"}[5m])
+          unless on (job) (
+            (ALERTS{alertname="HoldlineSiteLost"} or last_over_time(ALERTS{alertname="HoldlineSiteLost", alertstate="firing"}[5m]))
+            unless on (job) ALERTS{alertname="HoldlineSiteLost"} offset 5m)
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }}: events of switch {{ $labels.object }} may have been lost"
+          description: linkctl gaps shows the period and its cause.
+
+      # The warnings can wait for the morning.
       - alert: HoldlineDegraded
-        expr: max by (job, name, object) (last_over_time(holdline_alarm{health="degraded"}[2m])) == 1
+        expr: max by (job, name, object) (last_over_time(holdline_alarm{health="degraded", name!~"events_lost|protection_lost"}[2m])) == 1
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.name }} {{ $labels.object }}: service continues, but the cluster is degraded"
           description: Not urgent, but fix it before the next failure. linkctl alarms shows the cause and the remedy.
-
-      # What no alarm can tell, as nobody is there to raise it.
       - alert: HoldlineNodeDown
         expr: up{job=~"holdline.*"} == 0
         for: 2m
@@ -28,18 +76,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is unreachable"
           description: Start linkd there, or open port 7600. Three nodes tolerate the loss of one.
-      - alert: HoldlineNobodyLeads
-        expr: (sum by (job) (holdline_leading) or sum by (job) (up{job=~"holdline.*"})) == 0
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: "{{ $labels.job }}: no leader, so no events or requests are forwarded"
-          description: Two of three nodes must run and reach each other on port 7400. linkctl status shows which paths fail.
 
-      # What comes before trouble.
+      # Early signs of trouble. A rolling restart moves leadership too, but only by planned switchovers.
       - alert: HoldlineLeaderChanges
-        expr: sum by (job) (increase(raft_state_leader_total[1h])) > 3
+        expr: |
+          sum by (job) (increase(raft_state_leader_total[1h])) > 3
+          unless on (job) (
+            changes(process_start_time_seconds[1h]) > 0
+            unless on (job) holdline_failover_step_seconds_count{kind=~"crash|silence"} > 0)
         labels:
           severity: warning
         annotations:

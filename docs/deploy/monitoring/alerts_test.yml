@@ -115,3 +115,72 @@ tests:
               summary: "link a: the switch left 7 requests unanswered in 5 minutes"
               description: linkctl links shows the round-trip time.
       - {eval_time: 27m, alertname: HoldlineSwitchDoesNotAnswer}
+
+  - name: a lost site is one page, even with a gap
+    interval: 15s
+    input_series:
+      - {series: 'holdline_leading{job="holdline"}', values: 1x80}
+      - {series: 'holdline_site_cut_off{job="holdline", site="east"}', values: 1x40 0x40}
+      - {series: 'holdline_alarm{job="holdline", name="site_cut_off", object="east", health="degraded"}', values: _ 1x42 stale}
+      - {series: 'holdline_alarm{job="holdline", name="no_leader", object="n1", health="unhealthy"}', values: 1x40 stale}
+      - {series: 'holdline_alarm{job="holdline", name="events_lost", object="pbx", health="degraded"}', values: 1x4 stale}
+      - {series: 'holdline_alarm{job="holdline", name="protection_lost", object="", health="degraded"}', values: _x6 1x38 stale}
+    promql_expr_test:
+      - expr: &pages count by (alertname) (last_over_time(ALERTS{severity="critical", alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="HoldlineSiteLost"}', value: 1}]
+
+  - name: a gap long after the loss of a site is another page
+    interval: 15s
+    input_series:
+      - {series: 'holdline_leading{job="holdline"}', values: 1x80}
+      - {series: 'holdline_site_cut_off{job="holdline", site="east"}', values: 1x80}
+      - {series: 'holdline_alarm{job="holdline", name="site_cut_off", object="east", health="degraded"}', values: 1x80 stale}
+      - {series: 'holdline_alarm{job="holdline", name="events_lost", object="pbx", health="degraded"}', values: _x40 1x4 stale}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="HoldlineSiteLost"}', value: 1}, {labels: '{alertname="HoldlineGap"}', value: 1}]
+
+  - name: a quorum loss is one page, although a gap follows
+    interval: 15s
+    input_series:
+      - {series: 'holdline_leading{job="holdline"}', values: 0x20 1x60}
+      - {series: 'holdline_alarm{job="holdline", name="no_leader", object="n1", health="unhealthy"}', values: 1x20 stale}
+      - {series: 'holdline_alarm{job="holdline", name="clients_unserved", object="pbx", health="unhealthy"}', values: _x21 1x3 stale}
+      - {series: 'holdline_alarm{job="holdline", name="events_lost", object="pbx", health="degraded"}', values: _x21 1x4 stale}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="HoldlineNobodyLeads"}', value: 1}]
+
+  - name: a switch's outage is one page
+    interval: 15s
+    input_series:
+      - {series: 'holdline_alarm{job="holdline", name="switch_out_of_service", object="pbx", health="unhealthy"}', values: 1x20 stale}
+      - {series: 'holdline_alarm{job="holdline", name="events_lost", object="pbx", health="degraded"}', values: _x2 1x22 stale}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="HoldlineUnhealthy"}', value: 1}]
+
+  - name: lost standbys are one page
+    interval: 15s
+    input_series:
+      - {series: 'holdline_alarm{job="holdline", name="protection_lost", object="", health="degraded"}', values: 1x20 stale}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="HoldlineProtectionLost"}', value: 1}]
+
+  - name: the restart of a site's only node is no page
+    interval: 15s
+    input_series:
+      - {series: 'holdline_leading{job="holdline"}', values: 1x80}
+      - {series: 'holdline_site_cut_off{job="holdline", site="east"}', values: 1x2 0x78}
+      - {series: 'holdline_alarm{job="holdline", name="site_cut_off", object="east", health="degraded"}', values: 1x5 stale}
+      - {series: 'holdline_alarm{job="holdline", name="no_leader", object="n1", health="unhealthy"}', values: _x2 1 stale}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 20m
+        exp_samples: []

@@ -49,6 +49,8 @@ contents:
     dst: /usr/share/doc/holdline/examples/holdline.conf
   - src: docs/deploy/monitoring/alerts.yml
     dst: /usr/share/doc/holdline/monitoring/alerts.yml
+  - src: docs/deploy/monitoring/alertmanager.yml
+    dst: /usr/share/doc/holdline/monitoring/alertmanager.yml
   - src: docs/deploy/monitoring/grafana.json
     dst: /usr/share/doc/holdline/monitoring/grafana.json
   - src: LICENSE

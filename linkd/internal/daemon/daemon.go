@@ -115,5 +115,5 @@ func (d *daemon) build(ctx context.Context, dial names.Dialer, contacts *activit
 	layout := observeLayout(n.Replica().View, status)
 	d.startNotifier = &startNotifier{env: env, cluster: n.Group, readiness: d.readiness, layout: layout}
 	d.shutdown = &shutdown{env: env, node: n, serving: d.serving, readiness: d.readiness, layout: layout}
-	return registerMetrics(res.metrics, n, d.serving, d.alarms, layout)
+	return registerMetrics(res.metrics, n, d.serving, d.alarms, status)
 }

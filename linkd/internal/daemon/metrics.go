@@ -26,7 +26,7 @@ func newRegistry(env *environment) (*prometheus.Registry, error) {
 }
 
 // registerMetrics adds the metrics of the node as a whole. Links and listeners register their own.
-func registerMetrics(registry *prometheus.Registry, n *node.Node, s *serving, raised *alarms.Alarms, layout layoutFunc) error {
+func registerMetrics(registry *prometheus.Registry, n *node.Node, s *serving, raised *alarms.Alarms, status statusFunc) error {
 	role := n.Role()
 	return errors.Join(
 		health.RegisterStats(registry, "holdline_raftnet", n.Port().Stats),
@@ -35,7 +35,7 @@ func registerMetrics(registry *prometheus.Registry, n *node.Node, s *serving, ra
 		health.RegisterStats(registry, "holdline_state", n.StateStats),
 		registry.Register(&operator.Gauges{Replica: s, Leading: role.Leading, Hears: role.LeaderKnown, NoLeader: raised.NoLeader, DiskStalled: raised.DiskStalled}),
 		registry.Register(report.Gauges{Replica: s, Live: s.role().Live}),
-		registry.Register(&survivalGauges{leading: role.Leading, layout: layout}),
+		registry.Register(&verdictGauges{leading: role.Leading, status: status}),
 	)
 }
 

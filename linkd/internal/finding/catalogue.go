@@ -1,5 +1,7 @@
 package finding
 
+import "time"
+
 const misconfigured = "configurationOrCustomizationError"
 
 // The catalogue. docs/guides/monitoring.md explains each kind. Add a new row at the end, because the
@@ -84,4 +86,6 @@ var (
 	AgentMissing         = define(Kind{Name: "agent_missing", Cause: misconfigured, Problem: true})
 	MemoryShort          = define(Kind{Name: "memory_short", Cause: "resourceAtOrNearingCapacity"})
 	SubscriptionRefused  = define(Kind{Name: "subscription_refused", Cause: "resourceAtOrNearingCapacity", Problem: true})
+	ProtectionLost       = define(Kind{Name: "protection_lost", Cause: "lossOfRedundancy", Scope: Promises, Grace: 90 * time.Second})
+	EventsLost           = define(Kind{Name: "events_lost", Cause: "informationMissing", Scope: Promises, Incident: true})
 )

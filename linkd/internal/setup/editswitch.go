@@ -145,6 +145,9 @@ func (e *editor) planAddition(ctx context.Context, cluster *config.Shared, sw *c
 			return nil, fmt.Errorf("nothing was changed, because this would also %s %s: try again, or use linkctl export and linkctl apply", c.Action, c.What)
 		}
 	}
+	for _, warning := range r.Warnings {
+		e.printf("%s\n", warning)
+	}
 	q.DryRun, q.MadeFor = false, r.MadeFor
 	return q, nil
 }

@@ -1,8 +1,9 @@
 // The detail views of one node and one DN.
 import {ask} from "./api.js";
 import {agentsOf, serviceOf, sessionTable} from "./lists.js";
-import {finding, nodeState, uptime} from "./overview.js";
+import {nodeState, uptime} from "./overview.js";
 import {callLink, el, number, properties, table, time} from "./page.js";
+import {findingsOfNode} from "./verdict.js";
 
 export async function node(id) {
   const [status, {sessions = [], applied}] = await Promise.all([ask("Status"), ask("Sessions")]);
@@ -11,7 +12,7 @@ export async function node(id) {
   const own = !m.error; // the node itself reported the values below
   return [
     el("section", {}, el("h1", {}, `Node ${m.id}`), el("p", {}, nodeState(m, now))),
-    (status.findings ?? []).filter(f => f.node == id).map(finding),
+    findingsOfNode(status, id),
     el("section", {}, properties({
       "Site": m.site, "Raft role": m.voter ? "voter" : m.edge ? "edge" : "non-voter", "Uptime": uptime(m, now), "Version": m.version,
       "Raft address": m.address, "API address": m.apiAddress, "Health and metrics address": m.httpAddress,

@@ -3,35 +3,17 @@ import {ask, hear, know, mayAct, seldom} from "./api.js";
 import {causes, span} from "./history.js";
 import {$, ago, count, el, nodeLink, number, table, time} from "./page.js";
 import {maxSwitches, topology} from "./topology.js";
-
-const verdicts = {ok: "Healthy", degraded: "Degraded: in service, needs attention", unhealthy: "Unhealthy: service is affected",
-  no_leader: "No leader", leader_lost: "The leader does not respond", unserved: "Outage: clients receive no events"};
-
-/**
- * healthOf adds the edges and the clients to the cluster's health. It also corrects a status that was taken
- * while the other nodes still followed a lost leader.
- */
-function healthOf({health, service, leader, members, findings = []}) {
-  const leads = members.some(m => m.id == leader && !m.error && /^(leader|drained)$/.test(m.state));
-  if (health == "no_leader") return health;
-  if (!leads) return "leader_lost";
-  if (service == "unserved") return service;
-  return health == "ok" && findings.some(f => f.health != "ok") ? "degraded" : health;
-}
+import {headline, notes, problems} from "./verdict.js";
 
 export async function overview() {
   const [status, {failover}, rates, sites] = await Promise.all([ask("Status"), seldom("Failover"), seldom("Rates"), seldom("Sites")]);
   const may = mayAct();
   know(status.members.map(m => m.apiAddress));
-  const health = healthOf(status);
   return [
-    el("section", {class: "verdict " + health},
-      el("h1", {}, verdicts[health] ?? health),
-      status.survival && el("p", {class: "survival"}, status.survival.text),
-      el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}, ${count(status.streams, "event stream")}`)),
-    problems((status.findings ?? []).filter(f => f.health != "ok")),
+    headline(status),
+    problems(status),
     el("section", {}, topology({...status, clients: drawnClients(status)}, $("view").clientWidth)),
-    (status.findings ?? []).filter(f => f.health == "ok").map(finding),
+    notes(status),
     el("section", {}, el("h2", {}, "Nodes"), nodes(status, may)),
     (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),
     sites.sites?.length > 1 && sites.sites.some(s => s.dns) && siteList(sites),
@@ -43,24 +25,6 @@ export async function overview() {
 /** drawnClients selects the CSTA and Cisco clients. One that has been away for long has no kind. */
 function drawnClients({clients = []}) {
   return clients.filter(c => ["csta", "cisco", undefined].includes(c.kind)).map(c => ({...c, lost: c.state != "connected"}));
-}
-
-export function finding(f) {
-  return el("section", {class: "finding " + f.health}, el("b", {}, f.text), f.todo && el("p", {}, f.todo));
-}
-
-/** problems lists a lost site's consequences under it. A single one keeps its remedy, because only that node may have failed. */
-function problems(findings) {
-  const consequences = cause => {
-    const all = findings.filter(f => cause.name == "site_cut_off" && f.lostSite == cause.object);
-    return all.length > 1 ? all : [];
-  };
-  const explained = findings.flatMap(consequences);
-  return findings.filter(f => !explained.includes(f)).map(f => {
-    const section = finding(f), items = consequences(f).map(effect => el("li", {}, effect.text));
-    if (items.length) section.append(el("ul", {}, items));
-    return section;
-  });
 }
 
 function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {

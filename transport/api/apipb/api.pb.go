@@ -73,7 +73,7 @@ func (x ChangeLinkRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChangeLinkRequest_Action.Descriptor instead.
 func (ChangeLinkRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{39, 0}
+	return file_api_proto_rawDescGZIP(), []int{42, 0}
 }
 
 // NotLeader is the detail of an UNAVAILABLE error: the node doesn't lead and
@@ -130,6 +130,59 @@ func (x *NotLeader) GetLeaderAddress() string {
 	return ""
 }
 
+// StandbyStarting is the detail of the refusal of a planned switchover that is worth repeating.
+type StandbyStarting struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Uncovered     uint64                 `protobuf:"varint,2,opt,name=uncovered,proto3" json:"uncovered,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StandbyStarting) Reset() {
+	*x = StandbyStarting{}
+	mi := &file_api_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StandbyStarting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StandbyStarting) ProtoMessage() {}
+
+func (x *StandbyStarting) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StandbyStarting.ProtoReflect.Descriptor instead.
+func (*StandbyStarting) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *StandbyStarting) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *StandbyStarting) GetUncovered() uint64 {
+	if x != nil {
+		return x.Uncovered
+	}
+	return 0
+}
+
 // Read says how a read wants to be answered.
 type Read struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -143,7 +196,7 @@ type Read struct {
 
 func (x *Read) Reset() {
 	*x = Read{}
-	mi := &file_api_proto_msgTypes[1]
+	mi := &file_api_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -155,7 +208,7 @@ func (x *Read) String() string {
 func (*Read) ProtoMessage() {}
 
 func (x *Read) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[1]
+	mi := &file_api_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -168,7 +221,7 @@ func (x *Read) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Read.ProtoReflect.Descriptor instead.
 func (*Read) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{1}
+	return file_api_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Read) GetLeader() bool {
@@ -196,7 +249,7 @@ type Applied struct {
 
 func (x *Applied) Reset() {
 	*x = Applied{}
-	mi := &file_api_proto_msgTypes[2]
+	mi := &file_api_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -208,7 +261,7 @@ func (x *Applied) String() string {
 func (*Applied) ProtoMessage() {}
 
 func (x *Applied) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[2]
+	mi := &file_api_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -221,7 +274,7 @@ func (x *Applied) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Applied.ProtoReflect.Descriptor instead.
 func (*Applied) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{2}
+	return file_api_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Applied) GetNode() string {
@@ -299,7 +352,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_api_proto_msgTypes[3]
+	mi := &file_api_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -311,7 +364,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[3]
+	mi := &file_api_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -324,7 +377,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{3}
+	return file_api_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StatusRequest) GetLocal() bool {
@@ -369,13 +422,14 @@ type StatusResponse struct {
 	Clients        []*ClientStatus `protobuf:"bytes,41,rep,name=clients,proto3" json:"clients,omitempty"`                                     // in a local answer, this node's own observations
 	Service        string          `protobuf:"bytes,42,opt,name=service,proto3" json:"service,omitempty"`                                     // ok; unserved: a switch has lost all its required clients with their nodes; unknown: there is no leader
 	AwaitedClients []string        `protobuf:"bytes,43,rep,name=awaited_clients,json=awaitedClients,proto3" json:"awaited_clients,omitempty"` // that have yet to resume, while an edge has run for less than a minute
+	Verdict        *Verdict        `protobuf:"bytes,44,opt,name=verdict,proto3" json:"verdict,omitempty"`                                     // absent in a local answer, and before 0.17
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_api_proto_msgTypes[4]
+	mi := &file_api_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -387,7 +441,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[4]
+	mi := &file_api_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -400,7 +454,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{4}
+	return file_api_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StatusResponse) GetApplied() *Applied {
@@ -564,6 +618,219 @@ func (x *StatusResponse) GetAwaitedClients() []string {
 	return nil
 }
 
+func (x *StatusResponse) GetVerdict() *Verdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return nil
+}
+
+// Verdict is the node's conclusion from a status. Readers present it, and apply no rules of their own.
+type Verdict struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Condition string                 `protobuf:"bytes,1,opt,name=condition,proto3" json:"condition,omitempty"` // no_leader, leader_lost, unserved, unhealthy, degraded, attention or ok
+	Headline  string                 `protobuf:"bytes,2,opt,name=headline,proto3" json:"headline,omitempty"`   // the condition, for people
+	Problems  []*Problem             `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`   // worst first
+	Notes     []*Finding             `protobuf:"bytes,4,rep,name=notes,proto3" json:"notes,omitempty"`
+	Pending   []*Finding             `protobuf:"bytes,5,rep,name=pending,proto3" json:"pending,omitempty"` // still in their grace period, and in no other list
+	Trials    []*Finding             `protobuf:"bytes,6,rep,name=trials,proto3" json:"trials,omitempty"`   // those of the problems and notes that concern a trial
+	// Is every required client served?
+	HealthWithClients string   `protobuf:"bytes,7,opt,name=health_with_clients,json=healthWithClients,proto3" json:"health_with_clients,omitempty"` // health, or unhealthy if a switch has no required client left
+	ClientObstacle    string   `protobuf:"bytes,8,opt,name=client_obstacle,json=clientObstacle,proto3" json:"client_obstacle,omitempty"`            // names the required clients that are not served; empty: all are
+	AttachedClients   []string `protobuf:"bytes,9,rep,name=attached_clients,json=attachedClients,proto3" json:"attached_clients,omitempty"`         // CSTA and Cisco clients that have a session and its monitors
+	UnseenClients     []string `protobuf:"bytes,10,rep,name=unseen_clients,json=unseenClients,proto3" json:"unseen_clients,omitempty"`              // client blocks that will be required once they have had a session
+	// Would the next failure lose events? Survival has each failure.
+	Protected bool `protobuf:"varint,11,opt,name=protected,proto3" json:"protected,omitempty"` // the cluster has all the protection that its configuration allows
+	// Were events lost?
+	RecentGaps uint32 `protobuf:"varint,12,opt,name=recent_gaps,json=recentGaps,proto3" json:"recent_gaps,omitempty"` // confirmed gaps of the last 24 hours, without local ones
+	// May the next node restart?
+	Obstacles     []string `protobuf:"bytes,13,rep,name=obstacles,proto3" json:"obstacles,omitempty"` // empty: it may, apart from client_obstacle
+	Settled       bool     `protobuf:"varint,14,opt,name=settled,proto3" json:"settled,omitempty"`    // the effects of the last restart or planned switchover have passed
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Verdict) Reset() {
+	*x = Verdict{}
+	mi := &file_api_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Verdict) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Verdict) ProtoMessage() {}
+
+func (x *Verdict) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Verdict.ProtoReflect.Descriptor instead.
+func (*Verdict) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Verdict) GetCondition() string {
+	if x != nil {
+		return x.Condition
+	}
+	return ""
+}
+
+func (x *Verdict) GetHeadline() string {
+	if x != nil {
+		return x.Headline
+	}
+	return ""
+}
+
+func (x *Verdict) GetProblems() []*Problem {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
+func (x *Verdict) GetNotes() []*Finding {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *Verdict) GetPending() []*Finding {
+	if x != nil {
+		return x.Pending
+	}
+	return nil
+}
+
+func (x *Verdict) GetTrials() []*Finding {
+	if x != nil {
+		return x.Trials
+	}
+	return nil
+}
+
+func (x *Verdict) GetHealthWithClients() string {
+	if x != nil {
+		return x.HealthWithClients
+	}
+	return ""
+}
+
+func (x *Verdict) GetClientObstacle() string {
+	if x != nil {
+		return x.ClientObstacle
+	}
+	return ""
+}
+
+func (x *Verdict) GetAttachedClients() []string {
+	if x != nil {
+		return x.AttachedClients
+	}
+	return nil
+}
+
+func (x *Verdict) GetUnseenClients() []string {
+	if x != nil {
+		return x.UnseenClients
+	}
+	return nil
+}
+
+func (x *Verdict) GetProtected() bool {
+	if x != nil {
+		return x.Protected
+	}
+	return false
+}
+
+func (x *Verdict) GetRecentGaps() uint32 {
+	if x != nil {
+		return x.RecentGaps
+	}
+	return 0
+}
+
+func (x *Verdict) GetObstacles() []string {
+	if x != nil {
+		return x.Obstacles
+	}
+	return nil
+}
+
+func (x *Verdict) GetSettled() bool {
+	if x != nil {
+		return x.Settled
+	}
+	return false
+}
+
+// Problem is a finding, with those that only follow from it.
+type Problem struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Finding       *Finding               `protobuf:"bytes,1,opt,name=finding,proto3" json:"finding,omitempty"`
+	Consequences  []*Finding             `protobuf:"bytes,2,rep,name=consequences,proto3" json:"consequences,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Problem) Reset() {
+	*x = Problem{}
+	mi := &file_api_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Problem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Problem) ProtoMessage() {}
+
+func (x *Problem) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Problem.ProtoReflect.Descriptor instead.
+func (*Problem) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Problem) GetFinding() *Finding {
+	if x != nil {
+		return x.Finding
+	}
+	return nil
+}
+
+func (x *Problem) GetConsequences() []*Finding {
+	if x != nil {
+		return x.Consequences
+	}
+	return nil
+}
+
 // ClientStatus is one client's use of one listener, or a CSTA or Cisco client that no node serves.
 type ClientStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -581,7 +848,7 @@ type ClientStatus struct {
 
 func (x *ClientStatus) Reset() {
 	*x = ClientStatus{}
-	mi := &file_api_proto_msgTypes[5]
+	mi := &file_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -593,7 +860,7 @@ func (x *ClientStatus) String() string {
 func (*ClientStatus) ProtoMessage() {}
 
 func (x *ClientStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[5]
+	mi := &file_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -606,7 +873,7 @@ func (x *ClientStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientStatus.ProtoReflect.Descriptor instead.
 func (*ClientStatus) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{5}
+	return file_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ClientStatus) GetName() string {
@@ -678,7 +945,7 @@ type ListenerInfo struct {
 
 func (x *ListenerInfo) Reset() {
 	*x = ListenerInfo{}
-	mi := &file_api_proto_msgTypes[6]
+	mi := &file_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -690,7 +957,7 @@ func (x *ListenerInfo) String() string {
 func (*ListenerInfo) ProtoMessage() {}
 
 func (x *ListenerInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[6]
+	mi := &file_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,7 +970,7 @@ func (x *ListenerInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenerInfo.ProtoReflect.Descriptor instead.
 func (*ListenerInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{6}
+	return file_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListenerInfo) GetName() string {
@@ -746,7 +1013,7 @@ type Survival struct {
 
 func (x *Survival) Reset() {
 	*x = Survival{}
-	mi := &file_api_proto_msgTypes[7]
+	mi := &file_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -758,7 +1025,7 @@ func (x *Survival) String() string {
 func (*Survival) ProtoMessage() {}
 
 func (x *Survival) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[7]
+	mi := &file_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -771,7 +1038,7 @@ func (x *Survival) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Survival.ProtoReflect.Descriptor instead.
 func (*Survival) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{7}
+	return file_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Survival) GetSurvives() bool {
@@ -814,7 +1081,7 @@ type Loss struct {
 
 func (x *Loss) Reset() {
 	*x = Loss{}
-	mi := &file_api_proto_msgTypes[8]
+	mi := &file_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -826,7 +1093,7 @@ func (x *Loss) String() string {
 func (*Loss) ProtoMessage() {}
 
 func (x *Loss) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[8]
+	mi := &file_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -839,7 +1106,7 @@ func (x *Loss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loss.ProtoReflect.Descriptor instead.
 func (*Loss) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{8}
+	return file_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Loss) GetKind() string {
@@ -929,7 +1196,7 @@ type Counter struct {
 
 func (x *Counter) Reset() {
 	*x = Counter{}
-	mi := &file_api_proto_msgTypes[9]
+	mi := &file_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1208,7 @@ func (x *Counter) String() string {
 func (*Counter) ProtoMessage() {}
 
 func (x *Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[9]
+	mi := &file_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +1221,7 @@ func (x *Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counter.ProtoReflect.Descriptor instead.
 func (*Counter) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{9}
+	return file_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Counter) GetName() string {
@@ -1008,7 +1275,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_api_proto_msgTypes[10]
+	mi := &file_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1287,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[10]
+	mi := &file_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1300,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{10}
+	return file_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Member) GetId() string {
@@ -1244,7 +1511,7 @@ type Unreached struct {
 
 func (x *Unreached) Reset() {
 	*x = Unreached{}
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1256,7 +1523,7 @@ func (x *Unreached) String() string {
 func (*Unreached) ProtoMessage() {}
 
 func (x *Unreached) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1269,7 +1536,7 @@ func (x *Unreached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreached.ProtoReflect.Descriptor instead.
 func (*Unreached) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{11}
+	return file_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Unreached) GetId() string {
@@ -1312,7 +1579,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1591,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[12]
+	mi := &file_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1604,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{12}
+	return file_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Finding) GetHealth() string {
@@ -1429,7 +1696,7 @@ type SwitchStatus struct {
 
 func (x *SwitchStatus) Reset() {
 	*x = SwitchStatus{}
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1441,7 +1708,7 @@ func (x *SwitchStatus) String() string {
 func (*SwitchStatus) ProtoMessage() {}
 
 func (x *SwitchStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[13]
+	mi := &file_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1721,7 @@ func (x *SwitchStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchStatus.ProtoReflect.Descriptor instead.
 func (*SwitchStatus) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{13}
+	return file_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SwitchStatus) GetName() string {
@@ -1599,7 +1866,7 @@ type ServerStatus struct {
 
 func (x *ServerStatus) Reset() {
 	*x = ServerStatus{}
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1611,7 +1878,7 @@ func (x *ServerStatus) String() string {
 func (*ServerStatus) ProtoMessage() {}
 
 func (x *ServerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[14]
+	mi := &file_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1624,7 +1891,7 @@ func (x *ServerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerStatus.ProtoReflect.Descriptor instead.
 func (*ServerStatus) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{14}
+	return file_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ServerStatus) GetLink() string {
@@ -1687,7 +1954,7 @@ type AlarmsRequest struct {
 
 func (x *AlarmsRequest) Reset() {
 	*x = AlarmsRequest{}
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1699,7 +1966,7 @@ func (x *AlarmsRequest) String() string {
 func (*AlarmsRequest) ProtoMessage() {}
 
 func (x *AlarmsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[15]
+	mi := &file_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1712,7 +1979,7 @@ func (x *AlarmsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmsRequest.ProtoReflect.Descriptor instead.
 func (*AlarmsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{15}
+	return file_api_proto_rawDescGZIP(), []int{18}
 }
 
 type AlarmsResponse struct {
@@ -1725,7 +1992,7 @@ type AlarmsResponse struct {
 
 func (x *AlarmsResponse) Reset() {
 	*x = AlarmsResponse{}
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1737,7 +2004,7 @@ func (x *AlarmsResponse) String() string {
 func (*AlarmsResponse) ProtoMessage() {}
 
 func (x *AlarmsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[16]
+	mi := &file_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1750,7 +2017,7 @@ func (x *AlarmsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmsResponse.ProtoReflect.Descriptor instead.
 func (*AlarmsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{16}
+	return file_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AlarmsResponse) GetApplied() *Applied {
@@ -1784,7 +2051,7 @@ type AlarmInfo struct {
 
 func (x *AlarmInfo) Reset() {
 	*x = AlarmInfo{}
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +2063,7 @@ func (x *AlarmInfo) String() string {
 func (*AlarmInfo) ProtoMessage() {}
 
 func (x *AlarmInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[17]
+	mi := &file_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +2076,7 @@ func (x *AlarmInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmInfo.ProtoReflect.Descriptor instead.
 func (*AlarmInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{17}
+	return file_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AlarmInfo) GetId() uint64 {
@@ -1879,7 +2146,7 @@ type TransferLeaderRequest struct {
 
 func (x *TransferLeaderRequest) Reset() {
 	*x = TransferLeaderRequest{}
-	mi := &file_api_proto_msgTypes[18]
+	mi := &file_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +2158,7 @@ func (x *TransferLeaderRequest) String() string {
 func (*TransferLeaderRequest) ProtoMessage() {}
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[18]
+	mi := &file_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2171,7 @@ func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{18}
+	return file_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TransferLeaderRequest) GetTo() string {
@@ -1939,7 +2206,7 @@ type TransferLeaderResponse struct {
 
 func (x *TransferLeaderResponse) Reset() {
 	*x = TransferLeaderResponse{}
-	mi := &file_api_proto_msgTypes[19]
+	mi := &file_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1951,7 +2218,7 @@ func (x *TransferLeaderResponse) String() string {
 func (*TransferLeaderResponse) ProtoMessage() {}
 
 func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[19]
+	mi := &file_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1964,7 +2231,7 @@ func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{19}
+	return file_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TransferLeaderResponse) GetFrom() string {
@@ -1999,7 +2266,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_api_proto_msgTypes[20]
+	mi := &file_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2011,7 +2278,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[20]
+	mi := &file_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,7 +2291,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{20}
+	return file_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RemoveMemberRequest) GetId() string {
@@ -2053,7 +2320,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_api_proto_msgTypes[21]
+	mi := &file_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2065,7 +2332,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[21]
+	mi := &file_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2078,7 +2345,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{21}
+	return file_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RemoveMemberResponse) GetId() string {
@@ -2121,7 +2388,7 @@ type DrainMemberRequest struct {
 
 func (x *DrainMemberRequest) Reset() {
 	*x = DrainMemberRequest{}
-	mi := &file_api_proto_msgTypes[22]
+	mi := &file_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2133,7 +2400,7 @@ func (x *DrainMemberRequest) String() string {
 func (*DrainMemberRequest) ProtoMessage() {}
 
 func (x *DrainMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[22]
+	mi := &file_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2146,7 +2413,7 @@ func (x *DrainMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainMemberRequest.ProtoReflect.Descriptor instead.
 func (*DrainMemberRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{22}
+	return file_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DrainMemberRequest) GetId() string {
@@ -2181,7 +2448,7 @@ type DrainMemberResponse struct {
 
 func (x *DrainMemberResponse) Reset() {
 	*x = DrainMemberResponse{}
-	mi := &file_api_proto_msgTypes[23]
+	mi := &file_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2460,7 @@ func (x *DrainMemberResponse) String() string {
 func (*DrainMemberResponse) ProtoMessage() {}
 
 func (x *DrainMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[23]
+	mi := &file_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2473,7 @@ func (x *DrainMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainMemberResponse.ProtoReflect.Descriptor instead.
 func (*DrainMemberResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{23}
+	return file_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DrainMemberResponse) GetId() string {
@@ -2242,7 +2509,7 @@ type FailoverRequest struct {
 
 func (x *FailoverRequest) Reset() {
 	*x = FailoverRequest{}
-	mi := &file_api_proto_msgTypes[24]
+	mi := &file_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2254,7 +2521,7 @@ func (x *FailoverRequest) String() string {
 func (*FailoverRequest) ProtoMessage() {}
 
 func (x *FailoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[24]
+	mi := &file_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2267,7 +2534,7 @@ func (x *FailoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverRequest.ProtoReflect.Descriptor instead.
 func (*FailoverRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{24}
+	return file_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FailoverRequest) GetLocal() bool {
@@ -2297,7 +2564,7 @@ type FailoverResponse struct {
 
 func (x *FailoverResponse) Reset() {
 	*x = FailoverResponse{}
-	mi := &file_api_proto_msgTypes[25]
+	mi := &file_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2576,7 @@ func (x *FailoverResponse) String() string {
 func (*FailoverResponse) ProtoMessage() {}
 
 func (x *FailoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[25]
+	mi := &file_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2589,7 @@ func (x *FailoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverResponse.ProtoReflect.Descriptor instead.
 func (*FailoverResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{25}
+	return file_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FailoverResponse) GetApplied() *Applied {
@@ -2372,7 +2639,7 @@ type GapHistory struct {
 
 func (x *GapHistory) Reset() {
 	*x = GapHistory{}
-	mi := &file_api_proto_msgTypes[26]
+	mi := &file_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2384,7 +2651,7 @@ func (x *GapHistory) String() string {
 func (*GapHistory) ProtoMessage() {}
 
 func (x *GapHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[26]
+	mi := &file_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2397,7 +2664,7 @@ func (x *GapHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GapHistory.ProtoReflect.Descriptor instead.
 func (*GapHistory) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{26}
+	return file_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GapHistory) GetGaps() []*GapInfo {
@@ -2437,7 +2704,7 @@ type GapInfo struct {
 
 func (x *GapInfo) Reset() {
 	*x = GapInfo{}
-	mi := &file_api_proto_msgTypes[27]
+	mi := &file_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2716,7 @@ func (x *GapInfo) String() string {
 func (*GapInfo) ProtoMessage() {}
 
 func (x *GapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[27]
+	mi := &file_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2729,7 @@ func (x *GapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GapInfo.ProtoReflect.Descriptor instead.
 func (*GapInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{27}
+	return file_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GapInfo) GetSwitch() string {
@@ -2528,7 +2795,7 @@ type FailoverInfo struct {
 
 func (x *FailoverInfo) Reset() {
 	*x = FailoverInfo{}
-	mi := &file_api_proto_msgTypes[28]
+	mi := &file_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2540,7 +2807,7 @@ func (x *FailoverInfo) String() string {
 func (*FailoverInfo) ProtoMessage() {}
 
 func (x *FailoverInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[28]
+	mi := &file_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2553,7 +2820,7 @@ func (x *FailoverInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverInfo.ProtoReflect.Descriptor instead.
 func (*FailoverInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{28}
+	return file_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *FailoverInfo) GetNode() string {
@@ -2615,7 +2882,7 @@ type PastFailover struct {
 
 func (x *PastFailover) Reset() {
 	*x = PastFailover{}
-	mi := &file_api_proto_msgTypes[29]
+	mi := &file_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2894,7 @@ func (x *PastFailover) String() string {
 func (*PastFailover) ProtoMessage() {}
 
 func (x *PastFailover) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[29]
+	mi := &file_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2907,7 @@ func (x *PastFailover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastFailover.ProtoReflect.Descriptor instead.
 func (*PastFailover) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{29}
+	return file_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PastFailover) GetNode() string {
@@ -2709,7 +2976,7 @@ type FailoverGap struct {
 
 func (x *FailoverGap) Reset() {
 	*x = FailoverGap{}
-	mi := &file_api_proto_msgTypes[30]
+	mi := &file_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2988,7 @@ func (x *FailoverGap) String() string {
 func (*FailoverGap) ProtoMessage() {}
 
 func (x *FailoverGap) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[30]
+	mi := &file_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +3001,7 @@ func (x *FailoverGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverGap.ProtoReflect.Descriptor instead.
 func (*FailoverGap) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{30}
+	return file_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *FailoverGap) GetSwitch() string {
@@ -2762,7 +3029,7 @@ type FailoverStep struct {
 
 func (x *FailoverStep) Reset() {
 	*x = FailoverStep{}
-	mi := &file_api_proto_msgTypes[31]
+	mi := &file_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2774,7 +3041,7 @@ func (x *FailoverStep) String() string {
 func (*FailoverStep) ProtoMessage() {}
 
 func (x *FailoverStep) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[31]
+	mi := &file_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2787,7 +3054,7 @@ func (x *FailoverStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverStep.ProtoReflect.Descriptor instead.
 func (*FailoverStep) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{31}
+	return file_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FailoverStep) GetStep() string {
@@ -2821,7 +3088,7 @@ type RatesRequest struct {
 
 func (x *RatesRequest) Reset() {
 	*x = RatesRequest{}
-	mi := &file_api_proto_msgTypes[32]
+	mi := &file_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2833,7 +3100,7 @@ func (x *RatesRequest) String() string {
 func (*RatesRequest) ProtoMessage() {}
 
 func (x *RatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[32]
+	mi := &file_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2846,7 +3113,7 @@ func (x *RatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RatesRequest.ProtoReflect.Descriptor instead.
 func (*RatesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{32}
+	return file_api_proto_rawDescGZIP(), []int{35}
 }
 
 type RatesResponse struct {
@@ -2861,7 +3128,7 @@ type RatesResponse struct {
 
 func (x *RatesResponse) Reset() {
 	*x = RatesResponse{}
-	mi := &file_api_proto_msgTypes[33]
+	mi := &file_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2873,7 +3140,7 @@ func (x *RatesResponse) String() string {
 func (*RatesResponse) ProtoMessage() {}
 
 func (x *RatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[33]
+	mi := &file_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2886,7 +3153,7 @@ func (x *RatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RatesResponse.ProtoReflect.Descriptor instead.
 func (*RatesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{33}
+	return file_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RatesResponse) GetApplied() *Applied {
@@ -2929,7 +3196,7 @@ type SwitchRates struct {
 
 func (x *SwitchRates) Reset() {
 	*x = SwitchRates{}
-	mi := &file_api_proto_msgTypes[34]
+	mi := &file_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2941,7 +3208,7 @@ func (x *SwitchRates) String() string {
 func (*SwitchRates) ProtoMessage() {}
 
 func (x *SwitchRates) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[34]
+	mi := &file_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2954,7 +3221,7 @@ func (x *SwitchRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchRates.ProtoReflect.Descriptor instead.
 func (*SwitchRates) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{34}
+	return file_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SwitchRates) GetSwitch() string {
@@ -2994,7 +3261,7 @@ type LinksRequest struct {
 
 func (x *LinksRequest) Reset() {
 	*x = LinksRequest{}
-	mi := &file_api_proto_msgTypes[35]
+	mi := &file_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3006,7 +3273,7 @@ func (x *LinksRequest) String() string {
 func (*LinksRequest) ProtoMessage() {}
 
 func (x *LinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[35]
+	mi := &file_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3019,7 +3286,7 @@ func (x *LinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinksRequest.ProtoReflect.Descriptor instead.
 func (*LinksRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{35}
+	return file_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LinksRequest) GetLocal() bool {
@@ -3039,7 +3306,7 @@ type LinksResponse struct {
 
 func (x *LinksResponse) Reset() {
 	*x = LinksResponse{}
-	mi := &file_api_proto_msgTypes[36]
+	mi := &file_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3051,7 +3318,7 @@ func (x *LinksResponse) String() string {
 func (*LinksResponse) ProtoMessage() {}
 
 func (x *LinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[36]
+	mi := &file_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,7 +3331,7 @@ func (x *LinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinksResponse.ProtoReflect.Descriptor instead.
 func (*LinksResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{36}
+	return file_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LinksResponse) GetApplied() *Applied {
@@ -3121,7 +3388,7 @@ type LinkInfo struct {
 
 func (x *LinkInfo) Reset() {
 	*x = LinkInfo{}
-	mi := &file_api_proto_msgTypes[37]
+	mi := &file_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3133,7 +3400,7 @@ func (x *LinkInfo) String() string {
 func (*LinkInfo) ProtoMessage() {}
 
 func (x *LinkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[37]
+	mi := &file_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3146,7 +3413,7 @@ func (x *LinkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkInfo.ProtoReflect.Descriptor instead.
 func (*LinkInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{37}
+	return file_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LinkInfo) GetName() string {
@@ -3369,7 +3636,7 @@ func (x *LinkInfo) GetDifferenceAtMs() int64 {
 // BrokenAssumption is a recent measurement that contradicts an assumption of the guarantees about the switch.
 type BrokenAssumption struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // event_order, response_order or monitor_lag
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // of the assumption, or of a kind of finding
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	Todo          string                 `protobuf:"bytes,3,opt,name=todo,proto3" json:"todo,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3378,7 +3645,7 @@ type BrokenAssumption struct {
 
 func (x *BrokenAssumption) Reset() {
 	*x = BrokenAssumption{}
-	mi := &file_api_proto_msgTypes[38]
+	mi := &file_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3390,7 +3657,7 @@ func (x *BrokenAssumption) String() string {
 func (*BrokenAssumption) ProtoMessage() {}
 
 func (x *BrokenAssumption) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[38]
+	mi := &file_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3403,7 +3670,7 @@ func (x *BrokenAssumption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokenAssumption.ProtoReflect.Descriptor instead.
 func (*BrokenAssumption) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{38}
+	return file_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BrokenAssumption) GetName() string {
@@ -3442,7 +3709,7 @@ type ChangeLinkRequest struct {
 
 func (x *ChangeLinkRequest) Reset() {
 	*x = ChangeLinkRequest{}
-	mi := &file_api_proto_msgTypes[39]
+	mi := &file_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3454,7 +3721,7 @@ func (x *ChangeLinkRequest) String() string {
 func (*ChangeLinkRequest) ProtoMessage() {}
 
 func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[39]
+	mi := &file_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3467,7 +3734,7 @@ func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkRequest.ProtoReflect.Descriptor instead.
 func (*ChangeLinkRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{39}
+	return file_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ChangeLinkRequest) GetLink() string {
@@ -3512,7 +3779,7 @@ type ChangeLinkResponse struct {
 
 func (x *ChangeLinkResponse) Reset() {
 	*x = ChangeLinkResponse{}
-	mi := &file_api_proto_msgTypes[40]
+	mi := &file_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3524,7 +3791,7 @@ func (x *ChangeLinkResponse) String() string {
 func (*ChangeLinkResponse) ProtoMessage() {}
 
 func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[40]
+	mi := &file_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3537,7 +3804,7 @@ func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkResponse.ProtoReflect.Descriptor instead.
 func (*ChangeLinkResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{40}
+	return file_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ChangeLinkResponse) GetLink() string {
@@ -3598,7 +3865,7 @@ type CallsRequest struct {
 
 func (x *CallsRequest) Reset() {
 	*x = CallsRequest{}
-	mi := &file_api_proto_msgTypes[41]
+	mi := &file_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3610,7 +3877,7 @@ func (x *CallsRequest) String() string {
 func (*CallsRequest) ProtoMessage() {}
 
 func (x *CallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[41]
+	mi := &file_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3623,7 +3890,7 @@ func (x *CallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRequest.ProtoReflect.Descriptor instead.
 func (*CallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{41}
+	return file_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CallsRequest) GetRead() *Read {
@@ -3694,7 +3961,7 @@ type CallsResponse struct {
 
 func (x *CallsResponse) Reset() {
 	*x = CallsResponse{}
-	mi := &file_api_proto_msgTypes[42]
+	mi := &file_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3706,7 +3973,7 @@ func (x *CallsResponse) String() string {
 func (*CallsResponse) ProtoMessage() {}
 
 func (x *CallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[42]
+	mi := &file_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3719,7 +3986,7 @@ func (x *CallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsResponse.ProtoReflect.Descriptor instead.
 func (*CallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{42}
+	return file_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CallsResponse) GetApplied() *Applied {
@@ -3774,7 +4041,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_api_proto_msgTypes[43]
+	mi := &file_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3786,7 +4053,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[43]
+	mi := &file_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3799,7 +4066,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{43}
+	return file_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CallInfo) GetId() uint64 {
@@ -3924,7 +4191,7 @@ type VariableInfo struct {
 
 func (x *VariableInfo) Reset() {
 	*x = VariableInfo{}
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3936,7 +4203,7 @@ func (x *VariableInfo) String() string {
 func (*VariableInfo) ProtoMessage() {}
 
 func (x *VariableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3949,7 +4216,7 @@ func (x *VariableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VariableInfo.ProtoReflect.Descriptor instead.
 func (*VariableInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{44}
+	return file_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *VariableInfo) GetName() string {
@@ -3976,7 +4243,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3988,7 +4255,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4001,7 +4268,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{45}
+	return file_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CallName) GetLink() string {
@@ -4029,7 +4296,7 @@ type PartyInfo struct {
 
 func (x *PartyInfo) Reset() {
 	*x = PartyInfo{}
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4041,7 +4308,7 @@ func (x *PartyInfo) String() string {
 func (*PartyInfo) ProtoMessage() {}
 
 func (x *PartyInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4054,7 +4321,7 @@ func (x *PartyInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartyInfo.ProtoReflect.Descriptor instead.
 func (*PartyInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{46}
+	return file_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PartyInfo) GetDevice() string {
@@ -4094,7 +4361,7 @@ type DevicesRequest struct {
 
 func (x *DevicesRequest) Reset() {
 	*x = DevicesRequest{}
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4106,7 +4373,7 @@ func (x *DevicesRequest) String() string {
 func (*DevicesRequest) ProtoMessage() {}
 
 func (x *DevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4119,7 +4386,7 @@ func (x *DevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DevicesRequest.ProtoReflect.Descriptor instead.
 func (*DevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{47}
+	return file_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DevicesRequest) GetRead() *Read {
@@ -4182,7 +4449,7 @@ type DevicesResponse struct {
 
 func (x *DevicesResponse) Reset() {
 	*x = DevicesResponse{}
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4194,7 +4461,7 @@ func (x *DevicesResponse) String() string {
 func (*DevicesResponse) ProtoMessage() {}
 
 func (x *DevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4207,7 +4474,7 @@ func (x *DevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DevicesResponse.ProtoReflect.Descriptor instead.
 func (*DevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{48}
+	return file_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DevicesResponse) GetApplied() *Applied {
@@ -4265,7 +4532,7 @@ type DeviceInfo struct {
 
 func (x *DeviceInfo) Reset() {
 	*x = DeviceInfo{}
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4277,7 +4544,7 @@ func (x *DeviceInfo) String() string {
 func (*DeviceInfo) ProtoMessage() {}
 
 func (x *DeviceInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4290,7 +4557,7 @@ func (x *DeviceInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceInfo.ProtoReflect.Descriptor instead.
 func (*DeviceInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{49}
+	return file_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DeviceInfo) GetSwitch() string {
@@ -4486,7 +4753,7 @@ type SignOnInfo struct {
 
 func (x *SignOnInfo) Reset() {
 	*x = SignOnInfo{}
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4498,7 +4765,7 @@ func (x *SignOnInfo) String() string {
 func (*SignOnInfo) ProtoMessage() {}
 
 func (x *SignOnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4511,7 +4778,7 @@ func (x *SignOnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOnInfo.ProtoReflect.Descriptor instead.
 func (*SignOnInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{50}
+	return file_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SignOnInfo) GetBy() string {
@@ -4548,7 +4815,7 @@ type AgentInfo struct {
 
 func (x *AgentInfo) Reset() {
 	*x = AgentInfo{}
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4560,7 +4827,7 @@ func (x *AgentInfo) String() string {
 func (*AgentInfo) ProtoMessage() {}
 
 func (x *AgentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4573,7 +4840,7 @@ func (x *AgentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentInfo.ProtoReflect.Descriptor instead.
 func (*AgentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{51}
+	return file_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *AgentInfo) GetAgent() string {
@@ -4622,7 +4889,7 @@ type ForwardInfo struct {
 
 func (x *ForwardInfo) Reset() {
 	*x = ForwardInfo{}
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4634,7 +4901,7 @@ func (x *ForwardInfo) String() string {
 func (*ForwardInfo) ProtoMessage() {}
 
 func (x *ForwardInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4647,7 +4914,7 @@ func (x *ForwardInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardInfo.ProtoReflect.Descriptor instead.
 func (*ForwardInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{52}
+	return file_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ForwardInfo) GetType() string {
@@ -4688,7 +4955,7 @@ type PutDevicesRequest struct {
 
 func (x *PutDevicesRequest) Reset() {
 	*x = PutDevicesRequest{}
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4700,7 +4967,7 @@ func (x *PutDevicesRequest) String() string {
 func (*PutDevicesRequest) ProtoMessage() {}
 
 func (x *PutDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4713,7 +4980,7 @@ func (x *PutDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevicesRequest.ProtoReflect.Descriptor instead.
 func (*PutDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{53}
+	return file_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PutDevicesRequest) GetSwitch() string {
@@ -4754,7 +5021,7 @@ type PlannedDevices struct {
 
 func (x *PlannedDevices) Reset() {
 	*x = PlannedDevices{}
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4766,7 +5033,7 @@ func (x *PlannedDevices) String() string {
 func (*PlannedDevices) ProtoMessage() {}
 
 func (x *PlannedDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4779,7 +5046,7 @@ func (x *PlannedDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedDevices.ProtoReflect.Descriptor instead.
 func (*PlannedDevices) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{54}
+	return file_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *PlannedDevices) GetSwitch() string {
@@ -4809,7 +5076,7 @@ type PutDevicesResponse struct {
 
 func (x *PutDevicesResponse) Reset() {
 	*x = PutDevicesResponse{}
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4821,7 +5088,7 @@ func (x *PutDevicesResponse) String() string {
 func (*PutDevicesResponse) ProtoMessage() {}
 
 func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4834,7 +5101,7 @@ func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevicesResponse.ProtoReflect.Descriptor instead.
 func (*PutDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{55}
+	return file_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PutDevicesResponse) GetResults() []*DeviceResult {
@@ -4884,7 +5151,7 @@ type DeviceResult struct {
 
 func (x *DeviceResult) Reset() {
 	*x = DeviceResult{}
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4896,7 +5163,7 @@ func (x *DeviceResult) String() string {
 func (*DeviceResult) ProtoMessage() {}
 
 func (x *DeviceResult) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4909,7 +5176,7 @@ func (x *DeviceResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceResult.ProtoReflect.Descriptor instead.
 func (*DeviceResult) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{56}
+	return file_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DeviceResult) GetId() string {
@@ -4952,7 +5219,7 @@ type DeleteDevicesRequest struct {
 
 func (x *DeleteDevicesRequest) Reset() {
 	*x = DeleteDevicesRequest{}
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4964,7 +5231,7 @@ func (x *DeleteDevicesRequest) String() string {
 func (*DeleteDevicesRequest) ProtoMessage() {}
 
 func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4977,7 +5244,7 @@ func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{57}
+	return file_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *DeleteDevicesRequest) GetSwitch() string {
@@ -5011,7 +5278,7 @@ type DeleteDevicesResponse struct {
 
 func (x *DeleteDevicesResponse) Reset() {
 	*x = DeleteDevicesResponse{}
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5023,7 +5290,7 @@ func (x *DeleteDevicesResponse) String() string {
 func (*DeleteDevicesResponse) ProtoMessage() {}
 
 func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5036,7 +5303,7 @@ func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{58}
+	return file_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DeleteDevicesResponse) GetResults() []*DeviceResult {
@@ -5069,7 +5336,7 @@ type ApplyRequest struct {
 
 func (x *ApplyRequest) Reset() {
 	*x = ApplyRequest{}
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5081,7 +5348,7 @@ func (x *ApplyRequest) String() string {
 func (*ApplyRequest) ProtoMessage() {}
 
 func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5094,7 +5361,7 @@ func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{59}
+	return file_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ApplyRequest) GetName() string {
@@ -5139,7 +5406,7 @@ type ApplyResponse struct {
 
 func (x *ApplyResponse) Reset() {
 	*x = ApplyResponse{}
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5151,7 +5418,7 @@ func (x *ApplyResponse) String() string {
 func (*ApplyResponse) ProtoMessage() {}
 
 func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5164,7 +5431,7 @@ func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{60}
+	return file_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ApplyResponse) GetApplied() *Applied {
@@ -5220,7 +5487,7 @@ type SetupChange struct {
 
 func (x *SetupChange) Reset() {
 	*x = SetupChange{}
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5232,7 +5499,7 @@ func (x *SetupChange) String() string {
 func (*SetupChange) ProtoMessage() {}
 
 func (x *SetupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5245,7 +5512,7 @@ func (x *SetupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupChange.ProtoReflect.Descriptor instead.
 func (*SetupChange) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{61}
+	return file_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SetupChange) GetAction() string {
@@ -5278,7 +5545,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5290,7 +5557,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5303,7 +5570,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{62}
+	return file_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ExportRequest) GetRead() *Read {
@@ -5323,7 +5590,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5335,7 +5602,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5348,7 +5615,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{63}
+	return file_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ExportResponse) GetApplied() *Applied {
@@ -5374,7 +5641,7 @@ type ListClientsRequest struct {
 
 func (x *ListClientsRequest) Reset() {
 	*x = ListClientsRequest{}
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5386,7 +5653,7 @@ func (x *ListClientsRequest) String() string {
 func (*ListClientsRequest) ProtoMessage() {}
 
 func (x *ListClientsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5399,7 +5666,7 @@ func (x *ListClientsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClientsRequest.ProtoReflect.Descriptor instead.
 func (*ListClientsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{64}
+	return file_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ListClientsRequest) GetLocal() bool {
@@ -5420,7 +5687,7 @@ type ListClientsResponse struct {
 
 func (x *ListClientsResponse) Reset() {
 	*x = ListClientsResponse{}
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5432,7 +5699,7 @@ func (x *ListClientsResponse) String() string {
 func (*ListClientsResponse) ProtoMessage() {}
 
 func (x *ListClientsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5445,7 +5712,7 @@ func (x *ListClientsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClientsResponse.ProtoReflect.Descriptor instead.
 func (*ListClientsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{65}
+	return file_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ListClientsResponse) GetApplied() *Applied {
@@ -5490,7 +5757,7 @@ type ClientInfo struct {
 
 func (x *ClientInfo) Reset() {
 	*x = ClientInfo{}
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5502,7 +5769,7 @@ func (x *ClientInfo) String() string {
 func (*ClientInfo) ProtoMessage() {}
 
 func (x *ClientInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5515,7 +5782,7 @@ func (x *ClientInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientInfo.ProtoReflect.Descriptor instead.
 func (*ClientInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{66}
+	return file_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ClientInfo) GetName() string {
@@ -5612,7 +5879,7 @@ type RemoveClientRequest struct {
 
 func (x *RemoveClientRequest) Reset() {
 	*x = RemoveClientRequest{}
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5624,7 +5891,7 @@ func (x *RemoveClientRequest) String() string {
 func (*RemoveClientRequest) ProtoMessage() {}
 
 func (x *RemoveClientRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5637,7 +5904,7 @@ func (x *RemoveClientRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClientRequest.ProtoReflect.Descriptor instead.
 func (*RemoveClientRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{67}
+	return file_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RemoveClientRequest) GetName() string {
@@ -5665,7 +5932,7 @@ type RemoveClientResponse struct {
 
 func (x *RemoveClientResponse) Reset() {
 	*x = RemoveClientResponse{}
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5677,7 +5944,7 @@ func (x *RemoveClientResponse) String() string {
 func (*RemoveClientResponse) ProtoMessage() {}
 
 func (x *RemoveClientResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5690,7 +5957,7 @@ func (x *RemoveClientResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClientResponse.ProtoReflect.Descriptor instead.
 func (*RemoveClientResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{68}
+	return file_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RemoveClientResponse) GetName() string {
@@ -5724,7 +5991,7 @@ type SessionsRequest struct {
 
 func (x *SessionsRequest) Reset() {
 	*x = SessionsRequest{}
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5736,7 +6003,7 @@ func (x *SessionsRequest) String() string {
 func (*SessionsRequest) ProtoMessage() {}
 
 func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5749,7 +6016,7 @@ func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
 func (*SessionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{69}
+	return file_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SessionsRequest) GetRead() *Read {
@@ -5776,7 +6043,7 @@ type SessionsResponse struct {
 
 func (x *SessionsResponse) Reset() {
 	*x = SessionsResponse{}
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5788,7 +6055,7 @@ func (x *SessionsResponse) String() string {
 func (*SessionsResponse) ProtoMessage() {}
 
 func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5801,7 +6068,7 @@ func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsResponse.ProtoReflect.Descriptor instead.
 func (*SessionsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{70}
+	return file_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SessionsResponse) GetApplied() *Applied {
@@ -5843,7 +6110,7 @@ type SessionInfo struct {
 
 func (x *SessionInfo) Reset() {
 	*x = SessionInfo{}
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5855,7 +6122,7 @@ func (x *SessionInfo) String() string {
 func (*SessionInfo) ProtoMessage() {}
 
 func (x *SessionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5868,7 +6135,7 @@ func (x *SessionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionInfo.ProtoReflect.Descriptor instead.
 func (*SessionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{71}
+	return file_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SessionInfo) GetId() uint64 {
@@ -5999,7 +6266,7 @@ type SitesRequest struct {
 
 func (x *SitesRequest) Reset() {
 	*x = SitesRequest{}
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6011,7 +6278,7 @@ func (x *SitesRequest) String() string {
 func (*SitesRequest) ProtoMessage() {}
 
 func (x *SitesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6024,7 +6291,7 @@ func (x *SitesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesRequest.ProtoReflect.Descriptor instead.
 func (*SitesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{72}
+	return file_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SitesRequest) GetRead() *Read {
@@ -6046,7 +6313,7 @@ type SitesResponse struct {
 
 func (x *SitesResponse) Reset() {
 	*x = SitesResponse{}
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6058,7 +6325,7 @@ func (x *SitesResponse) String() string {
 func (*SitesResponse) ProtoMessage() {}
 
 func (x *SitesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6071,7 +6338,7 @@ func (x *SitesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesResponse.ProtoReflect.Descriptor instead.
 func (*SitesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{73}
+	return file_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SitesResponse) GetApplied() *Applied {
@@ -6118,7 +6385,7 @@ type SiteInfo struct {
 
 func (x *SiteInfo) Reset() {
 	*x = SiteInfo{}
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6130,7 +6397,7 @@ func (x *SiteInfo) String() string {
 func (*SiteInfo) ProtoMessage() {}
 
 func (x *SiteInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6143,7 +6410,7 @@ func (x *SiteInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SiteInfo.ProtoReflect.Descriptor instead.
 func (*SiteInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{74}
+	return file_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SiteInfo) GetName() string {
@@ -6216,7 +6483,7 @@ type MonitorsRequest struct {
 
 func (x *MonitorsRequest) Reset() {
 	*x = MonitorsRequest{}
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6228,7 +6495,7 @@ func (x *MonitorsRequest) String() string {
 func (*MonitorsRequest) ProtoMessage() {}
 
 func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6241,7 +6508,7 @@ func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsRequest.ProtoReflect.Descriptor instead.
 func (*MonitorsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{75}
+	return file_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MonitorsRequest) GetRead() *Read {
@@ -6297,7 +6564,7 @@ type MonitorsResponse struct {
 
 func (x *MonitorsResponse) Reset() {
 	*x = MonitorsResponse{}
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6309,7 +6576,7 @@ func (x *MonitorsResponse) String() string {
 func (*MonitorsResponse) ProtoMessage() {}
 
 func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6322,7 +6589,7 @@ func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsResponse.ProtoReflect.Descriptor instead.
 func (*MonitorsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{76}
+	return file_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *MonitorsResponse) GetApplied() *Applied {
@@ -6365,7 +6632,7 @@ type MonitorInfo struct {
 
 func (x *MonitorInfo) Reset() {
 	*x = MonitorInfo{}
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6377,7 +6644,7 @@ func (x *MonitorInfo) String() string {
 func (*MonitorInfo) ProtoMessage() {}
 
 func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6390,7 +6657,7 @@ func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorInfo.ProtoReflect.Descriptor instead.
 func (*MonitorInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{77}
+	return file_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *MonitorInfo) GetXref() uint64 {
@@ -6479,7 +6746,7 @@ type IntentsRequest struct {
 
 func (x *IntentsRequest) Reset() {
 	*x = IntentsRequest{}
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6491,7 +6758,7 @@ func (x *IntentsRequest) String() string {
 func (*IntentsRequest) ProtoMessage() {}
 
 func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6504,7 +6771,7 @@ func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsRequest.ProtoReflect.Descriptor instead.
 func (*IntentsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{78}
+	return file_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *IntentsRequest) GetRead() *Read {
@@ -6524,7 +6791,7 @@ type IntentsResponse struct {
 
 func (x *IntentsResponse) Reset() {
 	*x = IntentsResponse{}
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6536,7 +6803,7 @@ func (x *IntentsResponse) String() string {
 func (*IntentsResponse) ProtoMessage() {}
 
 func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6549,7 +6816,7 @@ func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsResponse.ProtoReflect.Descriptor instead.
 func (*IntentsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{79}
+	return file_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *IntentsResponse) GetApplied() *Applied {
@@ -6583,7 +6850,7 @@ type IntentInfo struct {
 
 func (x *IntentInfo) Reset() {
 	*x = IntentInfo{}
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6595,7 +6862,7 @@ func (x *IntentInfo) String() string {
 func (*IntentInfo) ProtoMessage() {}
 
 func (x *IntentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6608,7 +6875,7 @@ func (x *IntentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentInfo.ProtoReflect.Descriptor instead.
 func (*IntentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{80}
+	return file_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *IntentInfo) GetId() uint64 {
@@ -6689,7 +6956,7 @@ type ResyncRequest struct {
 
 func (x *ResyncRequest) Reset() {
 	*x = ResyncRequest{}
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6701,7 +6968,7 @@ func (x *ResyncRequest) String() string {
 func (*ResyncRequest) ProtoMessage() {}
 
 func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6714,7 +6981,7 @@ func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncRequest.ProtoReflect.Descriptor instead.
 func (*ResyncRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{81}
+	return file_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ResyncRequest) GetSwitch() string {
@@ -6755,7 +7022,7 @@ type ResyncProgress struct {
 
 func (x *ResyncProgress) Reset() {
 	*x = ResyncProgress{}
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6767,7 +7034,7 @@ func (x *ResyncProgress) String() string {
 func (*ResyncProgress) ProtoMessage() {}
 
 func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6780,7 +7047,7 @@ func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncProgress.ProtoReflect.Descriptor instead.
 func (*ResyncProgress) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{82}
+	return file_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ResyncProgress) GetSwitch() string {
@@ -6863,7 +7130,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6875,7 +7142,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6888,7 +7155,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{83}
+	return file_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *WatchRequest) GetSwitch() string {
@@ -6980,7 +7247,7 @@ type WatchEvent struct {
 
 func (x *WatchEvent) Reset() {
 	*x = WatchEvent{}
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6992,7 +7259,7 @@ func (x *WatchEvent) String() string {
 func (*WatchEvent) ProtoMessage() {}
 
 func (x *WatchEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7005,7 +7272,7 @@ func (x *WatchEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvent.ProtoReflect.Descriptor instead.
 func (*WatchEvent) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{84}
+	return file_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *WatchEvent) GetPosition() string {
@@ -7151,7 +7418,7 @@ type EventParty struct {
 
 func (x *EventParty) Reset() {
 	*x = EventParty{}
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7163,7 +7430,7 @@ func (x *EventParty) String() string {
 func (*EventParty) ProtoMessage() {}
 
 func (x *EventParty) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7176,7 +7443,7 @@ func (x *EventParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventParty.ProtoReflect.Descriptor instead.
 func (*EventParty) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{85}
+	return file_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *EventParty) GetDevice() string {
@@ -7205,7 +7472,7 @@ type ActionsRequest struct {
 
 func (x *ActionsRequest) Reset() {
 	*x = ActionsRequest{}
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7217,7 +7484,7 @@ func (x *ActionsRequest) String() string {
 func (*ActionsRequest) ProtoMessage() {}
 
 func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7230,7 +7497,7 @@ func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionsRequest.ProtoReflect.Descriptor instead.
 func (*ActionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{86}
+	return file_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ActionsRequest) GetAfter() uint64 {
@@ -7269,7 +7536,7 @@ type ActionInfo struct {
 
 func (x *ActionInfo) Reset() {
 	*x = ActionInfo{}
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7281,7 +7548,7 @@ func (x *ActionInfo) String() string {
 func (*ActionInfo) ProtoMessage() {}
 
 func (x *ActionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7294,7 +7561,7 @@ func (x *ActionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionInfo.ProtoReflect.Descriptor instead.
 func (*ActionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{87}
+	return file_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ActionInfo) GetId() uint64 {
@@ -7356,7 +7623,7 @@ type TokensRequest struct {
 
 func (x *TokensRequest) Reset() {
 	*x = TokensRequest{}
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7368,7 +7635,7 @@ func (x *TokensRequest) String() string {
 func (*TokensRequest) ProtoMessage() {}
 
 func (x *TokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7381,7 +7648,7 @@ func (x *TokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensRequest.ProtoReflect.Descriptor instead.
 func (*TokensRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{88}
+	return file_api_proto_rawDescGZIP(), []int{91}
 }
 
 type TokensResponse struct {
@@ -7394,7 +7661,7 @@ type TokensResponse struct {
 
 func (x *TokensResponse) Reset() {
 	*x = TokensResponse{}
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7406,7 +7673,7 @@ func (x *TokensResponse) String() string {
 func (*TokensResponse) ProtoMessage() {}
 
 func (x *TokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7419,7 +7686,7 @@ func (x *TokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensResponse.ProtoReflect.Descriptor instead.
 func (*TokensResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{89}
+	return file_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TokensResponse) GetApplied() *Applied {
@@ -7449,7 +7716,7 @@ type TokenInfo struct {
 
 func (x *TokenInfo) Reset() {
 	*x = TokenInfo{}
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7461,7 +7728,7 @@ func (x *TokenInfo) String() string {
 func (*TokenInfo) ProtoMessage() {}
 
 func (x *TokenInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7474,7 +7741,7 @@ func (x *TokenInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenInfo.ProtoReflect.Descriptor instead.
 func (*TokenInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{90}
+	return file_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *TokenInfo) GetName() string {
@@ -7523,7 +7790,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7535,7 +7802,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7548,7 +7815,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{91}
+	return file_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -7582,7 +7849,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7594,7 +7861,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7607,7 +7874,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{92}
+	return file_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -7634,7 +7901,7 @@ type RenewTokenRequest struct {
 
 func (x *RenewTokenRequest) Reset() {
 	*x = RenewTokenRequest{}
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7646,7 +7913,7 @@ func (x *RenewTokenRequest) String() string {
 func (*RenewTokenRequest) ProtoMessage() {}
 
 func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7659,7 +7926,7 @@ func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewTokenRequest.ProtoReflect.Descriptor instead.
 func (*RenewTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{93}
+	return file_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RenewTokenRequest) GetName() string {
@@ -7686,7 +7953,7 @@ type RenewTokenResponse struct {
 
 func (x *RenewTokenResponse) Reset() {
 	*x = RenewTokenResponse{}
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7698,7 +7965,7 @@ func (x *RenewTokenResponse) String() string {
 func (*RenewTokenResponse) ProtoMessage() {}
 
 func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7711,7 +7978,7 @@ func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewTokenResponse.ProtoReflect.Descriptor instead.
 func (*RenewTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{94}
+	return file_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RenewTokenResponse) GetInfo() *TokenInfo {
@@ -7737,7 +8004,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7749,7 +8016,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7762,7 +8029,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{95}
+	return file_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -7781,7 +8048,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7793,7 +8060,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7806,7 +8073,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{96}
+	return file_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RevokeTokenResponse) GetName() string {
@@ -7841,7 +8108,7 @@ type TraceRequest struct {
 
 func (x *TraceRequest) Reset() {
 	*x = TraceRequest{}
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7853,7 +8120,7 @@ func (x *TraceRequest) String() string {
 func (*TraceRequest) ProtoMessage() {}
 
 func (x *TraceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7866,7 +8133,7 @@ func (x *TraceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRequest.ProtoReflect.Descriptor instead.
 func (*TraceRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{97}
+	return file_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *TraceRequest) GetSwitch() string {
@@ -7972,7 +8239,7 @@ type TraceResponse struct {
 
 func (x *TraceResponse) Reset() {
 	*x = TraceResponse{}
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7984,7 +8251,7 @@ func (x *TraceResponse) String() string {
 func (*TraceResponse) ProtoMessage() {}
 
 func (x *TraceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7997,7 +8264,7 @@ func (x *TraceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceResponse.ProtoReflect.Descriptor instead.
 func (*TraceResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{98}
+	return file_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *TraceResponse) GetNodes() []*TraceNode {
@@ -8032,7 +8299,7 @@ type TraceNode struct {
 
 func (x *TraceNode) Reset() {
 	*x = TraceNode{}
-	mi := &file_api_proto_msgTypes[99]
+	mi := &file_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8044,7 +8311,7 @@ func (x *TraceNode) String() string {
 func (*TraceNode) ProtoMessage() {}
 
 func (x *TraceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[99]
+	mi := &file_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8057,7 +8324,7 @@ func (x *TraceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceNode.ProtoReflect.Descriptor instead.
 func (*TraceNode) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{99}
+	return file_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *TraceNode) GetNode() string {
@@ -8105,7 +8372,7 @@ type TraceMessage struct {
 
 func (x *TraceMessage) Reset() {
 	*x = TraceMessage{}
-	mi := &file_api_proto_msgTypes[100]
+	mi := &file_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8117,7 +8384,7 @@ func (x *TraceMessage) String() string {
 func (*TraceMessage) ProtoMessage() {}
 
 func (x *TraceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[100]
+	mi := &file_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8130,7 +8397,7 @@ func (x *TraceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceMessage.ProtoReflect.Descriptor instead.
 func (*TraceMessage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{100}
+	return file_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *TraceMessage) GetTimeMs() int64 {
@@ -8255,7 +8522,7 @@ type TraceField struct {
 
 func (x *TraceField) Reset() {
 	*x = TraceField{}
-	mi := &file_api_proto_msgTypes[101]
+	mi := &file_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8267,7 +8534,7 @@ func (x *TraceField) String() string {
 func (*TraceField) ProtoMessage() {}
 
 func (x *TraceField) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[101]
+	mi := &file_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8280,7 +8547,7 @@ func (x *TraceField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceField.ProtoReflect.Descriptor instead.
 func (*TraceField) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{101}
+	return file_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *TraceField) GetName() string {
@@ -8315,7 +8582,7 @@ type CallHistoryRequest struct {
 
 func (x *CallHistoryRequest) Reset() {
 	*x = CallHistoryRequest{}
-	mi := &file_api_proto_msgTypes[102]
+	mi := &file_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8327,7 +8594,7 @@ func (x *CallHistoryRequest) String() string {
 func (*CallHistoryRequest) ProtoMessage() {}
 
 func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[102]
+	mi := &file_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8340,7 +8607,7 @@ func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryRequest.ProtoReflect.Descriptor instead.
 func (*CallHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{102}
+	return file_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *CallHistoryRequest) GetRead() *Read {
@@ -8424,7 +8691,7 @@ type CallHistoryResponse struct {
 
 func (x *CallHistoryResponse) Reset() {
 	*x = CallHistoryResponse{}
-	mi := &file_api_proto_msgTypes[103]
+	mi := &file_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8436,7 +8703,7 @@ func (x *CallHistoryResponse) String() string {
 func (*CallHistoryResponse) ProtoMessage() {}
 
 func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[103]
+	mi := &file_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8449,7 +8716,7 @@ func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryResponse.ProtoReflect.Descriptor instead.
 func (*CallHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{103}
+	return file_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *CallHistoryResponse) GetApplied() *Applied {
@@ -8534,7 +8801,7 @@ type HistoryCoverage struct {
 
 func (x *HistoryCoverage) Reset() {
 	*x = HistoryCoverage{}
-	mi := &file_api_proto_msgTypes[104]
+	mi := &file_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8546,7 +8813,7 @@ func (x *HistoryCoverage) String() string {
 func (*HistoryCoverage) ProtoMessage() {}
 
 func (x *HistoryCoverage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[104]
+	mi := &file_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8559,7 +8826,7 @@ func (x *HistoryCoverage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryCoverage.ProtoReflect.Descriptor instead.
 func (*HistoryCoverage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{104}
+	return file_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *HistoryCoverage) GetCountedFromMs() int64 {
@@ -8595,7 +8862,7 @@ type HistoryGap struct {
 
 func (x *HistoryGap) Reset() {
 	*x = HistoryGap{}
-	mi := &file_api_proto_msgTypes[105]
+	mi := &file_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8607,7 +8874,7 @@ func (x *HistoryGap) String() string {
 func (*HistoryGap) ProtoMessage() {}
 
 func (x *HistoryGap) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[105]
+	mi := &file_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8620,7 +8887,7 @@ func (x *HistoryGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryGap.ProtoReflect.Descriptor instead.
 func (*HistoryGap) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{105}
+	return file_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *HistoryGap) GetSwitch() string {
@@ -8682,7 +8949,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_api_proto_msgTypes[106]
+	mi := &file_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8694,7 +8961,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[106]
+	mi := &file_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8707,7 +8974,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{106}
+	return file_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *EndedCall) GetId() uint64 {
@@ -8884,7 +9151,7 @@ type EraseCallsRequest struct {
 
 func (x *EraseCallsRequest) Reset() {
 	*x = EraseCallsRequest{}
-	mi := &file_api_proto_msgTypes[107]
+	mi := &file_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8896,7 +9163,7 @@ func (x *EraseCallsRequest) String() string {
 func (*EraseCallsRequest) ProtoMessage() {}
 
 func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[107]
+	mi := &file_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8909,7 +9176,7 @@ func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsRequest.ProtoReflect.Descriptor instead.
 func (*EraseCallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{107}
+	return file_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *EraseCallsRequest) GetNumber() string {
@@ -8952,7 +9219,7 @@ type EraseCallsResponse struct {
 
 func (x *EraseCallsResponse) Reset() {
 	*x = EraseCallsResponse{}
-	mi := &file_api_proto_msgTypes[108]
+	mi := &file_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8964,7 +9231,7 @@ func (x *EraseCallsResponse) String() string {
 func (*EraseCallsResponse) ProtoMessage() {}
 
 func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[108]
+	mi := &file_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8977,7 +9244,7 @@ func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsResponse.ProtoReflect.Descriptor instead.
 func (*EraseCallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{108}
+	return file_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *EraseCallsResponse) GetCalls() uint32 {
@@ -9017,7 +9284,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_api_proto_msgTypes[109]
+	mi := &file_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9029,7 +9296,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[109]
+	mi := &file_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9042,7 +9309,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{109}
+	return file_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -9065,7 +9332,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_api_proto_msgTypes[110]
+	mi := &file_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9077,7 +9344,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[110]
+	mi := &file_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9090,7 +9357,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{110}
+	return file_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *BackupPart) GetHeader() *BackupHeader {
@@ -9128,7 +9395,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_api_proto_msgTypes[111]
+	mi := &file_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9140,7 +9407,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[111]
+	mi := &file_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9153,7 +9420,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{111}
+	return file_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *BackupHeader) GetLevel() uint32 {
@@ -9213,7 +9480,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_api_proto_msgTypes[112]
+	mi := &file_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9225,7 +9492,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[112]
+	mi := &file_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9238,7 +9505,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{112}
+	return file_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RestoreRequest) GetLevel() uint32 {
@@ -9293,7 +9560,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_api_proto_msgTypes[113]
+	mi := &file_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9305,7 +9572,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[113]
+	mi := &file_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9318,7 +9585,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{113}
+	return file_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RestoreResponse) GetCalls() uint32 {
@@ -9346,7 +9613,7 @@ type RestoredToken struct {
 
 func (x *RestoredToken) Reset() {
 	*x = RestoredToken{}
-	mi := &file_api_proto_msgTypes[114]
+	mi := &file_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9358,7 +9625,7 @@ func (x *RestoredToken) String() string {
 func (*RestoredToken) ProtoMessage() {}
 
 func (x *RestoredToken) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[114]
+	mi := &file_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9371,7 +9638,7 @@ func (x *RestoredToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoredToken.ProtoReflect.Descriptor instead.
 func (*RestoredToken) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{114}
+	return file_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *RestoredToken) GetName() string {
@@ -9408,7 +9675,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[115]
+	mi := &file_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9420,7 +9687,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[115]
+	mi := &file_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9433,7 +9700,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{115}
+	return file_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -9473,7 +9740,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[116]
+	mi := &file_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9485,7 +9752,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[116]
+	mi := &file_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9498,7 +9765,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{116}
+	return file_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -9521,7 +9788,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[117]
+	mi := &file_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9533,7 +9800,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[117]
+	mi := &file_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9546,7 +9813,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{117}
+	return file_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -9595,7 +9862,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[118]
+	mi := &file_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9607,7 +9874,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[118]
+	mi := &file_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9620,7 +9887,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{118}
+	return file_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -9649,7 +9916,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[119]
+	mi := &file_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9661,7 +9928,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[119]
+	mi := &file_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9674,7 +9941,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{119}
+	return file_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -9714,7 +9981,7 @@ type ReloadRequest struct {
 
 func (x *ReloadRequest) Reset() {
 	*x = ReloadRequest{}
-	mi := &file_api_proto_msgTypes[120]
+	mi := &file_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9726,7 +9993,7 @@ func (x *ReloadRequest) String() string {
 func (*ReloadRequest) ProtoMessage() {}
 
 func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[120]
+	mi := &file_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9739,7 +10006,7 @@ func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadRequest.ProtoReflect.Descriptor instead.
 func (*ReloadRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{120}
+	return file_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ReloadRequest) GetFile() string {
@@ -9761,7 +10028,7 @@ type ReloadResponse struct {
 
 func (x *ReloadResponse) Reset() {
 	*x = ReloadResponse{}
-	mi := &file_api_proto_msgTypes[121]
+	mi := &file_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9773,7 +10040,7 @@ func (x *ReloadResponse) String() string {
 func (*ReloadResponse) ProtoMessage() {}
 
 func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[121]
+	mi := &file_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9786,7 +10053,7 @@ func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadResponse.ProtoReflect.Descriptor instead.
 func (*ReloadResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{121}
+	return file_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ReloadResponse) GetErrors() []string {
@@ -9829,7 +10096,7 @@ type DiscoverRequest struct {
 
 func (x *DiscoverRequest) Reset() {
 	*x = DiscoverRequest{}
-	mi := &file_api_proto_msgTypes[122]
+	mi := &file_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9841,7 +10108,7 @@ func (x *DiscoverRequest) String() string {
 func (*DiscoverRequest) ProtoMessage() {}
 
 func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[122]
+	mi := &file_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9854,7 +10121,7 @@ func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoverRequest.ProtoReflect.Descriptor instead.
 func (*DiscoverRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{122}
+	return file_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *DiscoverRequest) GetRead() *Read {
@@ -9897,7 +10164,7 @@ type DiscoverResponse struct {
 
 func (x *DiscoverResponse) Reset() {
 	*x = DiscoverResponse{}
-	mi := &file_api_proto_msgTypes[123]
+	mi := &file_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9909,7 +10176,7 @@ func (x *DiscoverResponse) String() string {
 func (*DiscoverResponse) ProtoMessage() {}
 
 func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[123]
+	mi := &file_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9922,7 +10189,7 @@ func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoverResponse.ProtoReflect.Descriptor instead.
 func (*DiscoverResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{123}
+	return file_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *DiscoverResponse) GetSwitch() string {
@@ -9965,7 +10232,7 @@ type DiscoveredDevice struct {
 
 func (x *DiscoveredDevice) Reset() {
 	*x = DiscoveredDevice{}
-	mi := &file_api_proto_msgTypes[124]
+	mi := &file_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9977,7 +10244,7 @@ func (x *DiscoveredDevice) String() string {
 func (*DiscoveredDevice) ProtoMessage() {}
 
 func (x *DiscoveredDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[124]
+	mi := &file_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9990,7 +10257,7 @@ func (x *DiscoveredDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoveredDevice.ProtoReflect.Descriptor instead.
 func (*DiscoveredDevice) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{124}
+	return file_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *DiscoveredDevice) GetId() string {
@@ -10031,7 +10298,7 @@ type RetryTrialRequest struct {
 
 func (x *RetryTrialRequest) Reset() {
 	*x = RetryTrialRequest{}
-	mi := &file_api_proto_msgTypes[125]
+	mi := &file_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10043,7 +10310,7 @@ func (x *RetryTrialRequest) String() string {
 func (*RetryTrialRequest) ProtoMessage() {}
 
 func (x *RetryTrialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[125]
+	mi := &file_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10056,7 +10323,7 @@ func (x *RetryTrialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryTrialRequest.ProtoReflect.Descriptor instead.
 func (*RetryTrialRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{125}
+	return file_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *RetryTrialRequest) GetSwitch() string {
@@ -10074,7 +10341,7 @@ type RetryTrialResponse struct {
 
 func (x *RetryTrialResponse) Reset() {
 	*x = RetryTrialResponse{}
-	mi := &file_api_proto_msgTypes[126]
+	mi := &file_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10086,7 +10353,7 @@ func (x *RetryTrialResponse) String() string {
 func (*RetryTrialResponse) ProtoMessage() {}
 
 func (x *RetryTrialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[126]
+	mi := &file_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10099,7 +10366,7 @@ func (x *RetryTrialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryTrialResponse.ProtoReflect.Descriptor instead.
 func (*RetryTrialResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{126}
+	return file_api_proto_rawDescGZIP(), []int{129}
 }
 
 var File_api_proto protoreflect.FileDescriptor
@@ -10109,7 +10376,10 @@ const file_api_proto_rawDesc = "" +
 	"\tapi.proto\x12\x0fholdline.api.v1\"J\n" +
 	"\tNotLeader\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12%\n" +
-	"\x0eleader_address\x18\x02 \x01(\tR\rleaderAddress\"\x1e\n" +
+	"\x0eleader_address\x18\x02 \x01(\tR\rleaderAddress\"C\n" +
+	"\x0fStandbyStarting\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1c\n" +
+	"\tuncovered\x18\x02 \x01(\x04R\tuncovered\"\x1e\n" +
 	"\x04Read\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\bR\x06leader\"\xe7\x01\n" +
 	"\aApplied\x12\x12\n" +
@@ -10125,7 +10395,7 @@ const file_api_proto_rawDesc = "" +
 	"\x06island\x18\t \x01(\bR\x06island\";\n" +
 	"\rStatusRequest\x12\x14\n" +
 	"\x05local\x18\x01 \x01(\bR\x05local\x12\x14\n" +
-	"\x05probe\x18\x02 \x01(\bR\x05probe\"\xdf\x06\n" +
+	"\x05probe\x18\x02 \x01(\bR\x05probe\"\x93\a\n" +
 	"\x0eStatusResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12%\n" +
@@ -10151,7 +10421,28 @@ const file_api_proto_rawDesc = "" +
 	"\astreams\x18( \x01(\x04R\astreams\x127\n" +
 	"\aclients\x18) \x03(\v2\x1d.holdline.api.v1.ClientStatusR\aclients\x12\x18\n" +
 	"\aservice\x18* \x01(\tR\aservice\x12'\n" +
-	"\x0fawaited_clients\x18+ \x03(\tR\x0eawaitedClients\"\xca\x01\n" +
+	"\x0fawaited_clients\x18+ \x03(\tR\x0eawaitedClients\x122\n" +
+	"\averdict\x18, \x01(\v2\x18.holdline.api.v1.VerdictR\averdict\"\xb1\x04\n" +
+	"\aVerdict\x12\x1c\n" +
+	"\tcondition\x18\x01 \x01(\tR\tcondition\x12\x1a\n" +
+	"\bheadline\x18\x02 \x01(\tR\bheadline\x124\n" +
+	"\bproblems\x18\x03 \x03(\v2\x18.holdline.api.v1.ProblemR\bproblems\x12.\n" +
+	"\x05notes\x18\x04 \x03(\v2\x18.holdline.api.v1.FindingR\x05notes\x122\n" +
+	"\apending\x18\x05 \x03(\v2\x18.holdline.api.v1.FindingR\apending\x120\n" +
+	"\x06trials\x18\x06 \x03(\v2\x18.holdline.api.v1.FindingR\x06trials\x12.\n" +
+	"\x13health_with_clients\x18\a \x01(\tR\x11healthWithClients\x12'\n" +
+	"\x0fclient_obstacle\x18\b \x01(\tR\x0eclientObstacle\x12)\n" +
+	"\x10attached_clients\x18\t \x03(\tR\x0fattachedClients\x12%\n" +
+	"\x0eunseen_clients\x18\n" +
+	" \x03(\tR\runseenClients\x12\x1c\n" +
+	"\tprotected\x18\v \x01(\bR\tprotected\x12\x1f\n" +
+	"\vrecent_gaps\x18\f \x01(\rR\n" +
+	"recentGaps\x12\x1c\n" +
+	"\tobstacles\x18\r \x03(\tR\tobstacles\x12\x18\n" +
+	"\asettled\x18\x0e \x01(\bR\asettled\"{\n" +
+	"\aProblem\x122\n" +
+	"\afinding\x18\x01 \x01(\v2\x18.holdline.api.v1.FindingR\afinding\x12<\n" +
+	"\fconsequences\x18\x02 \x03(\v2\x18.holdline.api.v1.FindingR\fconsequences\"\xca\x01\n" +
 	"\fClientStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -11044,304 +11335,314 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 127)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 130)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
-	(*Read)(nil),                   // 2: holdline.api.v1.Read
-	(*Applied)(nil),                // 3: holdline.api.v1.Applied
-	(*StatusRequest)(nil),          // 4: holdline.api.v1.StatusRequest
-	(*StatusResponse)(nil),         // 5: holdline.api.v1.StatusResponse
-	(*ClientStatus)(nil),           // 6: holdline.api.v1.ClientStatus
-	(*ListenerInfo)(nil),           // 7: holdline.api.v1.ListenerInfo
-	(*Survival)(nil),               // 8: holdline.api.v1.Survival
-	(*Loss)(nil),                   // 9: holdline.api.v1.Loss
-	(*Counter)(nil),                // 10: holdline.api.v1.Counter
-	(*Member)(nil),                 // 11: holdline.api.v1.Member
-	(*Unreached)(nil),              // 12: holdline.api.v1.Unreached
-	(*Finding)(nil),                // 13: holdline.api.v1.Finding
-	(*SwitchStatus)(nil),           // 14: holdline.api.v1.SwitchStatus
-	(*ServerStatus)(nil),           // 15: holdline.api.v1.ServerStatus
-	(*AlarmsRequest)(nil),          // 16: holdline.api.v1.AlarmsRequest
-	(*AlarmsResponse)(nil),         // 17: holdline.api.v1.AlarmsResponse
-	(*AlarmInfo)(nil),              // 18: holdline.api.v1.AlarmInfo
-	(*TransferLeaderRequest)(nil),  // 19: holdline.api.v1.TransferLeaderRequest
-	(*TransferLeaderResponse)(nil), // 20: holdline.api.v1.TransferLeaderResponse
-	(*RemoveMemberRequest)(nil),    // 21: holdline.api.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),   // 22: holdline.api.v1.RemoveMemberResponse
-	(*DrainMemberRequest)(nil),     // 23: holdline.api.v1.DrainMemberRequest
-	(*DrainMemberResponse)(nil),    // 24: holdline.api.v1.DrainMemberResponse
-	(*FailoverRequest)(nil),        // 25: holdline.api.v1.FailoverRequest
-	(*FailoverResponse)(nil),       // 26: holdline.api.v1.FailoverResponse
-	(*GapHistory)(nil),             // 27: holdline.api.v1.GapHistory
-	(*GapInfo)(nil),                // 28: holdline.api.v1.GapInfo
-	(*FailoverInfo)(nil),           // 29: holdline.api.v1.FailoverInfo
-	(*PastFailover)(nil),           // 30: holdline.api.v1.PastFailover
-	(*FailoverGap)(nil),            // 31: holdline.api.v1.FailoverGap
-	(*FailoverStep)(nil),           // 32: holdline.api.v1.FailoverStep
-	(*RatesRequest)(nil),           // 33: holdline.api.v1.RatesRequest
-	(*RatesResponse)(nil),          // 34: holdline.api.v1.RatesResponse
-	(*SwitchRates)(nil),            // 35: holdline.api.v1.SwitchRates
-	(*LinksRequest)(nil),           // 36: holdline.api.v1.LinksRequest
-	(*LinksResponse)(nil),          // 37: holdline.api.v1.LinksResponse
-	(*LinkInfo)(nil),               // 38: holdline.api.v1.LinkInfo
-	(*BrokenAssumption)(nil),       // 39: holdline.api.v1.BrokenAssumption
-	(*ChangeLinkRequest)(nil),      // 40: holdline.api.v1.ChangeLinkRequest
-	(*ChangeLinkResponse)(nil),     // 41: holdline.api.v1.ChangeLinkResponse
-	(*CallsRequest)(nil),           // 42: holdline.api.v1.CallsRequest
-	(*CallsResponse)(nil),          // 43: holdline.api.v1.CallsResponse
-	(*CallInfo)(nil),               // 44: holdline.api.v1.CallInfo
-	(*VariableInfo)(nil),           // 45: holdline.api.v1.VariableInfo
-	(*CallName)(nil),               // 46: holdline.api.v1.CallName
-	(*PartyInfo)(nil),              // 47: holdline.api.v1.PartyInfo
-	(*DevicesRequest)(nil),         // 48: holdline.api.v1.DevicesRequest
-	(*DevicesResponse)(nil),        // 49: holdline.api.v1.DevicesResponse
-	(*DeviceInfo)(nil),             // 50: holdline.api.v1.DeviceInfo
-	(*SignOnInfo)(nil),             // 51: holdline.api.v1.SignOnInfo
-	(*AgentInfo)(nil),              // 52: holdline.api.v1.AgentInfo
-	(*ForwardInfo)(nil),            // 53: holdline.api.v1.ForwardInfo
-	(*PutDevicesRequest)(nil),      // 54: holdline.api.v1.PutDevicesRequest
-	(*PlannedDevices)(nil),         // 55: holdline.api.v1.PlannedDevices
-	(*PutDevicesResponse)(nil),     // 56: holdline.api.v1.PutDevicesResponse
-	(*DeviceResult)(nil),           // 57: holdline.api.v1.DeviceResult
-	(*DeleteDevicesRequest)(nil),   // 58: holdline.api.v1.DeleteDevicesRequest
-	(*DeleteDevicesResponse)(nil),  // 59: holdline.api.v1.DeleteDevicesResponse
-	(*ApplyRequest)(nil),           // 60: holdline.api.v1.ApplyRequest
-	(*ApplyResponse)(nil),          // 61: holdline.api.v1.ApplyResponse
-	(*SetupChange)(nil),            // 62: holdline.api.v1.SetupChange
-	(*ExportRequest)(nil),          // 63: holdline.api.v1.ExportRequest
-	(*ExportResponse)(nil),         // 64: holdline.api.v1.ExportResponse
-	(*ListClientsRequest)(nil),     // 65: holdline.api.v1.ListClientsRequest
-	(*ListClientsResponse)(nil),    // 66: holdline.api.v1.ListClientsResponse
-	(*ClientInfo)(nil),             // 67: holdline.api.v1.ClientInfo
-	(*RemoveClientRequest)(nil),    // 68: holdline.api.v1.RemoveClientRequest
-	(*RemoveClientResponse)(nil),   // 69: holdline.api.v1.RemoveClientResponse
-	(*SessionsRequest)(nil),        // 70: holdline.api.v1.SessionsRequest
-	(*SessionsResponse)(nil),       // 71: holdline.api.v1.SessionsResponse
-	(*SessionInfo)(nil),            // 72: holdline.api.v1.SessionInfo
-	(*SitesRequest)(nil),           // 73: holdline.api.v1.SitesRequest
-	(*SitesResponse)(nil),          // 74: holdline.api.v1.SitesResponse
-	(*SiteInfo)(nil),               // 75: holdline.api.v1.SiteInfo
-	(*MonitorsRequest)(nil),        // 76: holdline.api.v1.MonitorsRequest
-	(*MonitorsResponse)(nil),       // 77: holdline.api.v1.MonitorsResponse
-	(*MonitorInfo)(nil),            // 78: holdline.api.v1.MonitorInfo
-	(*IntentsRequest)(nil),         // 79: holdline.api.v1.IntentsRequest
-	(*IntentsResponse)(nil),        // 80: holdline.api.v1.IntentsResponse
-	(*IntentInfo)(nil),             // 81: holdline.api.v1.IntentInfo
-	(*ResyncRequest)(nil),          // 82: holdline.api.v1.ResyncRequest
-	(*ResyncProgress)(nil),         // 83: holdline.api.v1.ResyncProgress
-	(*WatchRequest)(nil),           // 84: holdline.api.v1.WatchRequest
-	(*WatchEvent)(nil),             // 85: holdline.api.v1.WatchEvent
-	(*EventParty)(nil),             // 86: holdline.api.v1.EventParty
-	(*ActionsRequest)(nil),         // 87: holdline.api.v1.ActionsRequest
-	(*ActionInfo)(nil),             // 88: holdline.api.v1.ActionInfo
-	(*TokensRequest)(nil),          // 89: holdline.api.v1.TokensRequest
-	(*TokensResponse)(nil),         // 90: holdline.api.v1.TokensResponse
-	(*TokenInfo)(nil),              // 91: holdline.api.v1.TokenInfo
-	(*CreateTokenRequest)(nil),     // 92: holdline.api.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),    // 93: holdline.api.v1.CreateTokenResponse
-	(*RenewTokenRequest)(nil),      // 94: holdline.api.v1.RenewTokenRequest
-	(*RenewTokenResponse)(nil),     // 95: holdline.api.v1.RenewTokenResponse
-	(*RevokeTokenRequest)(nil),     // 96: holdline.api.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),    // 97: holdline.api.v1.RevokeTokenResponse
-	(*TraceRequest)(nil),           // 98: holdline.api.v1.TraceRequest
-	(*TraceResponse)(nil),          // 99: holdline.api.v1.TraceResponse
-	(*TraceNode)(nil),              // 100: holdline.api.v1.TraceNode
-	(*TraceMessage)(nil),           // 101: holdline.api.v1.TraceMessage
-	(*TraceField)(nil),             // 102: holdline.api.v1.TraceField
-	(*CallHistoryRequest)(nil),     // 103: holdline.api.v1.CallHistoryRequest
-	(*CallHistoryResponse)(nil),    // 104: holdline.api.v1.CallHistoryResponse
-	(*HistoryCoverage)(nil),        // 105: holdline.api.v1.HistoryCoverage
-	(*HistoryGap)(nil),             // 106: holdline.api.v1.HistoryGap
-	(*EndedCall)(nil),              // 107: holdline.api.v1.EndedCall
-	(*EraseCallsRequest)(nil),      // 108: holdline.api.v1.EraseCallsRequest
-	(*EraseCallsResponse)(nil),     // 109: holdline.api.v1.EraseCallsResponse
-	(*BackupRequest)(nil),          // 110: holdline.api.v1.BackupRequest
-	(*BackupPart)(nil),             // 111: holdline.api.v1.BackupPart
-	(*BackupHeader)(nil),           // 112: holdline.api.v1.BackupHeader
-	(*RestoreRequest)(nil),         // 113: holdline.api.v1.RestoreRequest
-	(*RestoreResponse)(nil),        // 114: holdline.api.v1.RestoreResponse
-	(*RestoredToken)(nil),          // 115: holdline.api.v1.RestoredToken
-	(*LogLevelRequest)(nil),        // 116: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 117: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 118: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 119: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 120: holdline.api.v1.DebugFile
-	(*ReloadRequest)(nil),          // 121: holdline.api.v1.ReloadRequest
-	(*ReloadResponse)(nil),         // 122: holdline.api.v1.ReloadResponse
-	(*DiscoverRequest)(nil),        // 123: holdline.api.v1.DiscoverRequest
-	(*DiscoverResponse)(nil),       // 124: holdline.api.v1.DiscoverResponse
-	(*DiscoveredDevice)(nil),       // 125: holdline.api.v1.DiscoveredDevice
-	(*RetryTrialRequest)(nil),      // 126: holdline.api.v1.RetryTrialRequest
-	(*RetryTrialResponse)(nil),     // 127: holdline.api.v1.RetryTrialResponse
+	(*StandbyStarting)(nil),        // 2: holdline.api.v1.StandbyStarting
+	(*Read)(nil),                   // 3: holdline.api.v1.Read
+	(*Applied)(nil),                // 4: holdline.api.v1.Applied
+	(*StatusRequest)(nil),          // 5: holdline.api.v1.StatusRequest
+	(*StatusResponse)(nil),         // 6: holdline.api.v1.StatusResponse
+	(*Verdict)(nil),                // 7: holdline.api.v1.Verdict
+	(*Problem)(nil),                // 8: holdline.api.v1.Problem
+	(*ClientStatus)(nil),           // 9: holdline.api.v1.ClientStatus
+	(*ListenerInfo)(nil),           // 10: holdline.api.v1.ListenerInfo
+	(*Survival)(nil),               // 11: holdline.api.v1.Survival
+	(*Loss)(nil),                   // 12: holdline.api.v1.Loss
+	(*Counter)(nil),                // 13: holdline.api.v1.Counter
+	(*Member)(nil),                 // 14: holdline.api.v1.Member
+	(*Unreached)(nil),              // 15: holdline.api.v1.Unreached
+	(*Finding)(nil),                // 16: holdline.api.v1.Finding
+	(*SwitchStatus)(nil),           // 17: holdline.api.v1.SwitchStatus
+	(*ServerStatus)(nil),           // 18: holdline.api.v1.ServerStatus
+	(*AlarmsRequest)(nil),          // 19: holdline.api.v1.AlarmsRequest
+	(*AlarmsResponse)(nil),         // 20: holdline.api.v1.AlarmsResponse
+	(*AlarmInfo)(nil),              // 21: holdline.api.v1.AlarmInfo
+	(*TransferLeaderRequest)(nil),  // 22: holdline.api.v1.TransferLeaderRequest
+	(*TransferLeaderResponse)(nil), // 23: holdline.api.v1.TransferLeaderResponse
+	(*RemoveMemberRequest)(nil),    // 24: holdline.api.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),   // 25: holdline.api.v1.RemoveMemberResponse
+	(*DrainMemberRequest)(nil),     // 26: holdline.api.v1.DrainMemberRequest
+	(*DrainMemberResponse)(nil),    // 27: holdline.api.v1.DrainMemberResponse
+	(*FailoverRequest)(nil),        // 28: holdline.api.v1.FailoverRequest
+	(*FailoverResponse)(nil),       // 29: holdline.api.v1.FailoverResponse
+	(*GapHistory)(nil),             // 30: holdline.api.v1.GapHistory
+	(*GapInfo)(nil),                // 31: holdline.api.v1.GapInfo
+	(*FailoverInfo)(nil),           // 32: holdline.api.v1.FailoverInfo
+	(*PastFailover)(nil),           // 33: holdline.api.v1.PastFailover
+	(*FailoverGap)(nil),            // 34: holdline.api.v1.FailoverGap
+	(*FailoverStep)(nil),           // 35: holdline.api.v1.FailoverStep
+	(*RatesRequest)(nil),           // 36: holdline.api.v1.RatesRequest
+	(*RatesResponse)(nil),          // 37: holdline.api.v1.RatesResponse
+	(*SwitchRates)(nil),            // 38: holdline.api.v1.SwitchRates
+	(*LinksRequest)(nil),           // 39: holdline.api.v1.LinksRequest
+	(*LinksResponse)(nil),          // 40: holdline.api.v1.LinksResponse
+	(*LinkInfo)(nil),               // 41: holdline.api.v1.LinkInfo
+	(*BrokenAssumption)(nil),       // 42: holdline.api.v1.BrokenAssumption
+	(*ChangeLinkRequest)(nil),      // 43: holdline.api.v1.ChangeLinkRequest
+	(*ChangeLinkResponse)(nil),     // 44: holdline.api.v1.ChangeLinkResponse
+	(*CallsRequest)(nil),           // 45: holdline.api.v1.CallsRequest
+	(*CallsResponse)(nil),          // 46: holdline.api.v1.CallsResponse
+	(*CallInfo)(nil),               // 47: holdline.api.v1.CallInfo
+	(*VariableInfo)(nil),           // 48: holdline.api.v1.VariableInfo
+	(*CallName)(nil),               // 49: holdline.api.v1.CallName
+	(*PartyInfo)(nil),              // 50: holdline.api.v1.PartyInfo
+	(*DevicesRequest)(nil),         // 51: holdline.api.v1.DevicesRequest
+	(*DevicesResponse)(nil),        // 52: holdline.api.v1.DevicesResponse
+	(*DeviceInfo)(nil),             // 53: holdline.api.v1.DeviceInfo
+	(*SignOnInfo)(nil),             // 54: holdline.api.v1.SignOnInfo
+	(*AgentInfo)(nil),              // 55: holdline.api.v1.AgentInfo
+	(*ForwardInfo)(nil),            // 56: holdline.api.v1.ForwardInfo
+	(*PutDevicesRequest)(nil),      // 57: holdline.api.v1.PutDevicesRequest
+	(*PlannedDevices)(nil),         // 58: holdline.api.v1.PlannedDevices
+	(*PutDevicesResponse)(nil),     // 59: holdline.api.v1.PutDevicesResponse
+	(*DeviceResult)(nil),           // 60: holdline.api.v1.DeviceResult
+	(*DeleteDevicesRequest)(nil),   // 61: holdline.api.v1.DeleteDevicesRequest
+	(*DeleteDevicesResponse)(nil),  // 62: holdline.api.v1.DeleteDevicesResponse
+	(*ApplyRequest)(nil),           // 63: holdline.api.v1.ApplyRequest
+	(*ApplyResponse)(nil),          // 64: holdline.api.v1.ApplyResponse
+	(*SetupChange)(nil),            // 65: holdline.api.v1.SetupChange
+	(*ExportRequest)(nil),          // 66: holdline.api.v1.ExportRequest
+	(*ExportResponse)(nil),         // 67: holdline.api.v1.ExportResponse
+	(*ListClientsRequest)(nil),     // 68: holdline.api.v1.ListClientsRequest
+	(*ListClientsResponse)(nil),    // 69: holdline.api.v1.ListClientsResponse
+	(*ClientInfo)(nil),             // 70: holdline.api.v1.ClientInfo
+	(*RemoveClientRequest)(nil),    // 71: holdline.api.v1.RemoveClientRequest
+	(*RemoveClientResponse)(nil),   // 72: holdline.api.v1.RemoveClientResponse
+	(*SessionsRequest)(nil),        // 73: holdline.api.v1.SessionsRequest
+	(*SessionsResponse)(nil),       // 74: holdline.api.v1.SessionsResponse
+	(*SessionInfo)(nil),            // 75: holdline.api.v1.SessionInfo
+	(*SitesRequest)(nil),           // 76: holdline.api.v1.SitesRequest
+	(*SitesResponse)(nil),          // 77: holdline.api.v1.SitesResponse
+	(*SiteInfo)(nil),               // 78: holdline.api.v1.SiteInfo
+	(*MonitorsRequest)(nil),        // 79: holdline.api.v1.MonitorsRequest
+	(*MonitorsResponse)(nil),       // 80: holdline.api.v1.MonitorsResponse
+	(*MonitorInfo)(nil),            // 81: holdline.api.v1.MonitorInfo
+	(*IntentsRequest)(nil),         // 82: holdline.api.v1.IntentsRequest
+	(*IntentsResponse)(nil),        // 83: holdline.api.v1.IntentsResponse
+	(*IntentInfo)(nil),             // 84: holdline.api.v1.IntentInfo
+	(*ResyncRequest)(nil),          // 85: holdline.api.v1.ResyncRequest
+	(*ResyncProgress)(nil),         // 86: holdline.api.v1.ResyncProgress
+	(*WatchRequest)(nil),           // 87: holdline.api.v1.WatchRequest
+	(*WatchEvent)(nil),             // 88: holdline.api.v1.WatchEvent
+	(*EventParty)(nil),             // 89: holdline.api.v1.EventParty
+	(*ActionsRequest)(nil),         // 90: holdline.api.v1.ActionsRequest
+	(*ActionInfo)(nil),             // 91: holdline.api.v1.ActionInfo
+	(*TokensRequest)(nil),          // 92: holdline.api.v1.TokensRequest
+	(*TokensResponse)(nil),         // 93: holdline.api.v1.TokensResponse
+	(*TokenInfo)(nil),              // 94: holdline.api.v1.TokenInfo
+	(*CreateTokenRequest)(nil),     // 95: holdline.api.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),    // 96: holdline.api.v1.CreateTokenResponse
+	(*RenewTokenRequest)(nil),      // 97: holdline.api.v1.RenewTokenRequest
+	(*RenewTokenResponse)(nil),     // 98: holdline.api.v1.RenewTokenResponse
+	(*RevokeTokenRequest)(nil),     // 99: holdline.api.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),    // 100: holdline.api.v1.RevokeTokenResponse
+	(*TraceRequest)(nil),           // 101: holdline.api.v1.TraceRequest
+	(*TraceResponse)(nil),          // 102: holdline.api.v1.TraceResponse
+	(*TraceNode)(nil),              // 103: holdline.api.v1.TraceNode
+	(*TraceMessage)(nil),           // 104: holdline.api.v1.TraceMessage
+	(*TraceField)(nil),             // 105: holdline.api.v1.TraceField
+	(*CallHistoryRequest)(nil),     // 106: holdline.api.v1.CallHistoryRequest
+	(*CallHistoryResponse)(nil),    // 107: holdline.api.v1.CallHistoryResponse
+	(*HistoryCoverage)(nil),        // 108: holdline.api.v1.HistoryCoverage
+	(*HistoryGap)(nil),             // 109: holdline.api.v1.HistoryGap
+	(*EndedCall)(nil),              // 110: holdline.api.v1.EndedCall
+	(*EraseCallsRequest)(nil),      // 111: holdline.api.v1.EraseCallsRequest
+	(*EraseCallsResponse)(nil),     // 112: holdline.api.v1.EraseCallsResponse
+	(*BackupRequest)(nil),          // 113: holdline.api.v1.BackupRequest
+	(*BackupPart)(nil),             // 114: holdline.api.v1.BackupPart
+	(*BackupHeader)(nil),           // 115: holdline.api.v1.BackupHeader
+	(*RestoreRequest)(nil),         // 116: holdline.api.v1.RestoreRequest
+	(*RestoreResponse)(nil),        // 117: holdline.api.v1.RestoreResponse
+	(*RestoredToken)(nil),          // 118: holdline.api.v1.RestoredToken
+	(*LogLevelRequest)(nil),        // 119: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 120: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 121: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 122: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 123: holdline.api.v1.DebugFile
+	(*ReloadRequest)(nil),          // 124: holdline.api.v1.ReloadRequest
+	(*ReloadResponse)(nil),         // 125: holdline.api.v1.ReloadResponse
+	(*DiscoverRequest)(nil),        // 126: holdline.api.v1.DiscoverRequest
+	(*DiscoverResponse)(nil),       // 127: holdline.api.v1.DiscoverResponse
+	(*DiscoveredDevice)(nil),       // 128: holdline.api.v1.DiscoveredDevice
+	(*RetryTrialRequest)(nil),      // 129: holdline.api.v1.RetryTrialRequest
+	(*RetryTrialResponse)(nil),     // 130: holdline.api.v1.RetryTrialResponse
 }
 var file_api_proto_depIdxs = []int32{
-	3,   // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
-	11,  // 1: holdline.api.v1.StatusResponse.members:type_name -> holdline.api.v1.Member
-	14,  // 2: holdline.api.v1.StatusResponse.switches:type_name -> holdline.api.v1.SwitchStatus
-	10,  // 3: holdline.api.v1.StatusResponse.counters:type_name -> holdline.api.v1.Counter
-	13,  // 4: holdline.api.v1.StatusResponse.findings:type_name -> holdline.api.v1.Finding
-	38,  // 5: holdline.api.v1.StatusResponse.links:type_name -> holdline.api.v1.LinkInfo
-	8,   // 6: holdline.api.v1.StatusResponse.survival:type_name -> holdline.api.v1.Survival
-	6,   // 7: holdline.api.v1.StatusResponse.clients:type_name -> holdline.api.v1.ClientStatus
-	9,   // 8: holdline.api.v1.Survival.losses:type_name -> holdline.api.v1.Loss
-	12,  // 9: holdline.api.v1.Member.unreached:type_name -> holdline.api.v1.Unreached
-	13,  // 10: holdline.api.v1.Member.findings:type_name -> holdline.api.v1.Finding
-	7,   // 11: holdline.api.v1.Member.listeners:type_name -> holdline.api.v1.ListenerInfo
-	15,  // 12: holdline.api.v1.SwitchStatus.servers:type_name -> holdline.api.v1.ServerStatus
-	3,   // 13: holdline.api.v1.AlarmsResponse.applied:type_name -> holdline.api.v1.Applied
-	18,  // 14: holdline.api.v1.AlarmsResponse.alarms:type_name -> holdline.api.v1.AlarmInfo
-	3,   // 15: holdline.api.v1.FailoverResponse.applied:type_name -> holdline.api.v1.Applied
-	29,  // 16: holdline.api.v1.FailoverResponse.failover:type_name -> holdline.api.v1.FailoverInfo
-	30,  // 17: holdline.api.v1.FailoverResponse.history:type_name -> holdline.api.v1.PastFailover
-	27,  // 18: holdline.api.v1.FailoverResponse.gap_history:type_name -> holdline.api.v1.GapHistory
-	28,  // 19: holdline.api.v1.GapHistory.gaps:type_name -> holdline.api.v1.GapInfo
-	18,  // 20: holdline.api.v1.GapHistory.client_losses:type_name -> holdline.api.v1.AlarmInfo
-	32,  // 21: holdline.api.v1.FailoverInfo.steps:type_name -> holdline.api.v1.FailoverStep
-	31,  // 22: holdline.api.v1.FailoverInfo.gaps:type_name -> holdline.api.v1.FailoverGap
-	31,  // 23: holdline.api.v1.PastFailover.gaps:type_name -> holdline.api.v1.FailoverGap
-	3,   // 24: holdline.api.v1.RatesResponse.applied:type_name -> holdline.api.v1.Applied
-	35,  // 25: holdline.api.v1.RatesResponse.switches:type_name -> holdline.api.v1.SwitchRates
-	3,   // 26: holdline.api.v1.LinksResponse.applied:type_name -> holdline.api.v1.Applied
-	38,  // 27: holdline.api.v1.LinksResponse.links:type_name -> holdline.api.v1.LinkInfo
-	39,  // 28: holdline.api.v1.LinkInfo.broken_assumptions:type_name -> holdline.api.v1.BrokenAssumption
-	0,   // 29: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
-	2,   // 30: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 31: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
-	44,  // 32: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
-	46,  // 33: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
-	47,  // 34: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
-	45,  // 35: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
-	2,   // 36: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 37: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
-	50,  // 38: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
-	52,  // 39: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
-	53,  // 40: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
-	51,  // 41: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
-	50,  // 42: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
-	55,  // 43: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
-	57,  // 44: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	57,  // 45: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	3,   // 46: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
-	62,  // 47: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
-	2,   // 48: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 49: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
-	3,   // 50: holdline.api.v1.ListClientsResponse.applied:type_name -> holdline.api.v1.Applied
-	67,  // 51: holdline.api.v1.ListClientsResponse.clients:type_name -> holdline.api.v1.ClientInfo
-	91,  // 52: holdline.api.v1.ClientInfo.tokens:type_name -> holdline.api.v1.TokenInfo
-	2,   // 53: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 54: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
-	72,  // 55: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
-	2,   // 56: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 57: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
-	75,  // 58: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
-	2,   // 59: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 60: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
-	78,  // 61: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
-	2,   // 62: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 63: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
-	81,  // 64: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
-	86,  // 65: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
-	3,   // 66: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
-	91,  // 67: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
-	91,  // 68: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	91,  // 69: holdline.api.v1.RenewTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	100, // 70: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
-	101, // 71: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
-	102, // 72: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
-	2,   // 73: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
-	3,   // 74: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
-	107, // 75: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
-	85,  // 76: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
-	105, // 77: holdline.api.v1.CallHistoryResponse.coverage:type_name -> holdline.api.v1.HistoryCoverage
-	106, // 78: holdline.api.v1.HistoryCoverage.gaps:type_name -> holdline.api.v1.HistoryGap
-	46,  // 79: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	112, // 80: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
-	115, // 81: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
-	118, // 82: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	2,   // 83: holdline.api.v1.DiscoverRequest.read:type_name -> holdline.api.v1.Read
-	125, // 84: holdline.api.v1.DiscoverResponse.devices:type_name -> holdline.api.v1.DiscoveredDevice
-	4,   // 85: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	16,  // 86: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	19,  // 87: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	21,  // 88: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	23,  // 89: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	25,  // 90: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	33,  // 91: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	36,  // 92: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	40,  // 93: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	42,  // 94: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	48,  // 95: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	54,  // 96: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	58,  // 97: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	70,  // 98: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	73,  // 99: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	76,  // 100: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	79,  // 101: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	60,  // 102: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	63,  // 103: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	82,  // 104: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	84,  // 105: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	87,  // 106: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	89,  // 107: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	92,  // 108: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	96,  // 109: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	98,  // 110: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	103, // 111: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	116, // 112: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	119, // 113: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	108, // 114: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
-	65,  // 115: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
-	68,  // 116: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
-	94,  // 117: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
-	110, // 118: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
-	113, // 119: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
-	121, // 120: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
-	123, // 121: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
-	126, // 122: holdline.api.v1.Trials.RetryTrial:input_type -> holdline.api.v1.RetryTrialRequest
-	5,   // 123: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	17,  // 124: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	20,  // 125: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	22,  // 126: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	24,  // 127: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	26,  // 128: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	34,  // 129: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	37,  // 130: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	41,  // 131: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	43,  // 132: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	49,  // 133: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	56,  // 134: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	59,  // 135: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	71,  // 136: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	74,  // 137: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	77,  // 138: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	80,  // 139: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	61,  // 140: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	64,  // 141: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	83,  // 142: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	85,  // 143: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	88,  // 144: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	90,  // 145: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	93,  // 146: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	97,  // 147: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	99,  // 148: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	104, // 149: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	117, // 150: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	120, // 151: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	109, // 152: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	66,  // 153: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
-	69,  // 154: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
-	95,  // 155: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
-	111, // 156: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
-	114, // 157: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
-	122, // 158: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
-	124, // 159: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
-	127, // 160: holdline.api.v1.Trials.RetryTrial:output_type -> holdline.api.v1.RetryTrialResponse
-	123, // [123:161] is the sub-list for method output_type
-	85,  // [85:123] is the sub-list for method input_type
-	85,  // [85:85] is the sub-list for extension type_name
-	85,  // [85:85] is the sub-list for extension extendee
-	0,   // [0:85] is the sub-list for field type_name
+	4,   // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
+	14,  // 1: holdline.api.v1.StatusResponse.members:type_name -> holdline.api.v1.Member
+	17,  // 2: holdline.api.v1.StatusResponse.switches:type_name -> holdline.api.v1.SwitchStatus
+	13,  // 3: holdline.api.v1.StatusResponse.counters:type_name -> holdline.api.v1.Counter
+	16,  // 4: holdline.api.v1.StatusResponse.findings:type_name -> holdline.api.v1.Finding
+	41,  // 5: holdline.api.v1.StatusResponse.links:type_name -> holdline.api.v1.LinkInfo
+	11,  // 6: holdline.api.v1.StatusResponse.survival:type_name -> holdline.api.v1.Survival
+	9,   // 7: holdline.api.v1.StatusResponse.clients:type_name -> holdline.api.v1.ClientStatus
+	7,   // 8: holdline.api.v1.StatusResponse.verdict:type_name -> holdline.api.v1.Verdict
+	8,   // 9: holdline.api.v1.Verdict.problems:type_name -> holdline.api.v1.Problem
+	16,  // 10: holdline.api.v1.Verdict.notes:type_name -> holdline.api.v1.Finding
+	16,  // 11: holdline.api.v1.Verdict.pending:type_name -> holdline.api.v1.Finding
+	16,  // 12: holdline.api.v1.Verdict.trials:type_name -> holdline.api.v1.Finding
+	16,  // 13: holdline.api.v1.Problem.finding:type_name -> holdline.api.v1.Finding
+	16,  // 14: holdline.api.v1.Problem.consequences:type_name -> holdline.api.v1.Finding
+	12,  // 15: holdline.api.v1.Survival.losses:type_name -> holdline.api.v1.Loss
+	15,  // 16: holdline.api.v1.Member.unreached:type_name -> holdline.api.v1.Unreached
+	16,  // 17: holdline.api.v1.Member.findings:type_name -> holdline.api.v1.Finding
+	10,  // 18: holdline.api.v1.Member.listeners:type_name -> holdline.api.v1.ListenerInfo
+	18,  // 19: holdline.api.v1.SwitchStatus.servers:type_name -> holdline.api.v1.ServerStatus
+	4,   // 20: holdline.api.v1.AlarmsResponse.applied:type_name -> holdline.api.v1.Applied
+	21,  // 21: holdline.api.v1.AlarmsResponse.alarms:type_name -> holdline.api.v1.AlarmInfo
+	4,   // 22: holdline.api.v1.FailoverResponse.applied:type_name -> holdline.api.v1.Applied
+	32,  // 23: holdline.api.v1.FailoverResponse.failover:type_name -> holdline.api.v1.FailoverInfo
+	33,  // 24: holdline.api.v1.FailoverResponse.history:type_name -> holdline.api.v1.PastFailover
+	30,  // 25: holdline.api.v1.FailoverResponse.gap_history:type_name -> holdline.api.v1.GapHistory
+	31,  // 26: holdline.api.v1.GapHistory.gaps:type_name -> holdline.api.v1.GapInfo
+	21,  // 27: holdline.api.v1.GapHistory.client_losses:type_name -> holdline.api.v1.AlarmInfo
+	35,  // 28: holdline.api.v1.FailoverInfo.steps:type_name -> holdline.api.v1.FailoverStep
+	34,  // 29: holdline.api.v1.FailoverInfo.gaps:type_name -> holdline.api.v1.FailoverGap
+	34,  // 30: holdline.api.v1.PastFailover.gaps:type_name -> holdline.api.v1.FailoverGap
+	4,   // 31: holdline.api.v1.RatesResponse.applied:type_name -> holdline.api.v1.Applied
+	38,  // 32: holdline.api.v1.RatesResponse.switches:type_name -> holdline.api.v1.SwitchRates
+	4,   // 33: holdline.api.v1.LinksResponse.applied:type_name -> holdline.api.v1.Applied
+	41,  // 34: holdline.api.v1.LinksResponse.links:type_name -> holdline.api.v1.LinkInfo
+	42,  // 35: holdline.api.v1.LinkInfo.broken_assumptions:type_name -> holdline.api.v1.BrokenAssumption
+	0,   // 36: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
+	3,   // 37: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 38: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
+	47,  // 39: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
+	49,  // 40: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
+	50,  // 41: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
+	48,  // 42: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
+	3,   // 43: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 44: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
+	53,  // 45: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
+	55,  // 46: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
+	56,  // 47: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
+	54,  // 48: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
+	53,  // 49: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
+	58,  // 50: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
+	60,  // 51: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	60,  // 52: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	4,   // 53: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
+	65,  // 54: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
+	3,   // 55: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 56: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
+	4,   // 57: holdline.api.v1.ListClientsResponse.applied:type_name -> holdline.api.v1.Applied
+	70,  // 58: holdline.api.v1.ListClientsResponse.clients:type_name -> holdline.api.v1.ClientInfo
+	94,  // 59: holdline.api.v1.ClientInfo.tokens:type_name -> holdline.api.v1.TokenInfo
+	3,   // 60: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 61: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
+	75,  // 62: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
+	3,   // 63: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 64: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
+	78,  // 65: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
+	3,   // 66: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 67: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
+	81,  // 68: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
+	3,   // 69: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 70: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
+	84,  // 71: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
+	89,  // 72: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
+	4,   // 73: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
+	94,  // 74: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
+	94,  // 75: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	94,  // 76: holdline.api.v1.RenewTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	103, // 77: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
+	104, // 78: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
+	105, // 79: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
+	3,   // 80: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 81: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
+	110, // 82: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
+	88,  // 83: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
+	108, // 84: holdline.api.v1.CallHistoryResponse.coverage:type_name -> holdline.api.v1.HistoryCoverage
+	109, // 85: holdline.api.v1.HistoryCoverage.gaps:type_name -> holdline.api.v1.HistoryGap
+	49,  // 86: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
+	115, // 87: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
+	118, // 88: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
+	121, // 89: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	3,   // 90: holdline.api.v1.DiscoverRequest.read:type_name -> holdline.api.v1.Read
+	128, // 91: holdline.api.v1.DiscoverResponse.devices:type_name -> holdline.api.v1.DiscoveredDevice
+	5,   // 92: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	19,  // 93: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	22,  // 94: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	24,  // 95: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	26,  // 96: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	28,  // 97: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	36,  // 98: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	39,  // 99: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	43,  // 100: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	45,  // 101: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	51,  // 102: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	57,  // 103: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	61,  // 104: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	73,  // 105: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	76,  // 106: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	79,  // 107: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	82,  // 108: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	63,  // 109: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	66,  // 110: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	85,  // 111: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	87,  // 112: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	90,  // 113: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	92,  // 114: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	95,  // 115: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	99,  // 116: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	101, // 117: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	106, // 118: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	119, // 119: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	122, // 120: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	111, // 121: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
+	68,  // 122: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
+	71,  // 123: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
+	97,  // 124: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
+	113, // 125: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
+	116, // 126: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
+	124, // 127: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
+	126, // 128: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
+	129, // 129: holdline.api.v1.Trials.RetryTrial:input_type -> holdline.api.v1.RetryTrialRequest
+	6,   // 130: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	20,  // 131: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	23,  // 132: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	25,  // 133: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	27,  // 134: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	29,  // 135: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	37,  // 136: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	40,  // 137: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	44,  // 138: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	46,  // 139: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	52,  // 140: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	59,  // 141: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	62,  // 142: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	74,  // 143: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	77,  // 144: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	80,  // 145: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	83,  // 146: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	64,  // 147: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	67,  // 148: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	86,  // 149: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	88,  // 150: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	91,  // 151: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	93,  // 152: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	96,  // 153: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	100, // 154: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	102, // 155: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	107, // 156: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	120, // 157: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	123, // 158: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	112, // 159: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	69,  // 160: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
+	72,  // 161: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
+	98,  // 162: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
+	114, // 163: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
+	117, // 164: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
+	125, // 165: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
+	127, // 166: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
+	130, // 167: holdline.api.v1.Trials.RetryTrial:output_type -> holdline.api.v1.RetryTrialResponse
+	130, // [130:168] is the sub-list for method output_type
+	92,  // [92:130] is the sub-list for method input_type
+	92,  // [92:92] is the sub-list for extension type_name
+	92,  // [92:92] is the sub-list for extension extendee
+	0,   // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -11355,7 +11656,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   127,
+			NumMessages:   130,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

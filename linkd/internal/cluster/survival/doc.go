@@ -3,6 +3,7 @@
 // many devices of each switch would have a gap. Everything else is a question to that function:
 //
 //   - Assess lists the loss of each node, link and site, for status, the web UI and metrics.
+//   - Shortfall finds a loss that only a present fault keeps the cluster from surviving, for the alarm.
 //   - Spread chooses the link on which each follower stands by.
 //   - Uncovered and Successors say whether a node could take over, for a start, a stop and a switchover.
 //

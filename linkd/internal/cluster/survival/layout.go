@@ -87,6 +87,8 @@ type Switch struct {
 	Active Connection
 	// Standbys are the other working connections, including the leader's spares.
 	Standbys []Connection
+	// Budget is the number of associations that a trial states; 0: there is no such limit.
+	Budget int
 	// Unfunded has the followers that a trial's budget leaves without a standby. Only Spread reads it.
 	Unfunded []string
 	// SeparateServers means that each link is a server with events of its own. Servers then has the active
@@ -134,7 +136,7 @@ func Configured(v *fsm.State) *Layout {
 		ownSubscriptions := AsksForOwnSubscriptions(v, sw) && len(layout.Nodes) > 1
 		layout.Switches = append(layout.Switches, Switch{
 			Name: sw.Name, Recovery: recoveryOf(sw, ownSubscriptions), OneStandbyPerNode: ownSubscriptions,
-			Island: sw.Island, Links: own, SeparateServers: fsm.SeparateServers(sw),
+			Island: sw.Island, Links: own, SeparateServers: fsm.SeparateServers(sw), Budget: int(sw.GetTrial().GetStated()),
 		})
 	}
 	return layout

@@ -1,0 +1,76 @@
+package status
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/internal/cluster/survival"
+	"github.com/holdline/holdline/linkd/internal/finding"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// Observer is the node that has gathered the reports.
+type Observer struct {
+	ID            string
+	Edge          bool
+	Uptime        time.Duration
+	PreferredSite string
+	Secrets       access.Secrets
+	// Formed is true if the cluster exists, even if the node has not loaded its state.
+	Formed bool
+	// DataRejected is true if a leader has rejected the node's data.
+	DataRejected bool
+	// Findings are the node's own. They are needed only while it has no state, or DataRejected is true.
+	Findings []*apipb.Finding
+}
+
+// Judge adds the verdict, and every field that follows from it, to the gathered reports. nowMS is log time.
+func Judge(r *apipb.StatusResponse, v *fsm.State, nowMS int64, o Observer) {
+	addCover(r)
+	r.Clients = clientsOf(v, r)
+	s := newSnapshot(r, v, nowMS)
+	s.observer = o
+	if v.ClusterID() != "" && v.Island() == nil {
+		s.layout = survival.Observed(v, r)
+	}
+
+	found, withoutState := s.startupFindings(r.Applied)
+	if !withoutState {
+		found = s.applyRules(found)
+		r.AwaitedClients = s.awaitedClients()
+	}
+	r.Verdict = new(apipb.Verdict)
+	r.Findings, r.Verdict.Pending = s.splitPending(found)
+	group(r.Verdict, r.Findings)
+	s.tally(r.Findings, withoutState).conclude(r)
+
+	s.judgeClients(r)
+	s.judgeProtection(r, found)
+	s.judgeGaps(r)
+	s.judgeRestart(r)
+}
+
+// applyRules adds the findings of all rules, and puts the worst first.
+func (s *snapshot) applyRules(found findings) findings {
+	for _, check := range rules {
+		found = append(found, check(s)...)
+	}
+	slices.SortStableFunc(found, func(a, b *apipb.Finding) int { return finding.Severity(b.Health) - finding.Severity(a.Health) })
+	s.attributeToLostSites(found)
+	return found
+}
+
+// splitPending sets aside the findings in their grace period. The leader times it, and ends it with the alarm.
+func (s *snapshot) splitPending(found findings) (shown, pending findings) {
+	for _, f := range found {
+		kind := finding.KindOf(f)
+		if kind.Grace > 0 && !s.hasAlarm(kind, f.Object) {
+			pending = append(pending, f)
+		} else {
+			shown = append(shown, f)
+		}
+	}
+	return shown, pending
+}

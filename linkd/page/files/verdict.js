@@ -1,0 +1,45 @@
+// The node's verdict: its headline, problems and notes.
+import {count, el} from "./page.js";
+
+/** verdictOf also serves a node before 0.17, which sends no verdict. The page can fail over to one during an upgrade. */
+function verdictOf({verdict, health, findings = []}) {
+  if (verdict) return {problems: [], notes: [], ...verdict};
+  return {
+    condition: health,
+    headline: `Health: ${health}`,
+    problems: findings.filter(f => f.health != "ok").map(finding => ({finding})),
+    notes: findings.filter(f => f.health == "ok"),
+  };
+}
+
+export function headline(status) {
+  const verdict = verdictOf(status);
+  return el("section", {class: "verdict " + verdict.condition},
+    el("h1", {}, verdict.headline),
+    status.survival && el("p", {class: "survival"}, status.survival.text),
+    el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}, ${count(status.streams, "event stream")}`,
+      verdict.recentGaps > 0 && [", ", el("a", {href: "#history"}, `${count(verdict.recentGaps, "gap")} in the last 24 hours`)]));
+}
+
+export const problems = status => verdictOf(status).problems.map(problem);
+
+export const notes = status => verdictOf(status).notes.map(note);
+
+/** findingsOfNode lists one node's problems and notes, each with its own remedy. */
+export function findingsOfNode(status, id) {
+  const verdict = verdictOf(status);
+  const faults = verdict.problems.flatMap(({finding, consequences = []}) => [finding, ...consequences]);
+  const isOwn = f => f.node == id;
+  return [...faults.filter(isOwn).map(finding => problem({finding})), ...verdict.notes.filter(isOwn).map(note)];
+}
+
+function problem({finding, consequences}) {
+  const effects = consequences && el("ul", {}, consequences.map(f => el("li", {}, f.text)));
+  return section(finding.health == "unhealthy" ? "unhealthy" : "degraded", finding, effects);
+}
+
+const note = finding => section("ok", finding);
+
+function section(style, {text, todo}, effects) {
+  return el("section", {class: "finding " + style}, el("b", {}, text), todo && el("p", {}, todo), effects);
+}
