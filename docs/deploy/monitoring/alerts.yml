@@ -14,10 +14,15 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: no leader, so no events or requests are forwarded"
           description: Two of three nodes must run and reach each other on port 7400. linkctl status shows which paths fail.
+      # During a rolling restart, a switch's only client gets 90 s to return to its edge.
       - alert: HoldlineUnhealthy
         expr: |
           max by (job, name, object) (last_over_time(holdline_alarm{health="unhealthy", name!~"no_leader|no_majority"}[2m])) == 1
           unless on (job) last_over_time(ALERTS{alertname="HoldlineNobodyLeads", alertstate="firing"}[4m])
+          unless on (job, name, object) (
+            last_over_time(holdline_alarm{name="clients_unserved"}[2m])
+            and on (job) changes(process_start_time_seconds[15m]) > 0
+            unless on (job, object) count_over_time(max by (job, object) (holdline_alarm{name="clients_unserved"})[5m:15s]) > 6)
         labels:
           severity: critical
         annotations:

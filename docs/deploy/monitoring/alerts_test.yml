@@ -184,3 +184,23 @@ tests:
       - expr: *pages
         eval_time: 20m
         exp_samples: []
+
+  - name: the restart of the only client's edge is no page
+    interval: 15s
+    input_series:
+      - {series: 'process_start_time_seconds{job="holdline"}', values: 1x4 2x76}
+      - {series: 'holdline_alarm{job="holdline", name="clients_unserved", object="pbx", health="unhealthy"}', values: _x8 1x4 stale}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 20m
+        exp_samples: []
+
+  - name: a client that stays out after a restart is a page
+    interval: 15s
+    input_series:
+      - {series: 'process_start_time_seconds{job="holdline"}', values: 1x4 2x76}
+      - {series: 'holdline_alarm{job="holdline", name="clients_unserved", object="pbx", health="unhealthy"}', values: _x8 1x20 stale}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="HoldlineUnhealthy"}', value: 1}]
