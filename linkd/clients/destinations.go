@@ -7,13 +7,44 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/dialling"
 	"github.com/holdline/holdline/linkd/setting"
 )
+
+// NumberToDial returns a destination without its formatting. It must replace the destination before any check,
+// so that the switch receives what was checked. Devices and exact entries of destinations stay as they are. So
+// does any permitted destination on a CSTA switch, which may give punctuation a meaning.
+func (c Client) NumberToDial(v *fsm.State, sw, destination string) string {
+	_, isDevice := v.Device(sw, destination)
+	switch {
+	case isDevice, c.isDN(v, sw, destination), listsExactly(c.Setup.GetDestinations(), destination):
+		return destination
+	case c.delegated != nil && listsExactly(c.delegated.Destinations, destination):
+		return destination
+	case !v.Emulates(sw) && c.mayReach(v, sw, destination) == nil:
+		return destination
+	}
+	return dialling.PlainNumber(destination)
+}
+
+// unformat applies NumberToDial to a command.
+func (c *Conn) unformat(ask *fsmpb.ClientCommand) {
+	if r := ask.GetRequest(); r != nil {
+		r.Destination = c.client.NumberToDial(c.View(), c.l.place.Switch, r.Destination)
+	}
+	if a := ask.GetRouteAnswer(); a != nil {
+		a.Destination = c.client.NumberToDial(c.View(), c.l.place.Switch, a.Destination)
+	}
+}
+
+func listsExactly(entries []string, destination string) bool {
+	return slices.Contains(entries, destination) && !IsPattern(destination)
+}
 
 // MayCall returns the refusal if a destination is not among the client's, or nil. An empty one is none.
 func (c Client) MayCall(v *fsm.State, sw, destination string) *fsm.Refusal {
 	allowed := c.Setup.GetDestinations()
-	if len(allowed) == 0 || destination == "" || slices.Contains(allowed, destination) && !IsPattern(destination) {
+	if len(allowed) == 0 || destination == "" || listsExactly(allowed, destination) {
 		return nil
 	}
 	// A prefix covers only plain numbers, because a switch may read more than a number from anything else.
@@ -35,10 +66,15 @@ func (c Client) MayDial(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal 
 	if callsDevice && !c.isDN(v, sw, r.Device) && c.MayCall(v, sw, r.Device) != nil {
 		return &fsm.Refusal{Category: "operation", Value: "privilegeViolationCallingDevice", Text: fmt.Sprintf("the device is not in the destinations list of %s: provision it if it is a DN", c.Name)}
 	}
-	if refusal := c.MayCall(v, sw, r.Destination); refusal != nil || c.delegated == nil {
+	return c.mayReach(v, sw, r.Destination)
+}
+
+// mayReach is MayCall, and also applies the client's delegation.
+func (c Client) mayReach(v *fsm.State, sw, destination string) *fsm.Refusal {
+	if refusal := c.MayCall(v, sw, destination); refusal != nil || c.delegated == nil {
 		return refusal
 	}
-	return c.delegated.by.MayCallFor(v, sw, c.delegated.Delegation, r.Destination)
+	return c.delegated.by.MayCallFor(v, sw, c.delegated.Delegation, destination)
 }
 
 // isDN reports whether an operator has declared a device a DN. A prefix in dns may cover external numbers too.

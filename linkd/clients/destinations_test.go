@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/group/instant"
 )
 
 func TestDestinationsCoverOnlyPlainNumbers(t *testing.T) {
@@ -27,6 +28,39 @@ func TestDestinationsApplyToADeviceThatIsNoDN(t *testing.T) {
 			if refusal := c.MayDial(fsm.New().View(), "pbx", &fsmpb.Request{Service: service, Device: device}); (refusal == nil) != allowed {
 				t.Errorf("%v at %s: %v", service, device, refusal)
 			}
+		}
+	}
+}
+
+func TestFormattedNumberIsCheckedAsItIsDialled(t *testing.T) {
+	s := instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel)
+	for _, protocol := range []string{"csta", "broadworks"} {
+		s.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsm.Switch{Name: protocol, Protocol: protocol}}}})
+	}
+	devices := []*fsmpb.DeviceSetup{{Id: "10.1", Aliases: []string{"1-01"}}}
+	s.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "broadworks", Devices: devices}}})
+	free, limited := Client{}, Client{Setup: &fsm.Client{Destinations: []string{"+1900*", "+440*", "555-0123"}}}
+	for _, x := range []struct {
+		client               Client
+		sw, written, dialled string
+		isAllowed            bool
+	}{
+		{free, "broadworks", "+1 (900) 555-0123", "+19005550123", true},
+		{free, "broadworks", "10.1", "10.1", true},
+		{free, "broadworks", "1-01", "1-01", true},
+		{free, "csta", "+1 (900) 555-0123", "+1 (900) 555-0123", true},
+		{limited, "csta", "+1 (900) 555-0123", "+19005550123", true},
+		{limited, "csta", "tel:+1900-1;postd=0049", "+19001", true},
+		{limited, "broadworks", "555-0123", "555-0123", true},
+		{limited, "broadworks", "+44 (0)20 1", "+44201", false},
+		{limited, "broadworks", "+1900 #0049", "+1900#0049", false},
+		{limited, "broadworks", "+1900-1@elsewhere", "+1900-1@elsewhere", false},
+		{limited, "broadworks", "( )", "( )", false},
+	} {
+		got := x.client.NumberToDial(s.View(), x.sw, x.written)
+		refusal := x.client.MayCall(s.View(), x.sw, got)
+		if got != x.dialled || (refusal == nil) != x.isAllowed {
+			t.Errorf("%q on %s is dialled as %q, with the refusal %v", x.written, x.sw, got, refusal)
 		}
 	}
 }

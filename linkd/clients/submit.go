@@ -61,6 +61,7 @@ func (s *Session) Admit(r Right, reads bool) error {
 func (s *Session) Submit(m Command) {
 	s.noteMonitorStart(&m)
 	s.c.unmask(m.Ask)
+	s.c.unformat(m.Ask)
 	if err := cmp.Or(s.c.authoriseCommand(m.Ask), s.certainRefusal(m.Ask)); err != nil {
 		s.refuse(m.Request, err)
 		return

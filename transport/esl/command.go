@@ -145,8 +145,17 @@ func Execute(channel Word, application constant, argument Word) Command {
 // Evaluate has a channel expand a text, and does not wait for that. The text is sent as a body: the server reads
 // all else byte by byte, and yields its processor after each.
 func Evaluate(channel, text Word) Command {
-	length := Number(strconv.Itoa(len(text.text)))
-	return Command{Phrase("sendmsg %s\ncall-command: execute\nexecute-app-name: eval\ncontent-type: text/plain\ncontent-length: %s\n\n%s", channel, length, text)}
+	return Command{Phrase("sendmsg %s\ncall-command: execute\nexecute-app-name: eval\n%s", channel, asBody(text))}
+}
+
+// Play has a channel play a file, and does not wait for that. Until the end, the channel's bridge carries no
+// audio, and further applications wait.
+func Play(channel, file Word) Command {
+	return Command{Phrase("sendmsg %s\ncall-command: execute\nevent-lock: true\nevent-lock-pri: true\nexecute-app-name: playback\n%s", channel, asBody(file))}
+}
+
+func asBody(text Word) Word {
+	return Phrase("content-type: text/plain\ncontent-length: %s\n\n%s", Number(strconv.Itoa(len(text.text))), text)
 }
 
 // Err returns ErrUnsafe if the command cannot be sent. The server replaces a command that names its own

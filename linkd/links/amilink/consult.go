@@ -51,6 +51,10 @@ func (r *request) consult() error {
 		r.log.Warn("consultation refused: the channel may not transfer; give the phone's endpoint set_var = CHANNEL(dtmf_features)=T", "intent", r.Intent)
 		return errNoFeature
 	}
+	keys, err := r.check.keys(r.get)
+	if err != nil {
+		return err
+	}
 	if err := r.do(restrict...); err != nil {
 		return err
 	}
@@ -60,8 +64,7 @@ func (r *request) consult() error {
 			return err
 		}
 	}
-	// No # ends the number: if Asterisk needs none, it starts a blind transfer.
-	return r.until(ami.NewAction("Atxfer", "Channel", c.ID, "Exten", exten, "Context", r.check.context), func() bool {
+	return r.until(ami.NewAction("Atxfer", "Channel", c.ID, "Exten", keys, "Context", r.check.context), func() bool {
 		switch {
 		case c.Call == nil || r.Picture.Channels[c.ID] == nil:
 			r.Result = refuse("operation", "invalidConnectionID")

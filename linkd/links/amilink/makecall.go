@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/dialling"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -19,7 +20,7 @@ const (
 func (r *request) destination() (string, error) {
 	to := r.Request.Destination
 	if r.names.DN(to) == "" {
-		to = graphlink.PlainNumber(to)
+		to = dialling.PlainNumber(to)
 	}
 	if to == "" || !dialable(to) {
 		return "", errDestination
@@ -50,6 +51,7 @@ func (r *request) makeCall() error {
 	}
 	if phones != "" {
 		return r.originate("Local/s@"+callContext+"/n", context, exten, append(variables,
+			ami.Header{Key: "CDR_PROP(disable)", Value: "1"}, // the phone that answers has the call's row
 			ami.Header{Key: to, Value: exten}, ami.Header{Key: "HOLDLINE_IN", Value: context},
 			ami.Header{Key: "HOLDLINE_PHONES", Value: phones}, ami.Header{Key: "HOLDLINE_ANSWER", Value: header}))
 	}

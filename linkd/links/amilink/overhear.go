@@ -46,14 +46,14 @@ func (r *request) record() error {
 	if err := r.inDialplan(c.ID, recordContext, "s", errNoDialplan); err != nil {
 		return err
 	}
-	name := r.channelID()
+	id, name := r.channelID(), r.intentName()
 	r.Result.Option = name
-	a := originateAction(name, "Local/s@"+recordContext+"/n", recordContext, "idle", r.tapOn(c, ami.Header{Key: "HOLDLINE_NAME", Value: name}))
+	a := originateAction(id, "Local/s@"+recordContext+"/n", recordContext, "idle", r.tapOn(c, ami.Header{Key: "HOLDLINE_NAME", Value: name}))
 	return r.until(a, func() bool {
-		if c.Recorded == nil && r.Picture.HasEnded(name) {
+		if c.Recorded == nil && r.Picture.HasEnded(id) {
 			r.Result = refuse("systemResourceAvailibility", "resourceOutOfService") // a module is missing
 		}
-		return c.Recorded != nil || r.Picture.HasEnded(name)
+		return c.Recorded != nil || r.Picture.HasEnded(id)
 	})
 }
 

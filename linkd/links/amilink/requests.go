@@ -2,7 +2,6 @@ package amilink
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -58,7 +57,7 @@ func (r *request) execute() {
 		if !r.destinationExists(limit) {
 			return
 		}
-		setContext(actions[len(actions)-1], r.check.context)
+		setHeader(actions[len(actions)-1], "Context", r.check.context)
 	}
 	for _, a := range actions {
 		done := make(chan struct{})
@@ -83,14 +82,16 @@ func (r *request) execute() {
 	}
 }
 
-// setContext replaces the context of the action that moves a caller.
-func setContext(move ami.Action, context string) {
-	for i, header := range move.Headers {
-		if header.Key == "Context" {
-			move.Headers[i].Value = context
+// setHeader replaces the value of a header that an action has.
+func setHeader(a ami.Action, key, value string) {
+	for i, header := range a.Headers {
+		if header.Key == key {
+			a.Headers[i].Value = value
 		}
 	}
 }
+
+func headerOf(a ami.Action, key string) string { return (&ami.Message{Headers: a.Headers}).Get(key) }
 
 // destinationExists runs the request's check, and settles the request if it must not be sent.
 func (r *request) destinationExists(limit driver.Timer) (exists bool) {
@@ -161,10 +162,6 @@ func (c *Conn) made(id string, made bool) {
 		done(made)
 	}
 }
-
-// channelID is the ID of the first channel of a call that an intent makes: Asterisk makes no second
-// one while it lives, whoever asks.
-func (r *request) channelID() string { return fmt.Sprintf("holdline-%s-%d", r.o.Cluster, r.Intent) }
 
 func refuse(category, value string) *fsmpb.Outcome {
 	return &fsmpb.Outcome{Result: fsmpb.OutcomeResult_REFUSED, Category: category, Value: value}

@@ -40,8 +40,11 @@ var (
 	errWrongState   = graphlink.ErrWrongState
 )
 
-// script finds a request's script, and the call whose earlier scripts it waits for. It must be called in turn.
+// script finds a request's script, and the call or agent whose earlier scripts it waits for. It must be called in turn.
 func (r *request) script() (s script, call string) {
+	if change := membershipScripts[r.Request.Option]; change != nil && r.Request.Service == fsmpb.Service_SET_AGENT_STATE {
+		return change, "agent " + r.Picture.Resolve(r.Request.Device)
+	}
 	s = scripts[r.Request.Service]
 	c := r.waiter()
 	if c != nil && r.Request.Service == fsmpb.Service_DEFLECT_CALL {
@@ -85,28 +88,28 @@ func (r *request) do(actions ...ami.Action) error {
 }
 
 // query writes an action and waits for its response.
-func (r *request) query(a ami.Action) (*ami.Message, error) {
-	var response *ami.Message
+func (r *request) query(a ami.Action) (ami.Answer, error) {
+	var answer ami.Answer
 	answered := make(chan error, 1)
-	if err := r.ask(a, func(answer ami.Answer, err error) {
-		response = answer.Response
+	if err := r.ask(a, func(received ami.Answer, err error) {
+		answer = received
 		answered <- err
 	}); err != nil {
-		return nil, err
+		return ami.Answer{}, err
 	}
 	if err := r.Receive(answered); err != nil {
-		return nil, err
+		return ami.Answer{}, err
 	}
-	return response, nil
+	return answer, nil
 }
 
 // get reads a variable or a function; without a channel, a global one.
 func (r *request) get(channel, name string) (string, error) {
-	m, err := r.query(ami.NewAction("Getvar", "Channel", channel, "Variable", name))
+	answer, err := r.query(ami.NewAction("Getvar", "Channel", channel, "Variable", name))
 	if err != nil {
 		return "", err
 	}
-	return m.Get("Value"), nil
+	return answer.Response.Get("Value"), nil
 }
 
 // inDialplan refuses an extension that does not exist. Without func_dialplan it accepts any.

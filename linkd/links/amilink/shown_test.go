@@ -36,6 +36,7 @@ var recordFlows = map[string]string{
 	"call-back-rings-three":            `outbound 1202>95552100 answered by 95552100 (7200 answered) [7200 1202 1201 1203] hangup=95552100`,
 	"call-back-in-vain":                `outbound 1301>95553100 no_answer (7300 answered) [7300 1301] hangup=1301`,
 	"call-back-finds-no-agent":         `outbound > no_answer (7400 abandoned) [7400 1401] hangup=`,
+	"call-back-rings-no-agent":         `outbound > no_answer (7100 timed_out) [7100] hangup=`,
 	"call-back-reaches-customer-first": `outbound 95555100>7500 answered by 1501 (7500 answered) [7500 1501] hangup=1501`,
 	"call-back-rings-both":             `outbound 95556100>7600 answered by 1601 (7600 answered) [7600 1601] hangup=1601`,
 	"phone-replaces-another":           `inbound 5556100>5559600 answered by 1601 "Pat Caller" [1601 1602] hangup=5556100`,

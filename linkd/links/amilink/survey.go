@@ -187,14 +187,18 @@ func (c *Conn) request(a ami.Action) (*ami.Message, error) {
 	}
 }
 
-// newPhones returns the endpoints without a DN that dial where the switch's stations do, as no trunk should.
+// newPhones returns the endpoints without a DN that a discovery takes for the switch's own by their contexts.
 func (c *Conn) newPhones(known surveyed, names census) []string {
-	own := map[string]bool{c.own.Context: true}
-	for _, endpoint := range names.stations {
-		own[known.contexts[endpoint]] = true
+	if len(names.others) == 0 {
+		return nil
 	}
-	delete(own, "")
-	return slices.DeleteFunc(slices.Clone(names.others), func(endpoint string) bool { return !own[known.contexts[endpoint]] })
+	rules := newOwnership(c.o, c.own, nil)
+	rules.contexts = known.contexts
+	use := rules.contextUse(nil)
+	return slices.DeleteFunc(slices.Clone(names.others), func(endpoint string) bool {
+		_, isOwn := rules.judgePhone(endpoint, "", use)
+		return !isOwn
+	})
 }
 
 func (s surveyed) advice(own *Settings, names census) (found []driver.Advice) {

@@ -10,8 +10,9 @@ import (
 	"github.com/holdline/holdline/transport/esl"
 )
 
-var dumpHeaders = esl.NewHeaders(slices.Concat([]string{channelID, "Call-Direction", "Caller-Caller-ID-Number", bridgedAt}, variables(rights...),
-	variables(bowsOut, bowOutHook, heldHangup, followsTransfer, dialplanHangupHook, callLimit,
+var dumpHeaders = esl.NewHeaders(slices.Concat([]string{channelID, "Call-Direction", "Caller-Caller-ID-Number", "Channel-Call-State", bridgedAt, scoped + heldBy},
+	variables(rights...),
+	variables(bowsOut, bowOutHook, heldHangup, followsTransfer, dialplanHangupHook, callLimit, callDirection,
 		"bridge_uuid bridge_to bridge_channel signal_bridge_to cc_agent cc_agent_type cc_queue soft_holding_uuid"))...)
 
 // dump returns the headers of a channel that requests need; none if it has ended.

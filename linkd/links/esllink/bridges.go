@@ -184,7 +184,11 @@ func (p *picture) execute(c *callgraph.Channel, e esl.Event) {
 			p.leavePeer(c, callgraph.Address(e[destination]))
 		}
 		p.AddressTo(c, box)
-		p.Voicemail(c)
+		if isMailboxScript(e) && p.AwaitsMailboxes() {
+			p.AwaitMailbox(c)
+		} else {
+			p.Voicemail(c)
+		}
 	case application == "att_xfer":
 		p.beginConsultation(c)
 	case application == "intercept" && target.InCall() && target.Bridge == "":
@@ -264,7 +268,7 @@ func (p *picture) room(c *callgraph.Channel, e esl.Event) {
 			p.enterConference(room, name)
 			return
 		}
-		if c.IsHeld() && e["Channel-Call-State"] != "HELD" { // its Retrieved must precede the conference
+		if c.IsHeld() && !isHeld(e) { // its Retrieved must precede the conference
 			p.Hold(c, false, "")
 		}
 		p.unbridge(c)

@@ -49,6 +49,8 @@ type Conn struct {
 	peers      *peers
 	rows       outdatedRows
 
+	contextMissedAt atomic.Pointer[time.Time] // when readDialplan last found no context
+
 	missingDNs   graphlink.MissingDNs
 	noCallCenter atomic.Bool
 	otherServer  atomic.Pointer[string] // the report that another link leads elsewhere

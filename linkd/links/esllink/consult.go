@@ -91,10 +91,14 @@ func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump 
 	if err != nil {
 		return esl.Command{}, err
 	}
-	if phone.IsHeld() {
-		return reserve.then(k.beginFromHold(dial)...).command(k.phone, k.caller, k.caller), nil
+	if err := r.addRingback(v); err != nil {
+		return esl.Command{}, err
 	}
-	return reserve.then(k.begin(nil, dial)...).command(k.phone, k.caller, k.caller), nil
+	prepare := reserve.then(r.presentPhone(v, phone.Endpoint, dump)...)
+	if phone.IsHeld() {
+		return prepare.then(k.beginFromHold(dial)...).command(k.phone, k.caller, k.caller), nil
+	}
+	return prepare.then(k.begin(nil, dial)...).command(k.phone, k.caller, k.caller), nil
 }
 
 // twoCalls are the calls of a request, and the channels next to their phone. They are for use in turn.
@@ -240,7 +244,7 @@ func (r *request) transfer() error {
 		return err
 	}
 	if redial != nil {
-		to.dialplan, err = r.query(esl.LocateContext(r.own.Context))
+		to.dialplan, err = r.readDialplan()
 		if err != nil {
 			return err
 		}

@@ -153,7 +153,7 @@ func (k consultation) handOver() batch {
 // presentCaller gives the loopback the caller's number in place of the phone's, for all that it dials later.
 func (k consultation) presentCaller() esl.Word {
 	n := k.callerNumber
-	return k.target.otherHalf().set(esl.Phrase("origination_caller_id_number;origination_caller_id_name;"+
+	return k.target.otherHalf().set(esl.Phrase(fromUser+";"+fromHost+";origination_caller_id_number;origination_caller_id_name;"+
 		"effective_caller_id_number=%s;effective_caller_id_name=%s;caller_id_number=%s;caller_id_name=%s", n, n, n, n))
 }
 

@@ -59,7 +59,7 @@ var describesInvite = regexp.MustCompile(`^sip_(h_|from_|looped_call$)`).MatchSt
 // changesInTransfer reports whether a transfer or its dial can change a caller's variable.
 func (r *request) changesInTransfer(name string) bool {
 	isState := isChannelState(name) && !describesInvite(name)
-	return isState || isProfileField(name) || slices.Contains(r.own.Variables.Items(), name)
+	return isState || name == referredBy || isProfileField(name) || slices.Contains(r.own.Variables.Items(), name)
 }
 
 // variablesOf queries a caller's variables. Its dump would lack the global ones.
@@ -158,6 +158,7 @@ func (r *request) prepareDirect(d redirection, p parties, to target, route esl.R
 	values["domain_name"] = esl.Name(r.own.Domain)
 	values["domain_uuid"] = esl.Name(p.granted["domain_uuid"])
 	maps.DeleteFunc(values, func(name string, value esl.Word) bool { return !value.Valid() || slices.Contains(p.variables, name) })
+	maps.Copy(values, r.referral(d, to))
 	if route.Rings {
 		forwarded := esl.Route{End: esl.RouteUnknown} // the phone chooses the number
 		values[fallback] = unbindKeys().then(r.byLoopback(d, p, to, forwarded)...).text()

@@ -144,7 +144,7 @@ func TestCallersOwnLimitOrNumberNeedsALoopback(t *testing.T) {
 func TestLoopbackReceivesOnlyTheCallsVariables(t *testing.T) {
 	atMark(t, "direct/to-phone", "talking", func(d *desk) {
 		d.addToDump("5559001", "variable_speaks: de\nvariable_toll_allow: all\nvariable_execute_on_answer: x\nvariable_sip_h_X-${a}: b")
-		_, names, _ := strings.Cut(d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, "700"), "set:export_vars=${export_vars},")
+		_, names, _ := strings.Cut(d.ask(fsmpb.Service_SINGLE_STEP_TRANSFER, "700"), "set:export_vars=${export_vars},_nolocal_export_vars,")
 		names, _, _ = strings.Cut(names, "\n")
 		if want := "sip_h_X-Customer,call_direction,speaks"; names != want {
 			t.Errorf("exported %s, want %s", names, want)

@@ -113,6 +113,11 @@ func (d drawing) peerOf(e esl.Event) string {
 	return peer[channelID]
 }
 
+// holdsCall reports whether a dump's channel holds its call.
+func (d drawing) holdsCall(e esl.Event) bool {
+	return isHeld(e) || holderOf(d.byID[d.peerOf(e)]) == e[channelID]
+}
+
 // queueOf returns the queue in which a dump's channel waits.
 func (d drawing) queueOf(e esl.Event) string {
 	application := e[variable+"current_application"]
@@ -148,7 +153,7 @@ func (d drawing) callOf(e esl.Event) string {
 func (d drawing) add(e esl.Event) {
 	outbound, answered := isOutbound(e), isAnswered(e)
 	r := callgraph.Row{
-		Sighting: d.sighting(e), Linked: d.callOf(e), Exten: e[variable+requestedTo], Bridge: d.bridgeOf(e), Held: e["Channel-Call-State"] == "HELD",
+		Sighting: d.sighting(e), Linked: d.callOf(e), Exten: e[variable+requestedTo], Bridge: d.bridgeOf(e), Held: d.holdsCall(e),
 		Caller: !outbound || answered && diallerOf(e) == "", Dialled: outbound, Answered: outbound && answered, Dialplan: d.dialplanOf(e),
 		Ringing: outbound && !answered && (e["Channel-Call-State"] == "RINGING" || e["Channel-Call-State"] == "EARLY"),
 	}

@@ -2,6 +2,7 @@ package esllink
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -19,7 +20,8 @@ var applications = []string{"bridge", "att_xfer", "three_way", "intercept", "voi
 var interests = []esl.Interest{
 	{Name: "CHANNEL_CREATE"}, {Name: "CHANNEL_PROGRESS"}, {Name: "CHANNEL_PROGRESS_MEDIA"}, {Name: "CHANNEL_ANSWER"},
 	{Name: "CHANNEL_BRIDGE"}, {Name: "CHANNEL_HOLD"}, {Name: "CHANNEL_UNHOLD"}, {Name: "CHANNEL_HANGUP"},
-	{Name: "CHANNEL_EXECUTE", Header: "Application", Values: applications}, mailboxSteps,
+	{Name: "CHANNEL_EXECUTE", Header: "Application", Values: applications},
+	mailboxSteps, mailboxEnds, musicStarts, musicEnds, heldBridgeEnds,
 	{Name: "CHANNEL_EXECUTE_COMPLETE", Header: "Application", Values: []string{"att_xfer"}},
 	{Name: "BACKGROUND_JOB", Header: "Job-Command", Values: []string{"originate"}},
 	{Name: "conference::maintenance", Header: "Action", Values: []string{"add-member", "del-member"}},
@@ -41,7 +43,7 @@ const (
 )
 
 // headers are all that the driver keeps of an event, besides the attached data.
-var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State Channel-Presence-ID Call-Direction Answer-State Hangup-Cause
+var headers = slices.Concat([]string{nextState, scoped + marksMusic, scoped + heldBy}, strings.Fields(`Unique-ID Channel-Name Channel-Call-State Channel-Presence-ID Call-Direction Answer-State Hangup-Cause
 	Caller-Caller-ID-Number Caller-Caller-ID-Name Caller-Orig-Caller-ID-Number Caller-Orig-Caller-ID-Name Caller-Destination-Number Caller-Context
 	Caller-Privacy-Hide-Number Caller-Privacy-Hide-Name Caller-Channel-Answered-Time Bridge-A-Unique-ID Bridge-B-Unique-ID
 	Caller-Channel-Bridged-Time Application Application-Data Job-UUID Job-Command Action Conference-Name Conference-Unique-ID Valet-Extension Bridge-To-UUID
@@ -52,7 +54,7 @@ var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State C
 	dialed_user dialed_domain sip_gateway_name sip_req_user sip_term_status sip_hangup_disposition originator ent_originate_aleg_uuid
 	other_loopback_leg_uuid group_confirm_key endpoint_disposition originate_disposition transfer_destination transfer_disposition transfer_to refer_uuid
 	att_xfer_kill_uuid soft_holding_uuid bridge_uuid last_bridge_hangup_cause current_application current_application_data
-	recovered cc_member_session_uuid cc_queue cc_agent cc_agent_type cc_side transfer_history loopback_hangup_cause`)...)
+	recovered cc_member_session_uuid cc_queue cc_agent cc_agent_type cc_side transfer_history loopback_hangup_cause`))
 
 func variables(names ...string) (list []string) {
 	for _, name := range strings.Fields(strings.Join(names, " ")) {

@@ -160,10 +160,14 @@ func (d *loopbackDial) pass(names []string, granted map[string]string) {
 	if len(passed) == 0 {
 		return
 	}
+	// FusionPBX's CDR import splits a dial string at commas, and overwrites the row's field that each piece names.
+	// So the loopback's own list is exported too, and a value with a comma makes semicolons separate the others.
+	const ownList = "_nolocal_export_vars"
+	d.variables.Set(saved, esl.Phrase("none,none"))
 	d.before = d.before.then(
 		esl.Phrase("set:"+saved+"=${export_vars}"),
-		esl.Phrase("set:export_vars=${export_vars},%s", joinWords(esl.Phrase(","), passed)),
+		esl.Phrase("set:"+ownList+"=${export_vars},"+saved), // an empty value would be ignored
+		esl.Phrase("set:export_vars=${export_vars},"+ownList+",%s", joinWords(esl.Phrase(","), passed)),
 	)
-	d.variables.Set("export_vars", esl.Phrase("${"+saved+"},"+saved)) // an empty value would be ignored
-	d.after = d.after.then(self().set(esl.Phrase("export_vars=${" + saved + "};" + saved)))
+	d.after = d.after.then(self().set(esl.Phrase("export_vars=${" + saved + "};" + saved + ";" + ownList)))
 }

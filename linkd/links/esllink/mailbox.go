@@ -17,6 +17,13 @@ const messageLength = "voicemail_message_seconds"
 // mailboxSteps selects the start of that script, without the many other scripts of a call.
 var mailboxSteps = esl.Interest{Name: "CHANNEL_EXECUTE", Header: variable + mailboxAction, Values: []string{"save"}}
 
+// mailboxEnds selects its end.
+var mailboxEnds = esl.Interest{Name: "CHANNEL_EXECUTE_COMPLETE", Header: mailboxSteps.Header, Values: mailboxSteps.Values}
+
+func isMailboxScript(e esl.Event) bool {
+	return e["Application"] == "lua" && strings.TrimSpace(e["Application-Data"]) == "app.lua voicemail" && e[variable+mailboxAction] == "save"
+}
+
 // mailboxOf returns the mailbox for which an application takes a message, and whether it takes one.
 func (p *picture) mailboxOf(e esl.Event) (box string, ok bool) {
 	data := e["Application-Data"]
@@ -27,16 +34,22 @@ func (p *picture) mailboxOf(e esl.Event) (box string, ok bool) {
 		}
 		return box, !strings.HasPrefix(data, "check")
 	case "lua":
-		saves := strings.TrimSpace(data) == "app.lua voicemail" && e[variable+mailboxAction] == "save"
-		return e[variable+mailboxID], saves && p.RecordsOnlyShown()
+		return e[variable+mailboxID], isMailboxScript(e) && p.RecordsOnlyShown()
 	}
 	return "", false
 }
 
-// isStrayStep reports whether only mailboxSteps has selected an event, and it starts no mailbox. It must not
-// reach the picture: release 0.13 does not receive it, so it cannot carry a fact or a checkpoint.
+// isStrayStep reports whether an event is of an application that the picture does not read at this feature level.
+// It must not reach the picture: an earlier release does not receive it, so it cannot carry a fact or a checkpoint.
 func (p *picture) isStrayStep(e esl.Event) bool {
-	if e.Name() != mailboxSteps.Name || slices.Contains(applications, e["Application"]) {
+	switch {
+	case isHoldMusic(e):
+		return false
+	case e.Name() == mailboxEnds.Name && isMailboxScript(e):
+		return !p.AwaitsMailboxes()
+	case e.Name() == mailboxEnds.Name:
+		return e["Application"] != "att_xfer"
+	case e.Name() != mailboxSteps.Name, endsHeldBridge(e), slices.Contains(applications, e["Application"]):
 		return false
 	}
 	_, isMailbox := p.mailboxOf(e)

@@ -75,27 +75,34 @@ func (p *picture) change(c *callgraph.Channel, e esl.Event) {
 		}
 	case "CHANNEL_HOLD", "CHANNEL_UNHOLD":
 		p.connectOvertaken(c, e)
-		if !c.Talks() || !advance(&c.HoldEvent, e) {
-			return
-		}
-		if e.Name() == "CHANNEL_HOLD" {
-			p.Hold(c, true, "")
-		} else if !p.holdsPeer(c, e) { // a consultation continues the hold
-			p.RetrieveSoon(c)
-		}
+		p.takeHold(c, e.Name() == "CHANNEL_HOLD", e)
 	case "CHANNEL_BRIDGE":
 		p.bridged(p.Touch(e["Bridge-A-Unique-ID"]), p.bridgedPeer(c, e["Bridge-B-Unique-ID"]), e)
-	case "CHANNEL_EXECUTE":
-		p.execute(c, e)
-	case "CHANNEL_EXECUTE_COMPLETE":
-		// If the consultation was connected, a BRIDGE follows, and a command before it would lose the caller.
-		if e[variable+"originate_disposition"] != "SUCCESS" && advance(&c.MoveEvent, e) {
-			p.endConsultation(c)
-		}
+	case "CHANNEL_EXECUTE", "CHANNEL_EXECUTE_COMPLETE":
+		p.takeApplication(c, e)
 	case "conference::maintenance":
 		p.room(c, e)
 	case "valet_parking::info":
 		p.park(c, e)
+	}
+}
+
+// takeApplication takes the start or the end of an application.
+func (p *picture) takeApplication(c *callgraph.Channel, e esl.Event) {
+	switch {
+	case isHoldMusic(e):
+		p.takeHoldMusic(e)
+	case endsHeldBridge(e):
+		p.takeHold(c, false, e)
+	case e.Name() == "CHANNEL_EXECUTE":
+		p.execute(c, e)
+	case isMailboxScript(e):
+		advance(&c.MoveEvent, e) // its start may still be on its way
+		p.DecideMailbox(c, false)
+	case e[variable+"originate_disposition"] == "SUCCESS":
+		// att_xfer has connected its consultation. A BRIDGE follows, and a command before it would lose the caller.
+	case advance(&c.MoveEvent, e):
+		p.endConsultation(c)
 	}
 }
 
@@ -226,6 +233,7 @@ func (p *picture) ring(c *callgraph.Channel) {
 func (p *picture) answer(c *callgraph.Channel, e esl.Event) {
 	p.ring(c)
 	if p.setPhase(c, callgraph.PhaseUp); !c.WasDialled() {
+		p.DecideMailbox(c, true)
 		p.EnterPhase(c, e[destination], true)
 		return
 	}
@@ -277,6 +285,7 @@ func (p *picture) overtaken(c *callgraph.Channel, e esl.Event) *callgraph.Channe
 
 func (p *picture) hangUp(c *callgraph.Channel, e esl.Event) {
 	p.connectOvertaken(c, e)
+	p.DecideMailbox(c, isAnswered(e))
 	p.transferOnHangup(c, e)
 	if endedByParty(e) || e[variable+clearedByClient] != "" {
 		p.PartyHangsUp(c)

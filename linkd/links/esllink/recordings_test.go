@@ -70,7 +70,7 @@ var flows = map[string]string{
 		"delivered 1/5559002, established 1/5559002, cleared 1/5559002, cleared 1/5559001",
 	"direct/rejected": inbound + "transferred 1/101, delivered 1/103, failed 1/103, diverted 1/103, " + inbound + "cleared 1/101, cleared 1/5559001",
 	"direct/standby-to-mailbox": "originated 1/101, established 1/699, queued 2/600, cleared 1/101, cleared 1/699, delivered 2/101, agent_busy 101, " +
-		"established 2/101, diverted 2/600, transferred 2/101, call_information 2/5559001, agent_ready 101, cleared 2/5559001",
+		"established 2/101, diverted 2/600, transferred 2/101, agent_ready 101, call_information 2/5559001, cleared 2/5559001",
 	"direct/to-group":   inbound + "transferred 1/101, delivered 1/102, established 1/102, " + targetEnds,
 	"direct/to-mailbox": inbound + "transferred 1/101, call_information 1/5559001, cleared 1/5559001",
 	"direct/to-phone":   inbound + "transferred 1/101, delivered 1/102, established 1/102, " + targetEnds,

@@ -2,6 +2,7 @@ package esllink
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -174,6 +175,18 @@ func TestMailboxScriptReachesThePictureFromLevel14(t *testing.T) {
 		k.level = level
 		if got := pictureOf(k, "acme.test").isStrayStep(script); got != want {
 			t.Errorf("level %d: dropped is %t", level, got)
+		}
+	}
+}
+
+func TestScriptThatReturnsAtOnceIsNoMailbox(t *testing.T) {
+	for _, name := range []string{"mailbox-after-ringing", "mailbox-directly"} {
+		events := parseEvents(load(t, "records/"+name))
+		start := slices.IndexFunc(events, isMailboxScript)
+		end := maps.Clone(events[start])
+		end["Event-Name"] = mailboxEnds.Name
+		if got := recordsOf(t, slices.Insert(events, start+1, end)); got == "" || strings.Contains(got, "voicemail") {
+			t.Errorf("%s: %s", name, got)
 		}
 	}
 }

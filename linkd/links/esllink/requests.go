@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/dialling"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
@@ -27,7 +28,7 @@ var scripts = map[fsmpb.Service]func(*request) error{
 	fsmpb.Service_CLEAR_CONNECTION:     (*request).clear,
 	fsmpb.Service_CLEAR_CALL:           (*request).clear,
 	fsmpb.Service_HOLD_CALL:            (*request).hold,
-	fsmpb.Service_RETRIEVE_CALL:        (*request).hold,
+	fsmpb.Service_RETRIEVE_CALL:        (*request).retrieve,
 	fsmpb.Service_DEFLECT_CALL:         (*request).deflect,
 	fsmpb.Service_SINGLE_STEP_TRANSFER: (*request).singleStepTransfer,
 	fsmpb.Service_CONSULTATION_CALL:    (*request).consult,
@@ -151,7 +152,7 @@ func (r *request) destination() (target, error) {
 	number := r.tenant.names.DN(r.Request.Destination)
 	to := esl.Name(number)
 	if !to.Valid() {
-		number = graphlink.PlainNumber(r.Request.Destination)
+		number = dialling.PlainNumber(r.Request.Destination)
 		to = esl.Number(number)
 	}
 	if !to.Valid() {
@@ -167,7 +168,7 @@ func (r *request) routedDestination() (target, error) {
 	if err != nil {
 		return to, err
 	}
-	to.dialplan, err = r.query(esl.LocateContext(r.own.Context))
+	to.dialplan, err = r.readDialplan()
 	if err == nil && esl.Unroutable(to.dialplan, to.number) {
 		err = graphlink.ErrDestination
 	}
@@ -245,6 +246,10 @@ func (r *request) makeCall() error {
 	}
 	if r.Request.Option == "doNotPrompt" {
 		v.Set("sip_auto_answer", esl.Phrase("true"))
+	}
+	r.presentAtAnswer(v, user)
+	if err := r.addRingback(v); err != nil {
+		return err
 	}
 	return r.until(func(p *picture) bool {
 		switch call := r.last[channelID]; id {
@@ -336,25 +341,6 @@ func (r *request) onConnected(f func(p *picture, c *callgraph.Channel) ([]esl.Co
 		return err
 	}
 	return r.finish(commands...)
-}
-
-// hold waits for the bridge: the end of a dial resets a channel's hold, which then cannot be retrieved.
-func (r *request) hold() error {
-	if r.Request.Service == fsmpb.Service_HOLD_CALL {
-		if _, err := r.awaitBridge(); err != nil {
-			return err
-		}
-	}
-	r.refusal = graphlink.ErrWrongState
-	return r.onConnected(func(p *picture, c *callgraph.Channel) ([]esl.Command, error) {
-		switch holds := r.Request.Service == fsmpb.Service_HOLD_CALL; {
-		case p.HeldCall(c) != nil:
-			return nil, graphlink.ErrIncompatible
-		case holds:
-			return []esl.Command{esl.API("uuid_hold %s", esl.ID(c.ID))}, nil
-		}
-		return []esl.Command{esl.API("uuid_hold off %s", esl.ID(c.ID))}, nil
-	})
 }
 
 // digits go to the other party directly, so that they cannot start the phone's feature codes.

@@ -103,13 +103,13 @@ func TestRequestsBecomeCommands(t *testing.T) {
 		want                    string // the commands, or the refusal
 	}{
 		{"inbound-hold", "start", "", &q{Service: fsmpb.Service_MAKE_CALL, Device: "101", Destination: "tel:+1-555", Option: "doNotPrompt", Data: ticket("ticket", "a,b")},
-			"bgapi originate {domain_name=acme.test,ticket=a%2Cb,holdline_job=NEW,holdline_to=+1555,origination_caller_id_number=+1555," +
-				"origination_caller_id_name=+1555,sip_auto_answer=true}user/101@acme.test +1555 XML acme.test\nJob-UUID: NEW"},
+			"bgapi originate {^^;domain_name=acme.test;ticket=a%2Cb;holdline_job=NEW;holdline_to=+1555;origination_caller_id_number=+1555;" +
+				"origination_caller_id_name=+1555;sip_auto_answer=true;execute_on_answer_from='multiset sip_from_user=101 sip_from_host=acme.test';" +
+				"ringback=%(2000,4000,440,480)}user/101@acme.test +1555 XML acme.test\nJob-UUID: NEW"},
 		{"inbound-hold", "start", "", &q{Service: fsmpb.Service_MAKE_CALL, Device: "101@beta.test", Destination: "102"}, "invalidCallingDeviceID"},
 		{"inbound-hold", "ringing", "101", &q{Service: fsmpb.Service_ANSWER_CALL}, "uuid_phone_event <101> talk"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_ANSWER_CALL}, "invalidConnectionState"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}, "invalidConnectionState"},
-		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_HOLD_CALL}, "uuid_hold <101>"},
 		{"inbound-hold", "held", "101", &q{Service: fsmpb.Service_RETRIEVE_CALL}, "uuid_hold off <101>"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "uuid_setvar <101> holdline_cleared true; uuid_kill <101>"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CLEAR_CALL}, "uuid_kill <5559001>; uuid_kill <101>"},
@@ -182,8 +182,9 @@ func TestHoldWaitsForTheBridge(t *testing.T) {
 		d.mu.Lock()
 		d.answers[dump] = bridged
 		d.mu.Unlock()
-		if time.Sleep(bridgePause); d.outcome().GetResult() != fsmpb.OutcomeResult_DONE {
-			t.Errorf("after the bridge: %v", d.outcome())
+		time.Sleep(bridgePause)
+		if sent := strings.Join(d.sent(), "; "); !strings.Contains(sent, "playback") {
+			t.Errorf("after the bridge: %s", sent)
 		}
 	})
 }
@@ -373,4 +374,45 @@ func TestAnsweredConsultationIsRetrievedAtItsBridge(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestRingbackIsTheSwitchsOwn(t *testing.T) {
+	for _, x := range []struct{ global, value, want string }{
+		{"ringback", "local_stream://moh", ""},
+		{"transfer_ringback", "%(400,200,400,450);%(400, 2000, 425.0)", "%(400,200,400,450)%(400,2000,425.0)"},
+		{"us-ring", "%(1000,4000,425)", "%(1000,4000,425)"},
+		{"us-ring", "%(1,1,1);other=1", "%(2000,4000,440,480)"},
+	} {
+		atMark(t, "inbound-hold", "start", func(d *desk) {
+			d.answers["global_getvar "+x.global] = x.value
+			sent := d.start(&driver.Order{Request: &fsmpb.Request{Service: fsmpb.Service_MAKE_CALL, Device: "101", Destination: "102"}})
+			variables, _, isSent := strings.Cut(sent, "}")
+			if _, got, _ := strings.Cut(variables, "ringback="); got != x.want || !isSent {
+				t.Errorf("with %s=%s: %s", x.global, x.value, sent)
+			}
+		})
+	}
+}
+
+func TestScriptIsNotAskedForItsDialplan(t *testing.T) {
+	transfer := func(d *desk) string {
+		defer time.Sleep(requestTimeout)
+		return d.start(d.order("101", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "102"}))
+	}
+	for name, prepare := range map[string]func(*desk){
+		"after a failed query": func(d *desk) { transfer(d) },
+		"on FusionPBX": func(d *desk) {
+			d.answers["xml_locate configuration configuration name lua.conf"] =
+				`<param name="xml-handler-script" value="app.lua xml_handler"></param><param name="xml-handler-bindings" value="configuration,dialplan">`
+		},
+	} {
+		atMark(t, "inbound-hold", "talking", func(d *desk) {
+			prepare(d)
+			synctest.Wait()
+			delete(d.answers, "xml_locate dialplan context name acme.test")
+			if sent := transfer(d); strings.Contains(sent, "xml_locate") || !strings.Contains(sent, "loopback/102") {
+				t.Errorf("%s: %s", name, sent)
+			}
+		})
+	}
 }

@@ -116,7 +116,7 @@ func (p *pbx) obey(peer net.Conn, out chan string, command string) {
 	switch {
 	case known && strings.HasPrefix(rest, "uuid_dump"):
 		answer = p.stamp(answer, 0)
-	case known, strings.HasPrefix(rest, "user_data"), rest == "global_getvar "+trustsDialplan, rest == "module_exists mod_conference":
+	case known, strings.HasPrefix(rest, "user_data"), strings.HasPrefix(rest, "global_getvar"), strings.HasSuffix(rest, "lua.conf"), rest == "module_exists mod_conference":
 	case strings.HasPrefix(rest, "uuid_dump"):
 		answer = "-ERR No such channel!"
 	case strings.HasPrefix(rest, "uuid_getvar"):

@@ -39,7 +39,7 @@ func requeue() inline { return returnBy(esl.Phrase("callcenter:${cc_queue}")) }
 // returnBy undoes the options of a failed dial, and runs an application.
 func returnBy(application esl.Word) inline {
 	return inline{
-		esl.Phrase("multiunset:continue_on_fail call_timeout loopback_no_pre_answer " + survivesSetUp),
+		esl.Phrase("multiunset:continue_on_fail call_timeout loopback_no_pre_answer " + survivesSetUp + " " + referredBy + " " + referTo),
 		esl.Phrase("sleep:500"),
 		application,
 	}
@@ -51,6 +51,7 @@ const redirects = "holdline_redirects"
 // redirection sends a caller from a device to a destination.
 type redirection struct {
 	caller string              // the ID of its channel
+	device esl.Word            // the number of the device
 	back   inline              // returns it to the device
 	phone  string              // the ID of the device's channel; empty for a queue
 	user   string              // of that channel
@@ -65,6 +66,7 @@ type redirection struct {
 func (r *request) newRedirection(caller, from *callgraph.Channel) redirection {
 	device := r.Picture.Resolve(r.First.Device)
 	d := redirection{caller: caller.ID, back: r.extensionOf(device).recall(), before: r.setData(caller.Call), data: r.keptData(caller.Call)}
+	d.device = r.extensionOf(device).number
 	d.external, d.crosses = !caller.IsPhone(), caller.Call.Crosses()
 	if caller.Queue == device && !callgraph.IsNumber(device) { // its name need not be an extension
 		d.back = requeue()
@@ -169,8 +171,10 @@ func (r *request) redirect(d redirection, to target) (move, error) {
 // byLoopback has the caller dial the target through a loopback.
 func (r *request) byLoopback(d redirection, p parties, to target, route esl.Route) inline {
 	v := r.dialVariables()
-	for _, name := range slices.Sorted(maps.Keys(d.data)) {
-		v.Set(name, d.data[name])
+	values := maps.Clone(d.data)
+	maps.Copy(values, r.referral(d, to))
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		v.Set(name, values[name])
 	}
 	v.Set(redirects, esl.ID(d.caller))
 	dial := r.dial(to.word, p.granted, v)

@@ -136,6 +136,8 @@ func (s *session) take(q map[string]string) {
 		s.f.verbose++
 		answer("Variable Set", nil)
 		s.f.tell("VarSet", "Channel", "none", "Uniqueid", "none", "Variable", q["Variable"], "Value", q["Value"])
+	case q["Action"] == "DBGet":
+		answer("", fault("Database entry not found"))
 	case lists[q["Action"]] != nil:
 		s.write(fmt.Sprintf("Response: Success\r\nActionID: %s\r\nEventList: start\r\nMessage: follows\r\n\r\n", id))
 		rows := 0

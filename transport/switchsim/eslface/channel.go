@@ -44,8 +44,9 @@ type channel struct {
 	member   *member // its stay in a queue, until member-queue-end
 	agent    *agent  // whom a queue has dialled with it
 	consults *consultation
-	app      string // the application that waits for EXECUTE_COMPLETE
-	job      string // Job-UUID of the originate that waits for its answer
+	music    *holdMusic // of its hold; nil for a hold by SIP
+	app      string     // the application that waits for EXECUTE_COMPLETE
+	job      string     // Job-UUID of the originate that waits for its answer
 
 	afterBridge string // the inline dialplan in transfer_after_bridge
 
@@ -115,7 +116,14 @@ func (x *channel) set(headers ...string) {
 }
 
 func (x *channel) describe() string {
-	all := []string{"Unique-ID", x.id, "Channel-Call-State", x.state, "Answer-State", x.answer}
+	state := x.state
+	if x.holdsByMusic() {
+		state = "ACTIVE"
+	}
+	all := []string{"Unique-ID", x.id, "Channel-Call-State", state, "Answer-State", x.answer}
+	if x.peer.holdsByMusic() {
+		all = append(all, "scope_variable_holdline_held", "true", "scope_variable_holdline_held_by", x.peer.id)
+	}
 	for _, name := range slices.Sorted(maps.Keys(x.headers)) {
 		all = append(all, name, x.headers[name])
 	}
@@ -242,11 +250,17 @@ func (t *tenant) pickUp(x *channel) {
 func (t *tenant) hold(x *channel, on bool) {
 	switch {
 	case on == (x.state == "HELD"):
+	case on && x.music != nil:
+		x.state = "HELD"
+		t.f.fire("CHANNEL_EXECUTE", x.music.listener, "Application", "playback")
+	case x.holdsByMusic() && x.music.isBroken:
+		t.f.fire("CHANNEL_EXECUTE_COMPLETE", x.music.listener, "Application", "playback")
+		x.state, x.music = "ACTIVE", nil
 	case on:
 		x.state = "HELD"
 		t.f.fire("CHANNEL_HOLD", x)
 	default:
-		x.state = "UNHELD"
+		x.state, x.music = "UNHELD", nil
 		t.f.fire("CHANNEL_UNHOLD", x)
 		x.state = "ACTIVE"
 	}

@@ -63,7 +63,7 @@ func (f *Face) query(name, arguments string) string {
 		return f.listRooms()
 	case name == "list_users":
 		return f.listUsers(strings.TrimPrefix(arguments, "domain "))
-	case name == "user_data": // no user has variables
+	case name == "user_data", name == "global_getvar": // there are no such variables
 		return "-ERR no reply\n"
 	case name == "xml_locate":
 		return f.dialplan()
@@ -183,6 +183,9 @@ func (s *session) sendMessage(c command) string {
 			if app == "eval" {
 				return t.expand(c.body)
 			}
+			if app == "playback" {
+				return t.holdByMusic(call, x, c.body)
+			}
 			if app != "att_xfer" {
 				return errFailed
 			}
@@ -209,7 +212,11 @@ func splitDialString(text string) (headers []string, rest string) {
 	if !found {
 		return nil, text
 	}
-	for pair := range strings.SplitSeq(variables, ",") {
+	separator := ","
+	if list, ok := strings.CutPrefix(variables, "^^;"); ok {
+		variables, separator = list, ";"
+	}
+	for pair := range strings.SplitSeq(variables, separator) {
 		name, value, _ := strings.Cut(pair, "=")
 		headers = append(headers, "variable_"+name, value)
 	}
@@ -252,6 +259,7 @@ func (t *tenant) on(id string, act func(*call, *channel) error) error {
 // channelCommands are the commands whose first argument is a channel. They receive the others.
 var channelCommands = map[string]func(t *tenant, c *call, x *channel, arguments []string) error{
 	"uuid_kill":     (*tenant).kill,
+	"uuid_break":    (*tenant).breakMusic,
 	"uuid_transfer": (*tenant).transfer,
 	"uuid_setvar": func(_ *tenant, _ *call, x *channel, arguments []string) error {
 		x.set("variable_"+arguments[0], arguments[1])

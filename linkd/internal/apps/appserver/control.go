@@ -90,6 +90,9 @@ func (s *Server) control(build plan) handler {
 // fails. Only the last has the request's key, so a retry continues with the commands that remain.
 func (s *Server) execute(ctx context.Context, q *request, steps []*fsmpb.KeyedRequest, key string, sum []byte) (o *fsmpb.KeyedOutcome, p *problem) {
 	for _, c := range steps {
+		if r := c.GetRequest(); r != nil {
+			r.Destination = q.client.NumberToDial(q.v, q.sw, r.Destination)
+		}
 		if p = q.allow(c); p == nil {
 			p = s.limitData(q, c)
 		}

@@ -92,3 +92,12 @@ func (c *Call) offerToAgent() {
 		}
 	}
 }
+
+// levelClearedCallBacks is the feature level from which a queue that is a call's only party clears the call.
+const levelClearedCallBacks = 17
+
+// endsWithQueue reports whether the queue that a call leaves is its only party, as in a call back that no agent
+// has taken. No hang-up would follow a Diverted, so clients would wait for the call at its next device.
+func (g *Graph) endsWithQueue(c *Call) bool {
+	return len(c.Parts) == 1 && g.at(levelClearedCallBacks) && c.Caller() == nil
+}

@@ -268,8 +268,24 @@ func (g *Graph) timedOut(from, to *Channel) bool {
 	return from.IsCaller() && !from.IsHangingUp() && from.Queue == "" && to.isRinging() && len(to.Call.Talking("")) == 1
 }
 
+// levelDeliveredFirst is the feature level from which every called phone alerts before its answer.
+const levelDeliveredFirst = 17
+
+// alertBeforeAnswer reports the Delivered of a phone that answers without having rung.
+func (g *Graph) alertBeforeAnswer(c *Channel) {
+	switch {
+	case !g.at(levelDeliveredFirst), c.IsWire(), !c.WasDialled():
+	case c.isRinging(), c.isConnected(), c.isIdle(), g.isOrphan(c):
+	case c.Call.alone(c) && c.origin != alertedByPBX: // it is about to make the call
+	case c.IsPhone(), g.Wanted(c.Device):
+		c.alerting = ringing
+		g.update(c.Call, c.Device, c.Call.delivered())
+	}
+}
+
 // answers connects a called channel, unless it must still confirm.
 func (g *Graph) answers(c *Channel) {
+	g.alertBeforeAnswer(c)
 	if !c.IsWire() && c.WasDialled() && c.awaits == nil && !g.AsReleased() {
 		c.awaits = c.screener()
 	}

@@ -2,6 +2,7 @@ package callgraph
 
 import (
 	"slices"
+	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
@@ -31,6 +32,32 @@ func (g *Graph) Voicemail(c *Channel) {
 	}
 	if dn := c.addressee; dn != "" && c.Call.Part(dn) == nil && !slices.Contains(c.Call.left, dn) {
 		g.supplement(c.Call, fsmpb.EventType_CALL_INFORMATION, dn, detail{})
+	}
+}
+
+// levelAwaitedMailboxes is the feature level from which the start of a mailbox script proves no mailbox.
+const levelAwaitedMailboxes = 17
+
+// AwaitsMailboxes reports whether a driver uses AwaitMailbox.
+func (d Directory) AwaitsMailboxes() bool { return d.at(levelAwaitedMailboxes) }
+
+// mailboxWait is how long a script may take to find that its mailbox is off.
+const mailboxWait = 2 * time.Second
+
+// AwaitMailbox takes the start of a script that ends at once if its mailbox is off.
+func (g *Graph) AwaitMailbox(c *Channel) {
+	g.proceed(c)
+	g.later(mailboxWait, timer{kind: mailboxTimer, subject: c.ID})
+}
+
+// DecideMailbox ends the wait of AwaitMailbox, if there is one.
+func (g *Graph) DecideMailbox(c *Channel, hasAnswered bool) {
+	if !g.runs(timer{kind: mailboxTimer, subject: c.ID}) {
+		return
+	}
+	g.cancel(mailboxTimer, "", c.ID)
+	if hasAnswered && c.InCall() {
+		g.Voicemail(c)
 	}
 }
 

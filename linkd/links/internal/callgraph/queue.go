@@ -82,7 +82,7 @@ func (g *Graph) LeaveQueue(c *Channel) {
 	}
 	if len(answered) > 0 && (c.isTaken() || !c.IsWire()) {
 		w = detail{cause: "distributed", to: party(answered[len(answered)-1])}
-	} else if !c.IsHangingUp() {
+	} else if !c.IsHangingUp() && !g.endsWithQueue(c.Call) {
 		w = detail{to: partyOr("")} // its time in the queue is over
 	}
 	switch {

@@ -18,6 +18,12 @@ func (d Directory) TransfersDirectly() bool { return d.at(levelDirectTransfers) 
 // returns to the held call. Below it, the consultation can count as merged into that call.
 const levelCancelledConsultations = 15
 
+// levelMusicHolds is the feature level from which every node can follow and end a hold that is only music.
+const levelMusicHolds = 17
+
+// HoldsByMusic reports whether a driver may hold a call in that way.
+func (d Directory) HoldsByMusic() bool { return d.at(levelMusicHolds) }
+
 // Gather moves channels of one call into a room together. Entering one by one, each would leave that call.
 func (g *Graph) Gather(room string, members []*Channel) {
 	for _, c := range members {

@@ -33,6 +33,7 @@ const (
 	callLimitTimer = "callLimit" // the members at device have followed their phone below its call limit
 
 	retrieveTimer   = "retrieve"   // no hang-up has followed the end of the channel's hold
+	mailboxTimer    = "mailbox"    // the channel's mailbox script has not ended
 	recoveryTimer   = "recovery"   // the PBX has not brought the channel back after its restart
 	registerTimer   = "register"   // the endpoint in device has stayed registered
 	unregisterTimer = "unregister" // it has stayed unregistered
@@ -117,6 +118,8 @@ func (g *Graph) fire(t timer) {
 		g.settleExit(c)
 	case t.kind == retrieveTimer && c != nil:
 		g.Hold(c, false, "")
+	case t.kind == mailboxTimer && c.InCall():
+		g.Voicemail(c)
 	case t.kind == recoveryTimer && c != nil:
 		g.giveUpRecovery(c)
 	case t.kind == registerTimer || t.kind == unregisterTimer:

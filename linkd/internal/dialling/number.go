@@ -1,10 +1,6 @@
-package graphlink
+package dialling
 
-import (
-	"strings"
-
-	"github.com/holdline/holdline/linkd/links/internal/callgraph"
-)
+import "strings"
 
 // PlainNumber removes the tel: scheme, its parameters and the visual separators from a number.
 // Any other text is returned as it is.
@@ -23,7 +19,7 @@ func PlainNumber(s string) string {
 		}
 		return r
 	}, number)
-	if !callgraph.IsNumber(number) {
+	if number == "" || strings.Trim(number, "0123456789*#+") != "" {
 		return s
 	}
 	return number

@@ -1,0 +1,45 @@
+package esllink
+
+import "github.com/holdline/holdline/transport/esl"
+
+// A dialplan knows a phone by what it sends, so a request's channel gets the variables of that INVITE or REFER.
+const (
+	// fromUser and fromHost decide whether FusionPBX records a phone's own calls.
+	fromUser, fromHost = "sip_from_user", "sip_from_host"
+	// referredBy and referTo distinguish a transfer to a parking slot from a call that fetches its party.
+	referredBy, referTo = "sip_h_Referred-By", "sip_refer_to"
+	// callDirection is FusionPBX's class of a call. A phone's own call is local until an outside route takes it.
+	callDirection = "call_direction"
+)
+
+// presentAtAnswer makes a dialled phone its call's sender. Its response would overwrite earlier values.
+func (r *request) presentAtAnswer(v *esl.Variables, user esl.Word) {
+	v.Set("execute_on_answer_from", esl.Phrase("'multiset "+fromUser+"=%s "+fromHost+"=%s'", user, esl.Name(r.own.Domain)))
+}
+
+// presentPhone makes a consultation's loopback a new call of a user, whose channel has a dump. It returns the
+// commands that precede the dial.
+func (r *request) presentPhone(v *esl.Variables, user string, dump esl.Event) batch {
+	if name := esl.Name(user); name.Valid() {
+		v.Set(fromUser, name)
+		v.Set(fromHost, esl.Name(r.own.Domain))
+	}
+	direction := dump[variable+callDirection]
+	if direction == "inbound" || direction == "outbound" {
+		v.Set(callDirection, esl.Phrase("local"))
+	}
+	if direction != "inbound" || !isOutbound(dump) {
+		return nil
+	}
+	// A called phone's channel gets a CDR row once it dials. The caller's row already counts the inbound call.
+	return batch{legOf(dump[channelID]).set(esl.Phrase(callDirection + "=local"))}
+}
+
+// referral returns the variables of the REFER that a redirection stands for.
+func (r *request) referral(d redirection, to target) map[string]esl.Word {
+	domain := esl.Name(r.own.Domain)
+	return map[string]esl.Word{
+		referredBy: esl.Phrase("<sip:%s@%s>", d.device, domain),
+		referTo:    esl.Phrase("<sip:%s@%s>", to.word, domain),
+	}
+}
