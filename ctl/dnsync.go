@@ -3,9 +3,12 @@ package ctl
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -13,7 +16,7 @@ func dnSyncCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "sync",
 		Usage: "add the new phones and queues of an Asterisk or a FreeSWITCH",
-		Description: "It changes and deletes no DN, so it can run from a timer. A device that may be a trunk or another\n" +
+		Description: "It only adds DNs and aliases, so it can run from a timer. A device that may be a trunk or another\n" +
 			"tenant's is skipped with a warning, which does not change the exit status.\n\n" +
 			examples("linkctl dn sync --dry-run", "linkctl dn sync --switch pbx"),
 		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "name of the switch (default: the cluster's only one)"}, dryRunFlag()},
@@ -33,5 +36,27 @@ func dnSync(ctx context.Context, c *cmd) error {
 	for i, d := range r.Devices {
 		rows = append(rows, row{i + 1, &apipb.DeviceInfo{Switch: r.Switch, Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, DisplayName: d.DisplayName, Provisioned: true}})
 	}
+	extended, err := c.withNewAliases(ctx, r)
+	if err != nil {
+		return err
+	}
+	for _, d := range extended {
+		rows = append(rows, row{len(rows) + 1, d})
+	}
 	return c.storeDNs(ctx, r.Switch, rows, "no DN was added", each(r.Warnings, func(text string) string { return "linkctl: warning: " + text })...)
+}
+
+// withNewAliases returns the existing DNs that gain an alias, with all their settings.
+func (c *cmd) withNewAliases(ctx context.Context, r *apipb.DiscoverResponse) ([]*apipb.DeviceInfo, error) {
+	if len(r.NewAliases) == 0 {
+		return nil, nil
+	}
+	existing, err := c.configured(ctx, r.Switch, nil)
+	if err != nil {
+		return nil, err
+	}
+	found := each(r.NewAliases, func(d *apipb.DiscoveredDevice) inventory.Device {
+		return inventory.Device{Number: d.Id, Aliases: d.Aliases}
+	})
+	return mergeDevices(r.Switch, found, slices.Collect(maps.Values(existing))), nil
 }

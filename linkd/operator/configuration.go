@@ -50,10 +50,13 @@ func (s *Service) Discover(ctx context.Context, req *connect.Request[apipb.Disco
 		if err != nil {
 			return nil, err
 		}
+		r := &apipb.DiscoverResponse{Switch: sw, OnlyNew: q.OnlyNew}
 		if q.OnlyNew {
-			found = newDevices(s.o.Replica.View(), sw, found) // v is as old as the login
+			present := s.o.Replica.View() // v is as old as the login
+			r.NewAliases, r.Warnings = newAliases(present, sw, found)
+			found = newDevices(present, sw, found)
 		}
-		r := &apipb.DiscoverResponse{Switch: sw, OnlyNew: q.OnlyNew, Warnings: validTexts(found.Warnings...)}
+		r.Warnings = validTexts(append(found.Warnings, r.Warnings...)...)
 		for _, d := range found.Devices {
 			r.Devices = append(r.Devices, &apipb.DiscoveredDevice{
 				Id: strings.ToValidUTF8(d.Number, "?"), Kind: d.Kind, Aliases: validTexts(d.Aliases...), DisplayName: strings.ToValidUTF8(d.DisplayName, "?"),

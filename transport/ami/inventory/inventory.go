@@ -100,10 +100,15 @@ func showsEndpoint(m *ami.Message) bool {
 	return m.Event() == "DeviceStateChange" || m.Event() == contextRow && m.Get(contextHeader) != ""
 }
 
-// Devices returns the devices, sorted by number. An endpoint belongs to the first DN that names it,
-// and a hint for another DN's endpoint is only a lamp.
+// Devices returns the devices, sorted by number. An endpoint belongs to the DN of its own name if that
+// names it, and else to the first that does. A hint for another DN's endpoint is only a lamp.
 func (rows Lists) Devices() (all []Device) {
 	kinds, aliases, contexts, taken := map[string]string{}, map[string][]string{}, map[string]string{}, map[string]bool{}
+	for _, m := range rows {
+		if dn := m.Get("Exten"); !taken[dn] && slices.Contains(hintedEndpoints(m), dn) {
+			kinds[dn], contexts[dn], taken[dn] = "station", m.Get("Context"), true
+		}
+	}
 	for _, ownName := range []bool{true, false} {
 		for _, m := range rows {
 			dn, names := m.Get("Exten"), hintedEndpoints(m)

@@ -10158,6 +10158,7 @@ type DiscoverResponse struct {
 	Devices       []*DiscoveredDevice    `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
 	Warnings      []string               `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	OnlyNew       bool                   `protobuf:"varint,4,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"`
+	NewAliases    []*DiscoveredDevice    `protobuf:"bytes,5,rep,name=new_aliases,json=newAliases,proto3" json:"new_aliases,omitempty"` // with only_new: existing DNs, each with the aliases that it lacks
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10218,6 +10219,13 @@ func (x *DiscoverResponse) GetOnlyNew() bool {
 		return x.OnlyNew
 	}
 	return false
+}
+
+func (x *DiscoverResponse) GetNewAliases() []*DiscoveredDevice {
+	if x != nil {
+		return x.NewAliases
+	}
+	return nil
 }
 
 type DiscoveredDevice struct {
@@ -11258,12 +11266,14 @@ const file_api_proto_rawDesc = "" +
 	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
 	"\bcontexts\x18\x03 \x03(\tR\bcontexts\x12\x19\n" +
-	"\bonly_new\x18\x04 \x01(\bR\aonlyNew\"\x9e\x01\n" +
+	"\bonly_new\x18\x04 \x01(\bR\aonlyNew\"\xe2\x01\n" +
 	"\x10DiscoverResponse\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12;\n" +
 	"\adevices\x18\x02 \x03(\v2!.holdline.api.v1.DiscoveredDeviceR\adevices\x12\x1a\n" +
 	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12\x19\n" +
-	"\bonly_new\x18\x04 \x01(\bR\aonlyNew\"s\n" +
+	"\bonly_new\x18\x04 \x01(\bR\aonlyNew\x12B\n" +
+	"\vnew_aliases\x18\x05 \x03(\v2!.holdline.api.v1.DiscoveredDeviceR\n" +
+	"newAliases\"s\n" +
 	"\x10DiscoveredDevice\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
@@ -11562,87 +11572,88 @@ var file_api_proto_depIdxs = []int32{
 	121, // 89: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
 	3,   // 90: holdline.api.v1.DiscoverRequest.read:type_name -> holdline.api.v1.Read
 	128, // 91: holdline.api.v1.DiscoverResponse.devices:type_name -> holdline.api.v1.DiscoveredDevice
-	5,   // 92: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	19,  // 93: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	22,  // 94: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	24,  // 95: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	26,  // 96: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	28,  // 97: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	36,  // 98: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	39,  // 99: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	43,  // 100: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	45,  // 101: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	51,  // 102: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	57,  // 103: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	61,  // 104: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	73,  // 105: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	76,  // 106: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	79,  // 107: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	82,  // 108: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	63,  // 109: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	66,  // 110: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	85,  // 111: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	87,  // 112: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	90,  // 113: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	92,  // 114: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	95,  // 115: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	99,  // 116: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	101, // 117: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	106, // 118: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	119, // 119: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	122, // 120: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	111, // 121: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
-	68,  // 122: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
-	71,  // 123: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
-	97,  // 124: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
-	113, // 125: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
-	116, // 126: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
-	124, // 127: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
-	126, // 128: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
-	129, // 129: holdline.api.v1.Trials.RetryTrial:input_type -> holdline.api.v1.RetryTrialRequest
-	6,   // 130: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	20,  // 131: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	23,  // 132: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	25,  // 133: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	27,  // 134: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	29,  // 135: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	37,  // 136: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	40,  // 137: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	44,  // 138: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	46,  // 139: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	52,  // 140: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	59,  // 141: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	62,  // 142: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	74,  // 143: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	77,  // 144: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	80,  // 145: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	83,  // 146: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	64,  // 147: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	67,  // 148: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	86,  // 149: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	88,  // 150: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	91,  // 151: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	93,  // 152: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	96,  // 153: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	100, // 154: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	102, // 155: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	107, // 156: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	120, // 157: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	123, // 158: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	112, // 159: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	69,  // 160: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
-	72,  // 161: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
-	98,  // 162: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
-	114, // 163: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
-	117, // 164: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
-	125, // 165: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
-	127, // 166: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
-	130, // 167: holdline.api.v1.Trials.RetryTrial:output_type -> holdline.api.v1.RetryTrialResponse
-	130, // [130:168] is the sub-list for method output_type
-	92,  // [92:130] is the sub-list for method input_type
-	92,  // [92:92] is the sub-list for extension type_name
-	92,  // [92:92] is the sub-list for extension extendee
-	0,   // [0:92] is the sub-list for field type_name
+	128, // 92: holdline.api.v1.DiscoverResponse.new_aliases:type_name -> holdline.api.v1.DiscoveredDevice
+	5,   // 93: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	19,  // 94: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	22,  // 95: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	24,  // 96: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	26,  // 97: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	28,  // 98: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	36,  // 99: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	39,  // 100: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	43,  // 101: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	45,  // 102: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	51,  // 103: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	57,  // 104: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	61,  // 105: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	73,  // 106: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	76,  // 107: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	79,  // 108: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	82,  // 109: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	63,  // 110: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	66,  // 111: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	85,  // 112: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	87,  // 113: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	90,  // 114: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	92,  // 115: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	95,  // 116: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	99,  // 117: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	101, // 118: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	106, // 119: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	119, // 120: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	122, // 121: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	111, // 122: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
+	68,  // 123: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
+	71,  // 124: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
+	97,  // 125: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
+	113, // 126: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
+	116, // 127: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
+	124, // 128: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
+	126, // 129: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
+	129, // 130: holdline.api.v1.Trials.RetryTrial:input_type -> holdline.api.v1.RetryTrialRequest
+	6,   // 131: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	20,  // 132: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	23,  // 133: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	25,  // 134: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	27,  // 135: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	29,  // 136: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	37,  // 137: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	40,  // 138: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	44,  // 139: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	46,  // 140: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	52,  // 141: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	59,  // 142: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	62,  // 143: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	74,  // 144: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	77,  // 145: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	80,  // 146: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	83,  // 147: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	64,  // 148: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	67,  // 149: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	86,  // 150: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	88,  // 151: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	91,  // 152: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	93,  // 153: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	96,  // 154: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	100, // 155: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	102, // 156: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	107, // 157: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	120, // 158: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	123, // 159: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	112, // 160: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	69,  // 161: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
+	72,  // 162: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
+	98,  // 163: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
+	114, // 164: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
+	117, // 165: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
+	125, // 166: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
+	127, // 167: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
+	130, // 168: holdline.api.v1.Trials.RetryTrial:output_type -> holdline.api.v1.RetryTrialResponse
+	131, // [131:169] is the sub-list for method output_type
+	93,  // [93:131] is the sub-list for method input_type
+	93,  // [93:93] is the sub-list for extension type_name
+	93,  // [93:93] is the sub-list for extension extendee
+	0,   // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
