@@ -110,6 +110,16 @@ func hears(t *testing.T, who string, p *asterisk.Phone, tones map[float64]bool) 
 	t.Errorf("%s hears%s", who, wrong)
 }
 
+// hearsOnly checks that a phone hears some tones, and neither another party nor music.
+func hearsOnly(t *testing.T, p *asterisk.Phone, wanted ...float64) {
+	t.Helper()
+	tones := map[float64]bool{callerTone: false, agentTone: false, thirdTone: false, asterisk.MusicTone: false}
+	for _, hz := range wanted {
+		tones[hz] = true
+	}
+	hears(t, "phone "+p.Number, p, tones)
+}
+
 // audioLimit is how long audio may take to arrive on a busy machine.
 const audioLimit = 20 * time.Second
 
@@ -242,17 +252,42 @@ func TestRealAsteriskControl(t *testing.T) {
 		leg.HangUp()
 		d.next("<RouteEnd", "invalidCallID")
 	})
+	run("hold", func(t *testing.T) {
+		caller.Call("1004")
+		leg := agent.Rings()
+		leg.Take()
+		hearsOnly(t, agent, callerTone)
+		leg.Hold(true) // HoldCall only asks the phone for this
+		d.next("<HeldEvent")
+		hearsOnly(t, caller, asterisk.MusicTone)
+		hearsOnly(t, agent)
+		leg.Hold(false)
+		d.next("<RetrievedEvent")
+		hearsOnly(t, caller, agentTone)
+		hearsOnly(t, agent, callerTone)
+	})
+	run("single-step transfer", func(t *testing.T) {
+		call := talk()
+		hearsOnly(t, caller, agentTone)
+		d.do("SingleStepTransferCall", connection("activeCall", call, "1004")+"<transferredTo>1005</transferredTo>")
+		third.Rings().Take()
+		hearsOnly(t, caller, thirdTone)
+		hearsOnly(t, third, callerTone)
+	})
 	run("consult, reconnect and transfer", func(t *testing.T) {
 		call := talk()
 		second := consult(call)
 		hears(t, "the agent", agent, map[float64]bool{callerTone: false, thirdTone: true})
+		hearsOnly(t, caller, asterisk.MusicTone)
+		hearsOnly(t, third, agentTone)
 		d.do("ReconnectCall", both(second, call))
 		d.next("<RetrievedEvent", connection("retrievedConnection", call, "1004"))
 		d.next("<ConnectionClearedEvent", connection("droppedConnection", second, "1005"))
 		hears(t, "the agent", agent, map[float64]bool{callerTone: true, thirdTone: false})
 		d.do("TransferCall", both(consult(call), call))
 		d.next("<TransferedEvent", "<transferringDevice>1004")
-		hears(t, "the caller", caller, map[float64]bool{agentTone: false, thirdTone: true})
+		hearsOnly(t, caller, thirdTone)
+		hearsOnly(t, third, callerTone)
 	})
 	run("alternate and conference", func(t *testing.T) {
 		call := talk()

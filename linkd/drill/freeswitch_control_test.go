@@ -114,7 +114,6 @@ func TestRealFreeSWITCHControl(t *testing.T) {
 		d.next("<EstablishedEvent", connection("establishedConnection", call, "1021"))
 		d.do("HoldCall", connection("callToBeHeld", call, "1020"))
 		d.next("<HeldEvent", connection("heldConnection", call, "1020"))
-		time.Sleep(time.Second) // or FreeSWITCH may start the music after it has stopped it
 		d.do("RetrieveCall", connection("callToBeRetrieved", call, "1020"))
 		d.next("<RetrievedEvent", connection("retrievedConnection", call, "1020"))
 		d.do("GenerateDigits", connection("connectionToSendDigits", call, "1020")+"<charactersToSend>12#</charactersToSend>")

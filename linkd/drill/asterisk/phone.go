@@ -138,6 +138,8 @@ func (p *Phone) take(text string) {
 		p.reply(h, "481 No such call", "", "")
 	case method == "INVITE" && l.state == "ringing": // it comes again: the answer took too long
 		l.alert(h)
+	case method == "INVITE" && strings.Contains(text, "a=sendonly"): // as RFC 3264 requires
+		l.answer(h, "200 OK", p.sdp("recvonly"))
 	case method == "INVITE": // changes the sound
 		l.answer(h, "200 OK", p.sdp("sendrecv"))
 	case method == "ACK":

@@ -15,7 +15,7 @@ const (
 	MusicTone  = 1900
 )
 
-const routingModules = "app_playback app_read app_playtones app_senddtmf app_chanspy app_mixmonitor format_wav func_logic func_strings res_pjsip_header_funcs"
+const routingModules = "app_playback app_read app_playtones app_senddtmf app_chanspy app_mixmonitor format_wav func_logic func_cdr func_strings res_pjsip_header_funcs"
 
 // routePoints are 6000, which waits 10 s for a router, and 6001, which waits 2 s. Both default to
 // phone 1000. Phones that are called as 2xxx show the variable TICKET as the caller's name.

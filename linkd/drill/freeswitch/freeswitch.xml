@@ -2,7 +2,7 @@
 <document type="freeswitch/xml">
 <X-PRE-PROCESS cmd="set" data="force_local_ip_v4=127.0.0.1"/>
 <X-PRE-PROCESS cmd="set" data="force_local_ip_v6=::1"/>
-<X-PRE-PROCESS cmd="set" data="hold_music=silence_stream://-1"/>
+<X-PRE-PROCESS cmd="set" data="hold_music=tone_stream://%(5000,0,[[.MusicTone]])"/>
 <X-PRE-PROCESS cmd="set" data="disable_system_api_commands=true"/>
 <X-PRE-PROCESS cmd="set" data="disable_system_app_commands=true"/>
 [[define "sip"]]

@@ -92,7 +92,7 @@ func New(program, dir string, fail func(format string, args ...any)) (*PBX, erro
 		"ESL": esl.Addr().(*net.TCPAddr).Port, "Internal": sip[0], "External": sip[1], "Gateways": gateways,
 		"Domain": Domain, "Neighbour": Neighbour, "NeighbourPrefix": NeighbourPrefix, "Users": users,
 		"Queues":    map[string][]string{"7000": site.Stations[:8], "7001": site.Stations[8:16], "7002": {asterisk.AbsentDN}},
-		"RingGroup": asterisk.RingGroup, "AbsentDN": asterisk.AbsentDN,
+		"RingGroup": asterisk.RingGroup, "AbsentDN": asterisk.AbsentDN, "MusicTone": asterisk.MusicTone,
 	})
 	if err == nil {
 		err = os.WriteFile(filepath.Join(dir, "freeswitch.xml"), text.Bytes(), 0o600)

@@ -1,0 +1,88 @@
+package drill
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/holdline/holdline/linkd/drill/asterisk"
+)
+
+// TestRealFreeSWITCHAudio checks what each party hears during a hold, a consultation and a transfer.
+func TestRealFreeSWITCHAudio(t *testing.T) {
+	const ringbackTone = 2200
+	x := newTenants(t)
+	d := x.desk
+	caller, agent, third := x.pbx.Phones["carrier"], x.pbx.Phones["1020"], x.pbx.Phones["1021"]
+	caller.Talk(callerTone)
+	agent.Talk(agentTone)
+	third.Talk(thirdTone)
+	setGlobal := func(t *testing.T, assignment string) {
+		_, err := x.pbx.API("global_setvar " + assignment)
+		must(t, err)
+	}
+	setGlobal(t, fmt.Sprintf("us-ring=%%(5000,0,%d)", ringbackTone))
+	hold := func(t *testing.T, music ...float64) (call string, far, own *asterisk.Leg) {
+		call, far, own = x.talk()
+		d.do("HoldCall", connection("callToBeHeld", call, "1020"))
+		d.next("<HeldEvent", connection("heldConnection", call, "1020"))
+		hearsOnly(t, caller, music...)
+		hearsOnly(t, agent)
+		return call, far, own
+	}
+	retrieved := func(t *testing.T) {
+		d.next("<RetrievedEvent")
+		hearsOnly(t, caller, agentTone)
+		hearsOnly(t, agent, callerTone)
+	}
+	transferred := func(t *testing.T) {
+		d.next("<TransferedEvent")
+		hearsOnly(t, caller, thirdTone)
+		hearsOnly(t, third, callerTone)
+	}
+	x.run(t, "hold and retrieve", func(t *testing.T) {
+		call, _, _ := hold(t, asterisk.MusicTone)
+		d.do("RetrieveCall", connection("callToBeRetrieved", call, "1020"))
+		retrieved(t)
+	})
+	x.run(t, "the phone's keys end a hold", func(t *testing.T) {
+		_, _, own := hold(t, asterisk.MusicTone)
+		own.Hold(true)
+		hearsOnly(t, caller, asterisk.MusicTone)
+		hearsOnly(t, agent)
+		own.Hold(false)
+		retrieved(t)
+	})
+	x.run(t, "the holder hangs up", func(t *testing.T) {
+		_, far, own := hold(t, asterisk.MusicTone)
+		own.HangUp()
+		far.Becomes("over")
+	})
+	x.run(t, "consultation and transfer", func(t *testing.T) {
+		call, _, _ := hold(t, asterisk.MusicTone)
+		second := first(d.do("ConsultationCall", connection("existingCall", call, "1020")+"<consultedDevice>1021</consultedDevice>"), "callID")
+		hearsOnly(t, agent, ringbackTone)
+		third.Rings().Take()
+		hearsOnly(t, agent, thirdTone)
+		hearsOnly(t, third, agentTone)
+		hearsOnly(t, caller, asterisk.MusicTone)
+		d.do("TransferCall", connection("heldCall", call, "1020")+connection("activeCall", second, "1020"))
+		transferred(t)
+	})
+	x.run(t, "single-step transfer", func(t *testing.T) {
+		call, _, _ := x.talk()
+		d.do("SingleStepTransferCall", connection("activeCall", call, "1020")+"<transferredTo>1021</transferredTo>")
+		third.Rings().Take()
+		transferred(t)
+	})
+	x.run(t, "ringback of MakeCall", func(t *testing.T) {
+		d.do("MakeCall", "<callingDevice>1020</callingDevice><calledDirectoryNumber>1021</calledDirectoryNumber>")
+		agent.Rings().Take()
+		hearsOnly(t, agent, ringbackTone)
+	})
+	x.run(t, "hold without music", func(t *testing.T) {
+		setGlobal(t, "temp_hold_music=missing.wav")
+		call, _, _ := hold(t)
+		d.do("RetrieveCall", connection("callToBeRetrieved", call, "1020"))
+		retrieved(t)
+	})
+}
