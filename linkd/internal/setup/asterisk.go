@@ -184,6 +184,7 @@ func (d *draft) secretLine() string { return "secret = " + strings.ReplaceAll(d.
 // managerSection is the text for manager.conf.
 func (d *draft) managerSection(ctx context.Context, secretLine string) string {
 	return fmt.Sprintf(`[general](+)
+; If AMI listens only on 127.0.0.1, set bindaddr = 0.0.0.0, and let the firewall admit only the nodes.
 timestampevents = yes
 ; If channelvars is already set, add this value to its list instead.
 channelvars=CALLERID(num-pres)
