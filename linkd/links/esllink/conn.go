@@ -49,11 +49,10 @@ type Conn struct {
 	peers      *peers
 	rows       outdatedRows
 
-	contextMissedAt atomic.Pointer[time.Time] // when readDialplan last found no context
-
-	missingDNs   graphlink.MissingDNs
-	noCallCenter atomic.Bool
-	otherServer  atomic.Pointer[string] // the report that another link leads elsewhere
+	dialplanSource dialplanSource
+	missingDNs     graphlink.MissingDNs
+	noCallCenter   atomic.Bool
+	otherServer    atomic.Pointer[string] // the report that another link leads elsewhere
 }
 
 func newConn(l *driver.Link, own *Settings) *Conn {

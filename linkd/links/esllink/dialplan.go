@@ -3,6 +3,7 @@ package esllink
 import (
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/transport/esl"
@@ -16,18 +17,29 @@ const locatePause = time.Hour
 // bindsFusionPBX matches a lua.conf in which FusionPBX's script serves the dialplan.
 var bindsFusionPBX = regexp.MustCompile(`(?s)app\.lua xml_handler.*"xml-handler-bindings"[^>]*dialplan`).MatchString
 
+// dialplanSource is what a link has learnt of its dialplan. It is safe for concurrent use.
+type dialplanSource struct {
+	isFusionPBX atomic.Pointer[bool]      // nil until a request has read lua.conf
+	missedAt    atomic.Pointer[time.Time] // when FreeSWITCH last found no context
+}
+
 // readDialplan returns the XML of the tenant's context; empty if it cannot be read.
 func (r *request) readDialplan() (string, error) {
-	if missed := r.contextMissedAt.Load(); missed != nil && time.Since(*missed) < locatePause {
-		return "", nil
+	source := &r.dialplanSource
+	if source.isFusionPBX.Load() == nil {
+		scripts, err := r.query(esl.API("xml_locate configuration configuration name lua.conf"))
+		if err != nil {
+			return "", err
+		}
+		source.isFusionPBX.Store(new(bindsFusionPBX(scripts)))
 	}
-	scripts, err := r.query(esl.API("xml_locate configuration configuration name lua.conf"))
-	if err != nil || bindsFusionPBX(scripts) {
-		return "", err
+	missed := source.missedAt.Load()
+	if *source.isFusionPBX.Load() || missed != nil && time.Since(*missed) < locatePause {
+		return "", nil
 	}
 	context, err := r.query(esl.LocateContext(r.own.Context))
 	if err == nil && !strings.Contains(context, "<context") {
-		r.contextMissedAt.Store(new(time.Now()))
+		source.missedAt.Store(new(time.Now()))
 	}
 	return context, err
 }

@@ -64,7 +64,7 @@ func (r *request) hold() error {
 	case h.peer == "":
 		return r.finish(esl.API("uuid_hold %s", esl.ID(h.phone)))
 	}
-	return r.untilMusic(h, musicStarts, append(h.preparations(), h.play())...)
+	return r.untilMusic(h, musicStarts, h.play())
 }
 
 func (r *request) retrieve() error {
@@ -80,13 +80,13 @@ func (r *request) retrieve() error {
 }
 
 // untilMusic settles a request at an event of its music. It is refused if a party leaves before that.
-func (r *request) untilMusic(h holdPair, event esl.Interest, commands ...esl.Command) error {
+func (r *request) untilMusic(h holdPair, event esl.Interest, command esl.Command) error {
 	return r.until(func(p *picture) bool {
 		if !p.Channels[h.phone].InCall() || !p.Channels[h.peer].InCall() {
 			return r.Refuse(graphlink.ErrNoConnection)
 		}
 		return r.last.Name() == event.Name && isHoldMusic(r.last) && holderOf(r.last) == h.phone
-	}, commands...)
+	}, command)
 }
 
 const (
@@ -101,22 +101,23 @@ const (
 )
 
 // preparations have no effect without the playback, so they need not be undone.
-func (h holdPair) preparations() []esl.Command {
+func (h holdPair) preparations() batch {
 	phone, peer := legOf(h.phone), legOf(h.peer)
 	source := esl.Phrase("${cond(${url_encode(%s)} == _undef_ ? hold_music : "+temporaryMusic+")}", phone.get(temporaryMusic))
 	stillHeld := esl.Phrase("${cond(%s == %s ? %s : none)}", peer.get(heldBy), phone.id, peer.id)
-	return []esl.Command{
-		esl.API("eval %s", peer.store(music, esl.Phrase("${eval(${uuid_getvar(%s %s)})}", phone.id, source))),
-		esl.API("uuid_setvar %s "+stopMusicHook+" uuid_break %s", phone.id, stillHeld),
-		esl.API("uuid_setvar %s "+bridgeEndHook+" unset "+bridgeEndHook, phone.id),
+	return batch{
+		peer.store(music, esl.Phrase("${eval(${uuid_getvar(%s %s)})}", phone.id, source)),
+		phone.setHook(stopMusicHook, batch{esl.Phrase("${uuid_break(%s)}", stillHeld)}),
+		phone.store(bridgeEndHook, esl.Phrase("unset "+bridgeEndHook)),
 	}
 }
 
 // play starts a playback that neither a missing file nor a key can end. It fails at once if the peer has left the
-// phone by then.
+// phone by then. Its argument runs the preparations, which a busy server would take seconds to read as commands.
 func (h holdPair) play() esl.Command {
 	phone := esl.ID(h.phone)
-	scope := esl.Phrase("%[playback_terminators=none,"+marksMusic+"=true,"+heldBy+"=%s]", phone)
+	output := esl.Phrase("${url_encode(%s)}", h.preparations().text())
+	scope := esl.Phrase("%[playback_terminators=none,"+marksMusic+"=true,"+heldBy+"=%s,holdline_output=%s]", phone, output)
 	format := esl.Phrase("${cond(%s == %s ? file_string : none)}", self().peer().id, phone)
 	files := joinWords(esl.Phrase("!"), slices.Repeat([]esl.Word{esl.Phrase("${" + music + "}")}, musicRepeats))
 	return esl.Play(esl.ID(h.peer), esl.Phrase("%s%s://%s!silence_stream://-1", scope, format, files))
