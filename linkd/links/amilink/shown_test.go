@@ -198,3 +198,17 @@ func TestDialplanWithholdsACallerThatItRejects(t *testing.T) {
 	}
 	followingScene(t, scope{}).play(events).expectRecords("never answered", "inbound >5559500 no_answer withheld")
 }
+
+func TestCalleesHangupMayOvertakeThatOfAClearedCaller(t *testing.T) {
+	const caller, callee = "PJSIP/1401", "PJSIP/1402"
+	events := recordFlow(t, "client-clears-callee")
+	find := func(typ, channel string) *ami.Message { return events[indexOf(t, events, typ, channel)] }
+	mark := slices.IndexFunc(events, func(m *ami.Message) bool { return m.Get("Variable") == clearedVariable })
+	s := followingScene(t, scope{}).play(events[:mark]).play([]*ami.Message{
+		eventWith("VarSet", "Timestamp", events[mark].Get("Timestamp"), "Uniqueid", find("Hangup", caller).Get("Uniqueid"), "Variable", clearedVariable, "Value", "1"),
+		find("BridgeLeave", caller), find("BridgeLeave", callee), find("Hangup", callee), find("SoftHangupRequest", caller), find("Hangup", caller),
+	})
+	if got, want := s.endedWithParties(), "internal 1401>1402 answered by 1402 [1401 1402] hangup=1401"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

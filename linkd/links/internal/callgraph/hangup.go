@@ -180,6 +180,9 @@ func (g *Graph) leaveCall(c *Channel, w detail) {
 	g.update(of, app, detail{})
 }
 
+// levelClearedCallers is the feature level from which no call continues with a party that a client has cleared.
+const levelClearedCallers = 17
+
 // goesTo returns where a call continues without a called party; nil if it ends with that party.
 func (g *Graph) goesTo(c *Channel) *fsmpb.Party {
 	if c.Call.parked != "" {
@@ -195,6 +198,7 @@ func (g *Graph) goesTo(c *Channel) *fsmpb.Party {
 	for _, x := range c.Call.Channels {
 		switch {
 		case x == c || x.IsWire() || x.IsHangingUp() || x.Device == c.Device:
+		case x.hasHungUp() && g.at(levelClearedCallers): // a client has cleared it, and its own events are late
 		case x.Queue != "":
 			return party(x.Queue)
 		case x.IsCaller() && len(others) == 1, x.HasAnswered() && len(others) == 1:
