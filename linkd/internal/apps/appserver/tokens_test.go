@@ -129,10 +129,12 @@ func TestShortLivedTokenDialsOnlyDNsAndItsDestinations(t *testing.T) {
 			pass(time.Second)
 			return r.sent(fmt.Sprintf(`POST /v1/calls {"dn":"1001","to":%q}`, to), token)
 		}
-		for _, to := range []string{"+4930123", "1004", "9", "1002@elsewhere", " 1002"} {
+		for _, to := range []string{"+4930123", "1004", "9", "1002@elsewhere", " 1004", "(9)", "+49 30 123"} {
 			r.want(dial(plain, to), "403", "!MAKE_CALL")
 		}
 		r.want(dial(plain, "1002"), "MAKE_CALL 1002, 200")
+		r.want(dial(plain, " 1002"), "MAKE_CALL 1002, 200")
+		r.want(dial(berlin, "+49 (0)30 123"), "MAKE_CALL +4930123, 200")
 		r.want(dial(berlin, "1002"), "MAKE_CALL 1002, 200")
 		r.want(dial(berlin, "+4930123"), "MAKE_CALL +4930123, 200")
 		r.want(dial(berlin, "+4940123"), "403", "!MAKE_CALL")
