@@ -92,6 +92,7 @@ func TestVerdictAnswersItsQuestions(t *testing.T) {
 		{"add session on-edge", "at-e1", "ok ok ok [attached]"},
 		{"add session on-edge", "at-e1 e1-drained", "ok ok degraded [missing]"},
 		{"add session on-edge restart", "at-e1", "ok ok ok [missing unsettled]"},
+		{"add session on-edge restart", "", "ok ok degraded [missing unsettled]"},
 		{"add session on-edge cut-edge", "", "ok unhealthy unserved [missing]"},
 	} {
 		r := judged(t, c.commands, c.changes)
