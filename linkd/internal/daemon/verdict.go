@@ -22,8 +22,13 @@ func verdictDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("holdline_"+name, help+" Only the leader exports it.", labels, nil)
 }
 
-// scrapeTime bounds a scrape's wait for the members, and is how long their responses are reused.
-const scrapeTime = time.Second
+const (
+	// scrapeLimit gives the members as long as any status does. With less, those that are still probing a
+	// silent host would count as unreachable too.
+	scrapeLimit = 4 * probeTime
+	// scrapeReuse is how long their responses are reused.
+	scrapeReuse = time.Second
+)
 
 // verdictGauges exports the cluster's verdict.
 type verdictGauges struct {
@@ -74,8 +79,8 @@ func (g *verdictGauges) Collect(out chan<- prometheus.Metric) {
 func (g *verdictGauges) fetch() *apipb.StatusResponse {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if time.Since(g.fetched) >= scrapeTime {
-		ctx, cancel := context.WithTimeout(context.Background(), scrapeTime)
+	if time.Since(g.fetched) >= scrapeReuse {
+		ctx, cancel := context.WithTimeout(context.Background(), scrapeLimit)
 		defer cancel()
 		g.last, _ = g.status(ctx) // the scrape still has the node's own metrics
 		g.fetched = time.Now()
