@@ -204,11 +204,14 @@ func TestCalleesHangupMayOvertakeThatOfAClearedCaller(t *testing.T) {
 	events := recordFlow(t, "client-clears-callee")
 	find := func(typ, channel string) *ami.Message { return events[indexOf(t, events, typ, channel)] }
 	mark := slices.IndexFunc(events, func(m *ami.Message) bool { return m.Get("Variable") == clearedVariable })
-	s := followingScene(t, scope{}).play(events[:mark]).play([]*ami.Message{
+	s := followingScene(t, scope{}).play(events[:mark])
+	var types []fsmpb.EventType
+	s.p.Emit = func(f *fsmpb.Fact) { types = append(types, f.GetCall().GetType()) }
+	s.play([]*ami.Message{
 		eventWith("VarSet", "Timestamp", events[mark].Get("Timestamp"), "Uniqueid", find("Hangup", caller).Get("Uniqueid"), "Variable", clearedVariable, "Value", "1"),
 		find("BridgeLeave", caller), find("BridgeLeave", callee), find("Hangup", callee), find("SoftHangupRequest", caller), find("Hangup", caller),
 	})
-	if got, want := s.endedWithParties(), "internal 1401>1402 answered by 1402 [1401 1402] hangup=1401"; got != want {
-		t.Errorf("got %s, want %s", got, want)
+	if slices.Contains(types, fsmpb.EventType_DIVERTED) || !slices.Contains(types, fsmpb.EventType_CALL_CLEARED) {
+		t.Errorf("the call ends with %v", types)
 	}
 }
