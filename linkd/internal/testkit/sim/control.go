@@ -183,6 +183,9 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 // reordersForSeconds reports whether BroadWorks may have delivered several steps of a call with its users
 // in another order. That changes which events the call has: a hold can precede the answer.
 func (c *control) reordersForSeconds(want *expectation) bool {
+	if c.w.o.has(LeastHelpful) && want.episode.has(Bandwidth) { // a narrow line stretches its subscriptions' delays
+		return true
+	}
 	return c.w.lostPathToBroadWorks(want) || c.w.o.sharesChannels() && (!want.quorum || want.episode.stallsElections())
 }
 
@@ -228,6 +231,9 @@ func (c *control) check(want *expectation) {
 		return
 	}
 	w, gap := c.w, want == nil
+	if slices.ContainsFunc(c.observed, (*observed).HasGap) {
+		defer time.Sleep(replayTime) // a failover in the next episode would rightly repeat an unconfirmed report
+	}
 	for i, o := range c.observed {
 		if o.connection != nil {
 			address, number := o.connection()

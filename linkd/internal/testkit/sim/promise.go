@@ -170,7 +170,7 @@ func (d *domain) outlastsRedelivery(e Episode) bool {
 	if d.o.has(SlowHeartbeat) && e.has(SwitchCut, LinkMute, Isolation, Cut) {
 		return true
 	}
-	return d.o.sharesChannels() && e.has(SiteSilent, ServerSilent)
+	return d.o.sharesChannels() && e.has(SiteSilent, ServerSilent, LinkStopsEvents)
 }
 
 // lostPathToBroadWorks reports whether events may have gone from channel to channel for seconds. None
@@ -178,7 +178,7 @@ func (d *domain) outlastsRedelivery(e Episode) bool {
 // longer than requests wait for it.
 func (d *domain) lostPathToBroadWorks(want *expectation) bool {
 	e := want.episode
-	return d.o.sharesChannels() && (e.has(SwitchCut, LinkMute, ServerSilent, SiteSilent) || want.leaderStayed.Load() && e.has(Isolation, Cut))
+	return d.o.sharesChannels() && (e.has(SwitchCut, LinkMute, LinkStopsEvents, ServerSilent, SiteSilent) || want.leaderStayed.Load() && e.has(Isolation, Cut))
 }
 
 // boundsGap reports whether Episode.allowedGap applies. Without a standby's monitors, only the
