@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -49,6 +50,28 @@ func TestSwitchoverWaitsForAStartingStandby(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The standbys lack their last monitors. A new connection to the better link would lack them all.
+func TestNewLeaderKeepsItsPartialCover(t *testing.T) {
+	short.Skip(t)
+	testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
+		r := withStartingStandbys(t, bed)
+		time.Sleep(40 * time.Second)
+		status, err := r.Cluster.Operators()[r.leader.ID].Status(t.Context(), connect.NewRequest(new(apipb.StatusRequest)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		i := slices.IndexFunc(status.Msg.Links, func(l *apipb.LinkInfo) bool {
+			return l.Node != r.leader.ID && l.Name == "b" && l.Covered > 0 && !l.CoversAll
+		})
+		if i < 0 {
+			t.Fatalf("no follower has partial cover on the lesser link: %v", status.Msg.Links)
+		}
+		r.operate(t, 0, "is now the leader", "leader", "transfer", "--force", status.Msg.Links[i].Node)
+		time.Sleep(30 * time.Second)
+		r.operate(t, 0, "no gap", "gaps")
+	})
 }
 
 func TestForcedTransferDoesNotWaitForAStandby(t *testing.T) {

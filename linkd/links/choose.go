@@ -61,10 +61,7 @@ func connectTimeout(links []*link) (longest time.Duration) {
 func (s *switchLeader) trySelect(links []*link, timedOut bool) *tenure {
 	var candidates []selection.Candidate
 	for _, l := range links {
-		status := l.status(health.WithCover)
-		candidates = append(candidates, selection.Candidate{
-			Link: l.describe(status), Continues: status.Covers || status.CoversIfResumed, Unresponsive: status.IsUnresponsive(),
-		})
+		candidates = append(candidates, l.candidate())
 	}
 	l := s.m.link(selection.Choose(candidates, nameOf(s.target.Load()), timedOut))
 	if l == nil {
@@ -142,4 +139,14 @@ func (s *switchLeader) ranked() []*link {
 // describe returns the link as package selection sees it.
 func (l *link) describe(s health.Status) selection.Link {
 	return selection.Link{Name: l.name, Priority: l.priority(), Availability: s.Availability(), Since: s.WorkingSince, Eventless: s.Eventless}
+}
+
+// candidate describes the link for a selection. Partial cover counts only if the link can get its other monitors.
+func (l *link) candidate() selection.Candidate {
+	s := l.status(health.WithCover)
+	c := selection.Candidate{Link: l.describe(s), Continues: s.Covers || s.CoversIfResumed, Unresponsive: s.IsUnresponsive()}
+	if !c.Continues && s.NeedsMonitors && !s.Path.Limited {
+		c.Covered = l.status(health.WithDevices).Covered
+	}
+	return c
 }

@@ -281,8 +281,15 @@ func (p *Policy) urgent(now time.Time, c *Cluster) (Move, bool) {
 		return Move{}, false
 	}
 	best := slices.MaxFunc(all, func(a, b *Member) int {
-		return cmp.Or(worthOf(a, c).compare(worthOf(b, c)), cmp.Compare(len(b.Through), len(a.Through)),
-			cmp.Compare(len(a.Report), len(b.Report)), compareMonitors(a, b, c), cmp.Compare(p.distance(b, c), p.distance(a, c)), cmp.Compare(b.ID, a.ID))
+		return cmp.Or(
+			worthOf(a, c).compare(worthOf(b, c)),
+			cmp.Compare(len(b.Through), len(a.Through)),
+			cmp.Compare(len(a.Report), len(b.Report)),
+			compareMonitors(a, b, c),
+			cmp.Compare(gaps(b), gaps(a)),
+			cmp.Compare(p.distance(b, c), p.distance(a, c)),
+			cmp.Compare(b.ID, a.ID),
+		)
 	})
 	m := Move{To: best.ID, Next: next(best, c)}
 	switch own, theirs := p.ownWorth(now, c), worthOf(best, c); {
@@ -347,6 +354,16 @@ func compareMonitors(a, b *Member, c *Cluster) int {
 		return -1
 	}
 	return 1
+}
+
+// gaps counts the switches whose devices a node's standbys do not all cover.
+func gaps(m *Member) (n int) {
+	for _, path := range m.Report {
+		if path.Gap {
+			n++
+		}
+	}
+	return n
 }
 
 // directPaths counts the switches that a node reaches without a tunnel, among those that the leader

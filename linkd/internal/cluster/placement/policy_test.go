@@ -44,6 +44,13 @@ func TestDecide(t *testing.T) {
 			change: func(c *Cluster, _ *Policy) { c.Leader.Drained, c.Others[0].Report = true, slowDisk },
 			want:   Move{"n3", "n3", Drained, false},
 		},
+		"a drained leader avoids a standby without cover": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Leader.Drained = true
+				c.Others[0].Report = Report{"pbx": {Standby: time.Hour, RTT: ms, Gap: true}}
+			},
+			want: Move{"n3", "n3", Drained, false},
+		},
 		"only a node with a slow disk reaches the switch": {
 			change: func(c *Cluster, _ *Policy) { lost(c); c.Others[0].Report, c.Others[1].Report = slowDisk, Report{} },
 			want:   Move{"n2", "n2", Reach, false}, after: connectWait,

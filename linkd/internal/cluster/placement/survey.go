@@ -25,7 +25,7 @@ type Survey struct {
 	WithExpected bool `json:",omitempty"`
 	// Probe lists the switches whose links the recipient should probe.
 	Probe []string `json:",omitempty"`
-	// Needed lists the switches whose active link is lost or in doubt. Only their reports have
+	// Needed lists the switches whose active link is lost, in doubt or on a drained node. Only their reports have
 	// Uncommitted, Gap, AwaitsCover, Proven and Overlapped.
 	Needed []string `json:",omitempty"`
 	// Driven has, for each switch whose events the leader commits, how long ago its active link last

@@ -122,8 +122,12 @@ func (t *term) place(ctx context.Context) verdict {
 
 // decide surveys the members, and returns the move that is due among those that have not refused one.
 func (t *term) decide(ctx context.Context, refused []string) (c *placement.Cluster, move placement.Move, due bool) {
-	t.survey(ctx)
-	c, links := t.cluster()
+	before, links := t.cluster()
+	t.survey(ctx, before, links)
+	c, links = t.cluster()
+	if !before.Leader.Drained { // the reports lack the cover by which a drain chooses its successor
+		c.Leader.Drained = false
+	}
 	t.reclaimAssociations(ctx, c, links)
 	for i, m := range c.Others {
 		c.Others[i].Voter = m.Voter && !slices.Contains(refused, m.ID)

@@ -115,8 +115,7 @@ func (t *term) run(ctx context.Context) {
 
 // survey checks this node's links, sends the survey to all members, and waits for those that are
 // expected to respond.
-func (t *term) survey(ctx context.Context) {
-	c, links := t.cluster()
+func (t *term) survey(ctx context.Context, c *placement.Cluster, links Links) {
 	s := t.request(c, links)
 	t.o.Local.Apply(s)
 	t.placer.noteRoom(c)
@@ -228,7 +227,7 @@ func (t *term) request(c *placement.Cluster, links Links) placement.Survey {
 	for _, sw := range c.Switches {
 		doubted := links.any(sw.Name, func(l Link) bool { return l.Probe != health.Answered || l.Silent && l.Role == health.Selected })
 		// The link may be closed and replaced between two surveys, so the standbys report beforehand.
-		if !sw.Served || doubted {
+		if !sw.Served || doubted || c.Leader.Drained {
 			s.Needed = append(s.Needed, sw.Name)
 		}
 		// An unanswered probe means nothing until another link's is answered.

@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -33,6 +34,8 @@ type Candidate struct {
 	Link
 	// Continues is true if its claim would leave no gap.
 	Continues bool
+	// Covered counts the devices that its claim would leave without a gap, if Continues is false.
+	Covered int
 	// Unresponsive is true while the response to a probe is late. The link may be dead, or only slow.
 	Unresponsive bool
 }
@@ -60,11 +63,14 @@ func Choose(candidates []Candidate, target string, timedOut bool) string {
 	}
 	lossless := slices.IndexFunc(working, func(c Candidate) bool { return c.Continues })
 	betterPending := slices.ContainsFunc(candidates, func(c Candidate) bool { return c.Availability == Pending && c.Priority > best.Priority })
+	widest := slices.MaxFunc(working, func(a, b Candidate) int { return cmp.Compare(a.Covered, b.Covered) })
 	switch {
 	case best.Continues:
 		return best.Name
 	case lossless >= 0: // a failback can follow without loss
 		return working[lossless].Name
+	case widest.Covered > 0 && !widest.Unresponsive:
+		return widest.Name
 	case betterPending && !timedOut:
 		return ""
 	}

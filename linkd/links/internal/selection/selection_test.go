@@ -34,6 +34,10 @@ func TestChoose(t *testing.T) {
 		"a proved link that responds": {candidates: []Candidate{late, proved}, want: "b"},
 		"a late link before a gap":    {candidates: []Candidate{late, b}, want: "a"},
 		"a late target":               {candidates: []Candidate{late, proved}, target: "a", want: "a"},
+		"the smaller gap":             {candidates: []Candidate{a, {Link: b.Link, Covered: 399}}, want: "b"},
+		"partial cover at once":       {candidates: []Candidate{pending, {Link: b.Link, Covered: 399}}, want: "b"},
+		"equal gaps":                  {candidates: []Candidate{{Link: a.Link, Covered: 9}, {Link: b.Link, Covered: 9}}, want: "a"},
+		"late with partial cover":     {candidates: []Candidate{a, {Link: b.Link, Covered: 9, Unresponsive: true}}, want: "a"},
 		"none works":                  {candidates: []Candidate{pending}, target: "a", timedOut: true},
 	} {
 		if got := Choose(test.candidates, test.target, test.timedOut); got != test.want {
