@@ -54,6 +54,8 @@ type Switch struct {
 	Served bool
 	// Down is how long it has not been served.
 	Down time.Duration
+	// Failed is the link that has failed in this term, while it is not served.
+	Failed string
 	// Inherited: its last link was another term's, so there is a gap whether or not it has events yet.
 	Inherited bool
 	// Island: it is reached through its island's node, whichever node leads.
@@ -287,6 +289,7 @@ func (p *Policy) urgent(now time.Time, c *Cluster) (Move, bool) {
 			cmp.Compare(len(a.Report), len(b.Report)),
 			compareMonitors(a, b, c),
 			cmp.Compare(gaps(b), gaps(a)),
+			cmp.Compare(independence(a, c), independence(b, c)),
 			cmp.Compare(p.distance(b, c), p.distance(a, c)),
 			cmp.Compare(b.ID, a.ID),
 		)
@@ -364,6 +367,24 @@ func gaps(m *Member) (n int) {
 		}
 	}
 	return n
+}
+
+// independence counts the signs that a node's standbys have not failed with an active link. One on the same
+// server may not have noticed its fault yet.
+func independence(m *Member, c *Cluster) (signs int) {
+	for _, sw := range c.Switches {
+		if sw.Failed == "" {
+			continue
+		}
+		path := m.Report[sw.Name]
+		if path.Uncommitted > 0 {
+			signs++
+		}
+		if slices.ContainsFunc(path.Links, func(link string) bool { return link != sw.Failed }) {
+			signs++
+		}
+	}
+	return signs
 }
 
 // directPaths counts the switches that a node reaches without a tunnel, among those that the leader

@@ -51,6 +51,15 @@ func TestDecide(t *testing.T) {
 			},
 			want: Move{"n3", "n3", Drained, false},
 		},
+		"a standby on the failed link comes last": {
+			change: func(c *Cluster, _ *Policy) {
+				lost(c)
+				c.Switches[0].Failed = "b"
+				c.Others[0].Report = Report{"pbx": {Standby: time.Hour, Proven: true, Links: []string{"b"}}}
+				c.Others[1].Report = Report{"pbx": {Standby: time.Hour, Proven: true, Links: []string{"a"}}}
+			},
+			want: Move{"n3", "n3", Cover, false},
+		},
 		"only a node with a slow disk reaches the switch": {
 			change: func(c *Cluster, _ *Policy) { lost(c); c.Others[0].Report, c.Others[1].Report = slowDisk, Report{} },
 			want:   Move{"n2", "n2", Reach, false}, after: connectWait,

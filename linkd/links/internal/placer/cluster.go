@@ -66,6 +66,9 @@ func (t *term) addSwitches(v *fsm.State, c *placement.Cluster, links Links) {
 		s := placement.Switch{Name: sw.Name, Island: sw.Island != "", Inherited: ok && claimed.Term != t.number}
 		t.excludeFormerLeader(c, sw, claimed)
 		s.Served = sw.LinkUp && t.isRead(c, sw, claimed, links)
+		if !s.Served && !s.Inherited {
+			s.Failed = sw.Link
+		}
 		if !s.Served {
 			since := time.Now()
 			if ok && !claimed.Up {
