@@ -37,6 +37,7 @@ func flags(o *switchsim.Options) []cli.Flag {
 		&cli.IntFlag{Name: "edition", Destination: &o.CSTA.Edition, Usage: "newest edition of ECMA-323, 3 to 6", Value: 6},
 		&cli.BoolFlag{Name: "client-first", Destination: &o.CSTA.ClientFirst, Usage: "wait for the client's first message instead of sending SystemStatus"},
 		&cli.BoolFlag{Name: "invert-filter", Destination: &o.CSTA.InvertFilter, Usage: "true in a monitor filter means \"send the event\""},
+		&cli.BoolFlag{Name: "connectors", Destination: &o.CSTA.Connectors, Usage: "make each link a stand-in for a Genesys CSTA Connector"},
 		&cli.BoolFlag{Name: "no-linkage", Destination: &o.CSTA.NoLinkage, Usage: "send no callLinkageData"},
 		&cli.BoolFlag{Name: "late-responses", Destination: &o.CSTA.LateResponses, Usage: "send a response after the events that its request caused"},
 		&cli.StringFlag{Name: "status-request", Destination: (*string)(&o.CSTA.StatusRequest), Usage: "handling of RequestSystemStatus: answered, refused or ignored", Value: string(cstaface.StatusAnswered)},

@@ -3885,7 +3885,8 @@ type RouteRequested struct {
 	Current        *Party                 `protobuf:"bytes,5,opt,name=current,proto3" json:"current,omitempty"`                                        // currentRoute
 	ReplyTimeoutMs int32                  `protobuf:"varint,6,opt,name=reply_timeout_ms,json=replyTimeoutMs,proto3" json:"reply_timeout_ms,omitempty"` // 0: not told
 	Data           *CallData              `protobuf:"bytes,7,opt,name=data,proto3" json:"data,omitempty"`
-	Durable        bool                   `protobuf:"varint,8,opt,name=durable,proto3" json:"durable,omitempty"` // level 11: the call waits at the route point whatever becomes of the link
+	Durable        bool                   `protobuf:"varint,8,opt,name=durable,proto3" json:"durable,omitempty"`           // level 11: the call waits at the route point whatever becomes of the link
+	Unregistered   bool                   `protobuf:"varint,9,opt,name=unregistered,proto3" json:"unregistered,omitempty"` // level 17: the switch sent it without a registration
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3972,6 +3973,13 @@ func (x *RouteRequested) GetData() *CallData {
 func (x *RouteRequested) GetDurable() bool {
 	if x != nil {
 		return x.Durable
+	}
+	return false
+}
+
+func (x *RouteRequested) GetUnregistered() bool {
+	if x != nil {
+		return x.Unregistered
 	}
 	return false
 }
@@ -4871,7 +4879,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x06option\x18\b \x01(\tR\x06option\x12\x18\n" +
 	"\aprivate\x18\t \x01(\fR\aprivate\x12;\n" +
 	"\breported\x18\n" +
-	" \x01(\v2\x1f.holdline.fsm.v1.DeviceSnapshotR\breported\"\xd3\x02\n" +
+	" \x01(\v2\x1f.holdline.fsm.v1.DeviceSnapshotR\breported\"\xf7\x02\n" +
 	"\x0eRouteRequested\x12!\n" +
 	"\fswitch_route\x18\x01 \x01(\tR\vswitchRoute\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12/\n" +
@@ -4880,7 +4888,8 @@ const file_fact_proto_rawDesc = "" +
 	"\acurrent\x18\x05 \x01(\v2\x16.holdline.fsm.v1.PartyR\acurrent\x12(\n" +
 	"\x10reply_timeout_ms\x18\x06 \x01(\x05R\x0ereplyTimeoutMs\x12-\n" +
 	"\x04data\x18\a \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12\x18\n" +
-	"\adurable\x18\b \x01(\bR\adurable\"\xea\x01\n" +
+	"\adurable\x18\b \x01(\bR\adurable\x12\"\n" +
+	"\funregistered\x18\t \x01(\bR\funregistered\"\xea\x01\n" +
 	"\n" +
 	"RouteEnded\x12!\n" +
 	"\fswitch_route\x18\x01 \x01(\tR\vswitchRoute\x12\x16\n" +

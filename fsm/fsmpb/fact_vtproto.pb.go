@@ -3363,6 +3363,16 @@ func (m *RouteRequested) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Unregistered {
+		i--
+		if m.Unregistered {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x48
+	}
 	if m.Durable {
 		i--
 		if m.Durable {
@@ -5398,6 +5408,9 @@ func (m *RouteRequested) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Durable {
+		n += 2
+	}
+	if m.Unregistered {
 		n += 2
 	}
 	n += len(m.unknownFields)

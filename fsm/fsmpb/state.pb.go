@@ -5697,11 +5697,12 @@ type Route struct {
 	// Level 11. A durable dialogue lasts as long as its call waits at the route point. Its due_ms
 	// is 0 while nothing is awaited.
 	Durable       bool     `protobuf:"varint,17,opt,name=durable,proto3" json:"durable,omitempty"`
-	WaitMs        int64    `protobuf:"varint,18,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // reply time, which starts again after each treatment
-	Selection     *Request `protobuf:"bytes,19,opt,name=selection,proto3" json:"selection,omitempty"`          // kept so that it can be sent again
-	Intent        uint64   `protobuf:"varint,20,opt,name=intent,proto3" json:"intent,omitempty"`               // that carries the selection; 0: none is pending
-	Used          bool     `protobuf:"varint,21,opt,name=used,proto3" json:"used,omitempty"`                   // the switch has reported the destination
-	Offered       bool     `protobuf:"varint,22,opt,name=offered,proto3" json:"offered,omitempty"`             // level 12: the call rings at an agent
+	WaitMs        int64    `protobuf:"varint,18,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`  // reply time, which starts again after each treatment
+	Selection     *Request `protobuf:"bytes,19,opt,name=selection,proto3" json:"selection,omitempty"`           // kept so that it can be sent again
+	Intent        uint64   `protobuf:"varint,20,opt,name=intent,proto3" json:"intent,omitempty"`                // that carries the selection; 0: none is pending
+	Used          bool     `protobuf:"varint,21,opt,name=used,proto3" json:"used,omitempty"`                    // the switch has reported the destination
+	Offered       bool     `protobuf:"varint,22,opt,name=offered,proto3" json:"offered,omitempty"`              // level 12: the call rings at an agent
+	Monitoring    []uint64 `protobuf:"varint,23,rep,packed,name=monitoring,proto3" json:"monitoring,omitempty"` // level 17: the sessions that were asked for their monitors, in place of a router
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5888,6 +5889,13 @@ func (x *Route) GetOffered() bool {
 		return x.Offered
 	}
 	return false
+}
+
+func (x *Route) GetMonitoring() []uint64 {
+	if x != nil {
+		return x.Monitoring
+	}
+	return nil
 }
 
 // Heard remembers an event whose facts were applied, so that it changes nothing
@@ -9825,6 +9833,7 @@ type RouteOver struct {
 	Reroute       bool                   `protobuf:"varint,7,opt,name=reroute,proto3" json:"reroute,omitempty"`
 	DueMs         int64                  `protobuf:"varint,8,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
 	Verbatim      *Verbatim              `protobuf:"bytes,9,opt,name=verbatim,proto3" json:"verbatim,omitempty"`
+	Monitored     string                 `protobuf:"bytes,10,opt,name=monitored,proto3" json:"monitored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9920,6 +9929,13 @@ func (x *RouteOver) GetVerbatim() *Verbatim {
 		return x.Verbatim
 	}
 	return nil
+}
+
+func (x *RouteOver) GetMonitored() string {
+	if x != nil {
+		return x.Monitored
+	}
+	return ""
 }
 
 // Unsynced is log record 37205: one for each party that was not synchronised.
@@ -11044,7 +11060,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06invoke\x18\a \x01(\rR\x06invoke\x12\x1e\n" +
 	"\n" +
 	"attachment\x18\b \x01(\x04R\n" +
-	"attachment\"\xcf\x05\n" +
+	"attachment\"\xef\x05\n" +
 	"\x05Route\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x16\n" +
@@ -11069,7 +11085,10 @@ const file_state_proto_rawDesc = "" +
 	"\tselection\x18\x13 \x01(\v2\x18.holdline.fsm.v1.RequestR\tselection\x12\x16\n" +
 	"\x06intent\x18\x14 \x01(\x04R\x06intent\x12\x12\n" +
 	"\x04used\x18\x15 \x01(\bR\x04used\x12\x18\n" +
-	"\aoffered\x18\x16 \x01(\bR\aoffered\"s\n" +
+	"\aoffered\x18\x16 \x01(\bR\aoffered\x12\x1e\n" +
+	"\n" +
+	"monitoring\x18\x17 \x03(\x04R\n" +
+	"monitoring\"s\n" +
 	"\x05Heard\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x14\n" +
@@ -11450,7 +11469,7 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"RouteAsked\x12,\n" +
 	"\x05route\x18\x01 \x01(\v2\x16.holdline.fsm.v1.RouteR\x05route\x12\x18\n" +
-	"\asession\x18\x02 \x01(\x04R\asession\"\xa4\x02\n" +
+	"\asession\x18\x02 \x01(\x04R\asession\"\xc2\x02\n" +
 	"\tRouteOver\x12\x14\n" +
 	"\x05route\x18\x01 \x01(\x04R\x05route\x12\"\n" +
 	"\fregistration\x18\x02 \x01(\x04R\fregistration\x12\x18\n" +
@@ -11460,7 +11479,9 @@ const file_state_proto_rawDesc = "" +
 	"\ais_used\x18\x06 \x01(\bR\x06isUsed\x12\x18\n" +
 	"\areroute\x18\a \x01(\bR\areroute\x12\x15\n" +
 	"\x06due_ms\x18\b \x01(\x03R\x05dueMs\x125\n" +
-	"\bverbatim\x18\t \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\"\xea\x01\n" +
+	"\bverbatim\x18\t \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x1c\n" +
+	"\tmonitored\x18\n" +
+	" \x01(\tR\tmonitored\"\xea\x01\n" +
 	"\bUnsynced\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x124\n" +

@@ -5001,6 +5001,28 @@ func (m *Route) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Monitoring) > 0 {
+		var pksize2 int
+		for _, num := range m.Monitoring {
+			pksize2 += protohelpers.SizeOfVarint(uint64(num))
+		}
+		i -= pksize2
+		j1 := i
+		for _, num := range m.Monitoring {
+			for num >= 1<<7 {
+				dAtA[j1] = uint8(uint64(num)&0x7f | 0x80)
+				num >>= 7
+				j1++
+			}
+			dAtA[j1] = uint8(num)
+			j1++
+		}
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize2))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xba
+	}
 	if m.Offered {
 		i--
 		if m.Offered {
@@ -5103,22 +5125,22 @@ func (m *Route) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x68
 	}
 	if len(m.Tried) > 0 {
-		var pksize2 int
+		var pksize4 int
 		for _, num := range m.Tried {
-			pksize2 += protohelpers.SizeOfVarint(uint64(num))
+			pksize4 += protohelpers.SizeOfVarint(uint64(num))
 		}
-		i -= pksize2
-		j1 := i
+		i -= pksize4
+		j3 := i
 		for _, num := range m.Tried {
 			for num >= 1<<7 {
-				dAtA[j1] = uint8(uint64(num)&0x7f | 0x80)
+				dAtA[j3] = uint8(uint64(num)&0x7f | 0x80)
 				num >>= 7
-				j1++
+				j3++
 			}
-			dAtA[j1] = uint8(num)
-			j1++
+			dAtA[j3] = uint8(num)
+			j3++
 		}
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize2))
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize4))
 		i--
 		dAtA[i] = 0x62
 	}
@@ -9206,6 +9228,13 @@ func (m *RouteOver) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Monitored) > 0 {
+		i -= len(m.Monitored)
+		copy(dAtA[i:], m.Monitored)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Monitored)))
+		i--
+		dAtA[i] = 0x52
+	}
 	if m.Verbatim != nil {
 		size, err := m.Verbatim.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -11925,6 +11954,13 @@ func (m *Route) SizeVT() (n int) {
 	if m.Offered {
 		n += 3
 	}
+	if len(m.Monitoring) > 0 {
+		l = 0
+		for _, e := range m.Monitoring {
+			l += protohelpers.SizeOfVarint(uint64(e))
+		}
+		n += 2 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -13814,6 +13850,10 @@ func (m *RouteOver) SizeVT() (n int) {
 	}
 	if m.Verbatim != nil {
 		l = m.Verbatim.SizeVT()
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	l = len(m.Monitored)
+	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)

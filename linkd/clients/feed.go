@@ -197,12 +197,23 @@ func (c *Conn) handleRecord(v *fsm.State, r *fsm.Record) {
 		s.sessionChangeRead(v, r, k.Session)
 	case *fsmpb.Record_Route:
 		if k.Route.Session == s.ID && s.attachment.IsActive() {
-			c.dialect.Notice(r)
+			c.sendRouting(r)
 		}
 	case *fsmpb.Record_RouteOver:
 		if k.RouteOver.Session == s.ID && s.attachment.IsActive() {
-			c.dialect.Notice(r)
+			c.sendRouting(r)
 		}
+	}
+}
+
+// sendRouting sends a message of a routing dialogue. A client without a registration has not shown its right yet.
+func (c *Conn) sendRouting(r *fsm.Record) {
+	point := r.GetRouteOver().GetMonitored()
+	if route := r.GetRoute().GetRoute(); len(route.GetMonitoring()) > 0 {
+		point = route.Device
+	}
+	if point == "" || c.allowed(MayRoute, Object{Device: point}) == nil {
+		c.dialect.Notice(r)
 	}
 }
 

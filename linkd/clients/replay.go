@@ -181,7 +181,7 @@ func (c *Conn) replaySessionRecord(r *fsm.Record, after map[uint64]fsm.Position)
 	case *fsmpb.Record_MonitorEnded:
 		c.Session.monitorEnded(r, k.MonitorEnded)
 	case *fsmpb.Record_RouteOver:
-		c.dialect.Notice(r)
+		c.sendRouting(r)
 	}
 }
 

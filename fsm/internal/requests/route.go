@@ -58,6 +58,10 @@ func (t *Routes) Requested(l *fsmpb.Link, q *fsmpb.RouteRequested) {
 		t.Counters.DataCut++
 	}
 	r.Verbatim = t.relay.Translate(false)
+	if t.goesToMonitors(r, q) {
+		t.askMonitors(r, q)
+		return
+	}
 	if t.isOverdue(q) {
 		t.selectDefault(r, reasonTimeout)
 		return
@@ -110,6 +114,7 @@ func (t *Routes) askNext(r *fsmpb.Route, why string) {
 		t.offer(r, why)
 		return
 	}
+	r.Monitoring = nil
 	next := t.routersLeft(r)
 	if len(next) == 0 {
 		t.selectDefault(r, why)
@@ -245,6 +250,7 @@ func (t *Routes) end(r *fsmpb.Route, why string) {
 
 // emitOver emits a dialogue's end or progress for the router that is being asked.
 func (t *Routes) emitOver(r *fsmpb.Route, over *fsmpb.RouteOver) {
+	t.emitToMonitors(r, over)
 	if r.Registration == 0 {
 		return
 	}
@@ -258,7 +264,7 @@ func (t *Routes) emitOver(r *fsmpb.Route, over *fsmpb.RouteOver) {
 // Answer applies the first message of the router that is being asked, and refuses any other.
 func (t *Routes) Answer(s *fsmpb.Session, q *fsmpb.RouteAnswer) state.Result {
 	r, ok := t.Routes.Get(q.Route)
-	if !ok || r.Selected || t.Registrations.At(r.Registration).GetSession() != s.Id {
+	if !ok || r.Selected || !t.hasAsked(r, s.Id) {
 		return state.Refuse("operation", "invalidRouteingCrossRefID", "session %d: dialogue %d doesn't wait for its answer", s.Id, q.Route)
 	}
 	r = proto.CloneOf(r)
@@ -286,6 +292,10 @@ func (t *Routes) Answer(s *fsmpb.Session, q *fsmpb.RouteAnswer) state.Result {
 	return state.Result{}
 }
 
+func (t *Routes) hasAsked(r *fsmpb.Route, session uint64) bool {
+	return t.Registrations.At(r.Registration).GetSession() == session || slices.Contains(r.Monitoring, session)
+}
+
 // passOn sends a router's RouteReject or RouteEnd to a relayed switch, if no other router and no
 // default route is left.
 func (t *Routes) passOn(r *fsmpb.Route, s *fsmpb.Session, q *fsmpb.RouteAnswer) bool {
@@ -306,6 +316,10 @@ func (t *Routes) passOn(r *fsmpb.Route, s *fsmpb.Session, q *fsmpb.RouteAnswer) 
 func (t *Routes) Expire(id uint64) {
 	r, ok := t.Routes.Get(id)
 	if !ok || t.awaitsDeflection(r) {
+		return
+	}
+	if len(r.Monitoring) > 0 {
+		t.keepWhileCallWaits(proto.CloneOf(r))
 		return
 	}
 	if r.Durable && r.Selected {
@@ -360,6 +374,10 @@ func (t *Routes) reroute(r *fsmpb.Route, wait int64) {
 	g, ok := t.Registrations.Get(r.Registration)
 	r.Selected, r.ReplyDueMs = false, t.TimeMS+wait
 	switch {
+	case len(r.Monitoring) > 0:
+		r.DueMs = r.ReplyDueMs
+		t.put(r)
+		t.emitOver(r, &fsmpb.RouteOver{Reroute: true, DueMs: r.DueMs, Verbatim: t.relay.Translate(false)})
 	case r.Registration == 0:
 		t.end(r, "operation/invalidDestination")
 	case ok && t.Sessions.At(g.Session).GetAttachment() == g.Attachment:

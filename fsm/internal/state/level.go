@@ -397,6 +397,9 @@ const (
 	// LevelUnknownDevices: the time in which the switch does not know a device is no gap.
 	LevelUnknownDevices = 17
 
+	// LevelMonitorRoutes: a relayed route request without a registration goes to the route point's monitors.
+	LevelMonitorRoutes = 17
+
 	// LevelLocalGaps: a stuck call is only cleared, and its gap is local.
 	LevelLocalGaps = 17
 

@@ -1,6 +1,7 @@
 package cstaserver
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -84,7 +85,7 @@ func (c *conn) routes(id uint64) bool {
 			return g.Session == c.Session.ID
 		}
 	}
-	return false
+	return slices.Contains(r.Monitoring, c.Session.ID)
 }
 
 // routeAsked asks the client for a call's destination.

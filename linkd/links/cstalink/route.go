@@ -133,10 +133,17 @@ func (r *routers) request(m *csta.RouteRequest) {
 	case m.CurrentRoute.Kind == csta.DeviceIdentifier:
 		asked.Device = cstamap.Number(m.CurrentRoute.Device)
 	}
+	asked.Unregistered = m.RouteRegisterReqID == "" && !r.hasRegistered(asked.Device)
 	if m.RouteRegisterReqID != "" && len(r.dialogues) < maxDialogues {
 		r.dialogues[asked.SwitchRoute] = strings.Clone(m.RouteRegisterReqID)
 	}
 	r.Tell(r.verbatim(&fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: asked}}))
+}
+
+func (r *routers) hasRegistered(device string) bool {
+	_, one := r.byDevice[device]
+	_, all := r.byDevice[""]
+	return one || all
 }
 
 // end closes a dialogue.

@@ -36,6 +36,8 @@ type link struct {
 	hung         *model.Timer // while it is silent
 	detached     *host.Rule   // refuses work while its server lacks the switch; may be nil or expired
 	losing       host.Loss    // event copies
+	// stale has the forgotten calls that this Connector has yet to notice, by device.
+	stale map[string][]*model.Call
 }
 
 // New makes the CSTA face of a switch. The options have their defaults.
@@ -43,8 +45,11 @@ func New(s *host.Switch, opt Options) *Face {
 	f := &Face{s: s, opt: opt, exchanged: map[string]Exchanged{}, status: "normal", rng: s.Rand(0x4641554c5453)}
 	f.routers.f, f.numbers = f, newNumbers(opt.Numbering)
 	s.Model.Router, s.Model.Unrouted = f.routers.ask, f.routers.forget
+	if opt.Connectors {
+		s.Model.Router, s.Model.Unrouted, s.Model.Forgetting = f.routers.askMonitors, f.routers.closeSilently, f.keepStale
+	}
 	for i, l := range opt.Links {
-		x := &link{}
+		x := &link{stale: map[string][]*model.Call{}}
 		x.Port = s.NewPort(i+1, l, opt.Relisten, func(l net.Listener) { f.accept(x, l) })
 		f.links = append(f.links, x)
 	}

@@ -43,6 +43,8 @@ type Options struct {
 	MaxAssociations int
 	// OneRouter refuses a RouteRegister for a route point that another association has registered.
 	OneRouter bool
+	// Connectors makes each link a stand-in for one of Genesys' CSTA Connectors for BroadWorks: see connector.go.
+	Connectors bool
 	// MaxMonitors limits the monitors of one association. Default 20000.
 	MaxMonitors int
 	// MaxDeviceMonitors and MaxTotalMonitors limit the monitors of one device and all monitors, counted over all

@@ -41,14 +41,18 @@ func (x *routers) ask(c *model.Call, point string) bool {
 		if r.point != "" && r.point != point {
 			continue
 		}
-		x.lastRef++
-		d := &dialogue{router: r, ref: strconv.Itoa(5000 + x.lastRef), c: c, point: point}
-		x.dialogues = append(x.dialogues, d)
-		d.startLimit()
-		x.f.s.Model.Behind(d.ask)
+		x.open(r, c, point)
 		return true
 	}
 	return false
+}
+
+func (x *routers) open(r *router, c *model.Call, point string) {
+	x.lastRef++
+	d := &dialogue{router: r, ref: strconv.Itoa(5000 + x.lastRef), c: c, point: point}
+	x.dialogues = append(x.dialogues, d)
+	d.startLimit()
+	x.f.s.Model.Behind(d.ask)
 }
 
 // take closes a dialogue, and reports whether it was open; whoever takes it decides where the call goes.
@@ -84,7 +88,9 @@ func (x *routers) abort(a *association, point string) {
 // drop forgets what an association registered; calls that wait for it take the default way.
 func (x *routers) drop(a *association) {
 	x.registered = slices.DeleteFunc(slices.Clone(x.registered), func(r *router) bool { return r.a == a })
-	x.release(func(d *dialogue) bool { return d.a == a }, nil)
+	if !x.f.opt.Connectors { // there, other clients can still route the calls
+		x.release(func(d *dialogue) bool { return d.a == a }, nil)
+	}
 }
 
 // release ends dialogues, and lets their calls go the default way.

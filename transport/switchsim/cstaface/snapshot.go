@@ -7,6 +7,7 @@ func serveSnapshotDevice(q *request) error {
 	if q.m.Own(device) == nil {
 		return model.ErrDevice
 	}
+	q.a.clearStale(device)
 	var infos [][]byte
 	for _, c := range q.m.Calls.At(device) {
 		infos = append(infos, q.w.part("snapshotDeviceResponseInfo", func(w *writer) {

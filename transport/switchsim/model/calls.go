@@ -104,6 +104,9 @@ func (x *Calls) end(c *Call, reason string, into *Call) {
 func (x *Calls) Forget(c *Call) {
 	x.m.Seq++
 	x.m.Counts.Forgotten++
+	if x.m.Forgetting != nil {
+		x.m.Forgetting(c)
+	}
 	x.end(c, "forgotten", nil)
 	x.m.Forgotten(c.ID)
 }

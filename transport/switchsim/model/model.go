@@ -116,6 +116,8 @@ type Model struct {
 	Router func(c *Call, point string) bool
 	// Unrouted is told that a call left a route point, chosen by its router or not.
 	Unrouted func(c *Call)
+	// Forgetting receives a call that is about to vanish, while it has its connections. It may be nil.
+	Forgetting func(c *Call)
 	// Forgotten is told that a call vanished without an event.
 	Forgotten func(id CallID)
 

@@ -29,7 +29,8 @@ type Buffer struct {
 	searching map[string]*stream // those without a final anchor
 	monitors  fsm.Tally          // of streams
 	others    []event            // facts that have no copy in the Raft log
-	size      int                // of others, and of all streams' events on both sides
+	routes    openRoutes
+	size      int // of others, and of all streams' events on both sides
 	seq       uint64
 	texts     [][]byte
 	// backlogged has every stream with own events, and some that no longer have any.
@@ -78,7 +79,12 @@ func (b *Buffer) Add(f *fsmpb.Fact) {
 	e := event{Unread: driver.Unread{At: time.Now(), Device: evidence.Device(f)}, fact: f, seq: b.seq}
 	switch status := f.GetStatus().GetStatus(); {
 	case e.Device != "":
+		b.routes.noteEvent(f.GetCall(), e.Device)
 		b.addEvent(e)
+	case f.GetRouteRequested() != nil:
+		b.routes.open(e)
+	case f.GetRouteEnded() != nil:
+		b.routes.noteProgress(f.GetRouteEnded())
 	case f.GetMonitor() != nil:
 		b.setMonitor(f)
 	case status == fsm.StatusEnabled, status == fsm.StatusDisabled: // the monitors are gone
@@ -96,7 +102,7 @@ func (b *Buffer) Add(f *fsmpb.Fact) {
 
 // AddUnread is Add for an event that has not been parsed. It reports false if it needs the fact.
 func (b *Buffer) AddUnread(u driver.Unread) bool {
-	if s := b.streams[u.Device]; s == nil || s.search != nil {
+	if s := b.streams[u.Device]; s == nil || s.search != nil || len(b.routes[u.Device]) > 0 {
 		return false
 	}
 	var text []byte
@@ -322,7 +328,7 @@ func (b *Buffer) Forget() {
 	for device := range b.streams {
 		b.restart(device)
 	}
-	b.others, b.size = nil, 0
+	b.others, b.routes, b.size = nil, nil, 0
 	if !b.delivery.eventless {
 		b.delivery.missed = missedRun{}
 	}

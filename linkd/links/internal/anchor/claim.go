@@ -57,6 +57,7 @@ func (b *Buffer) takeBacklog() (events []*fsmpb.Fact) {
 		backlog, s.own = append(backlog, s.own...), nil
 	}
 	b.others, b.size = nil, b.size-len(backlog)
+	backlog = append(backlog, b.routes.take()...)
 	slices.SortFunc(backlog, func(x, y event) int { return cmp.Compare(x.seq, y.seq) })
 	for i := range backlog {
 		if f := backlog[i].parse(); f != nil {

@@ -1,0 +1,34 @@
+package anchor_test
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+func TestClaimCommitsOnlyOpenRouteRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "b")
+		for call, timeoutMS := range map[string]int32{"waits": 0, "left": 0, "ended": 0, "expired": 500} {
+			q := &fsmpb.RouteRequested{SwitchRoute: call, Device: "1000", Call: &fsmpb.SwitchConn{Call: call}, ReplyTimeoutMs: timeoutMS}
+			s.Add(&fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: q}})
+		}
+		s.own("1000 QUEUED waits", "1000 DIVERTED left")
+		s.Add(&fsmpb.Fact{Body: &fsmpb.Fact_RouteEnded{RouteEnded: &fsmpb.RouteEnded{SwitchRoute: "ended"}}})
+		time.Sleep(time.Second)
+
+		var open []string
+		_, _, backlog := s.Inherit(s.v, s.sw)
+		for _, f := range backlog {
+			if f.GetCall() == nil {
+				open = append(open, f.GetRouteRequested().GetSwitchRoute())
+			}
+		}
+		if !slices.Equal(open, []string{"waits"}) {
+			t.Errorf("the claim commits the route requests %q", open)
+		}
+	})
+}
