@@ -3,6 +3,7 @@ package setup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -63,7 +64,24 @@ func (d *draft) probeCSTA(ctx context.Context) error {
 			d.settings = slices.Delete(d.settings, 0, 1)
 		}
 	}
+	if d.probedBER() != "" {
+		d.printf("The switch uses BER, so the CSTA listeners do too.\n")
+	}
 	return nil
+}
+
+// probedBER returns a listener's lines for the encoding and framing that the probe has found, or "" for XML.
+// A client uses those of its present link to the switch.
+func (d *draft) probedBER() (lines string) {
+	if !slices.Contains(d.settings, probe.Setting{Name: "encoding", Value: config.Quote("ber")}) {
+		return ""
+	}
+	for _, s := range d.settings {
+		if s.Name == "encoding" || s.Name == "framing" {
+			lines += fmt.Sprintf("  %s = %s # as the switch\n", s.Name, s.Value)
+		}
+	}
+	return lines
 }
 
 func (d *draft) runProbe(ctx context.Context, listen time.Duration) (*probe.Report, error) {

@@ -20,6 +20,8 @@ const (
 
 	kindNames = "csta, cisco, app, ivr and sip"
 
+	serveAny = "  serve = \"any\" # followers serve clients too\n"
+
 	// appClient names the client and the token that a new cluster's app_listener gets.
 	appClient = "app"
 )
@@ -32,8 +34,7 @@ type listener struct {
 }
 
 var listenerKinds = []listener{
-	{csta, "T-Servers and other CSTA clients", 1040,
-		"  serve = \"any\" # followers serve clients too\n  # encoding = \"ber\" # for clients that use ASN.1 instead of XML\n"},
+	{csta, "T-Servers and other CSTA clients", 1040, serveAny + "  # encoding = \"ber\" # for clients that use ASN.1 instead of XML\n"},
 	{cisco, "Cisco GED-188 clients", 42027, ""},
 	{app, "Applications that use the JSON API", 8480, ""},
 	{ivr, "IVRs and load balancers", 7700, ""},
@@ -83,6 +84,9 @@ func (d *draft) switchListeners() (all []switchListener) {
 		for i, sw := range d.switches() {
 			l := switchListener{kind, kind.Kind, sw}
 			l.Port += i * sitePortStep
+			if ber := sw.probedBER(); kind.Kind == csta && ber != "" {
+				l.settings = serveAny + ber
+			}
 			if d.Island {
 				l.name += "-" + sw.name
 			}

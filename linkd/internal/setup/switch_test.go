@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/group/instant"
 	"github.com/holdline/holdline/linkd/internal/setup/probe"
 	"github.com/holdline/holdline/transport/ami/inventory"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/amiface"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
@@ -123,6 +124,23 @@ func TestProbeChoosesProfileAndStandby(t *testing.T) {
 				t.Errorf("profile %q, standby %q\n%s", sw.CSTA().Profile, sw.Standby, &h.out)
 			}
 		})
+	}
+}
+
+func TestListenerHasTheProbedEncoding(t *testing.T) {
+	h := newHost(t)
+	pbx := cstaface.Options{Wrap: func(c net.Conn) net.Conn {
+		return cstaber.Accept(c, &cstaber.Endpoint{Framing: cstaber.FramingNone}, "", "")
+	}}
+	var err error
+	h.simulate(&pbx, func() {
+		err = h.run(Options{Nodes: 3, Seed: Seed{CSTA: "pbx:1040", DNs: "1000-1001", Probe: new(true)}})
+	})
+	if err != nil {
+		t.Fatalf("%v\n%s", err, &h.out)
+	}
+	if l := h.load("holdline/n2/linkd.hcl").Listeners[0]; l.Encoding != "ber" || l.Framing != cstaber.FramingNone {
+		t.Errorf("the listener has encoding %q and framing %q", l.Encoding, l.Framing)
 	}
 }
 
