@@ -180,6 +180,11 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	return t
 }
 
+// mayReorder reports whether BroadWorks may have interleaved its subscriptions' events differently for the control node.
+func (c *control) mayReorder(want *expectation) bool {
+	return c.w.o.has(LeastHelpful) || c.w.o.Protocol == BroadWorks && want.movesChannel()
+}
+
 // reordersForSeconds reports whether BroadWorks may have delivered several steps of a call with its users
 // in another order. That changes which events the call has: a hold can precede the answer.
 func (c *control) reordersForSeconds(want *expectation) bool {
@@ -214,7 +219,7 @@ func (c *control) disagreement(want *expectation) string {
 			return o.name + " received a report of a gap that the fault does not allow"
 		}
 		outcome := o.comparison.Compare(t)
-		if outcome.Difference != "" && c.w.o.Protocol == BroadWorks && want.movesChannel() {
+		if outcome.Difference != "" && c.mayReorder(want) {
 			t.Unordered, c.reordered = true, true
 			outcome = o.comparison.Compare(t)
 		}
