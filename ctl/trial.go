@@ -18,7 +18,8 @@ func trialCommand() *cli.Command {
 		Name:  "trial",
 		Usage: "compare the standbys' events with the active link's; start and end a trial",
 		Description: "Lists each standby, in a trial and afterwards, with the active link's events that it has matched, that\n" +
-			"differed and that never came. The counts begin at its node's start. See docs/guides/trial.md.\n\n" +
+			"differed and that never came. Also lists the CSTA clients' requests during a trial, and those that would be\n" +
+			"rejected or altered after it. The counts begin at each node's start. See docs/guides/trial.md.\n\n" +
 			examples("linkctl trial", "linkctl trial --json"),
 		Action: do(showEvidence),
 		Subcommands: []*cli.Command{{
@@ -53,7 +54,9 @@ func showEvidence(ctx context.Context, c *cmd) error {
 	notes := verdictOf(r).Trials
 	standbys := slices.DeleteFunc(r.Links, func(l *apipb.LinkInfo) bool { return l.Standby != "hot" && l.Matched+l.Differed+l.Missing == 0 })
 	at := appliedOf(r.Applied)
-	return c.out.show(reply{object{{"applied", at}, {"findings", objectsOf(notes)}, {"standbys", objectsOf(standbys)}}, func(s *screen) {
+	requests := c.trialRequests(ctx)
+	fields := object{{"applied", at}, {"findings", objectsOf(notes)}, {"standbys", objectsOf(standbys)}, {"requests", objectsOf(requests)}}
+	return c.out.show(reply{fields, func(s *screen) {
 		for _, f := range notes {
 			s.linef("%s", f.Text)
 		}
@@ -62,6 +65,7 @@ func showEvidence(ctx context.Context, c *cmd) error {
 		}
 		s.gap()
 		showStandbys(s, r, standbys)
+		showTrialRequests(s, requests)
 		at.footnote(s)
 	}})
 }

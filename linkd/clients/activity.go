@@ -50,11 +50,16 @@ func (c *Conn) seemsGone() bool {
 
 // noteRejection records a rejection for the list of clients. Any goroutine may call it.
 func (c *Conn) noteRejection(reason string) {
+	c.l.d.Activity.Rejected(c.Recorder().Client, c.slot.addr, reason)
+}
+
+// Recorder lets a dialect add to the records of the present client. Any goroutine may call it.
+func (c *Conn) Recorder() activity.Recorder {
 	who := c.access.listing.client.Load()
 	if who == nil { // before the TLS handshake, only its address is known
 		from, _ := netip.ParseAddrPort(c.slot.addr)
 		peer := Peer{Listener: c.l.place.Name, Address: from.Addr().Unmap()}
 		who = new(c.l.listedAs(Recognise(c.l.d.Replica.View(), c.l.known, peer)))
 	}
-	c.l.d.Activity.Rejected(*who, c.slot.addr, reason)
+	return activity.Recorder{Register: c.l.d.Activity, Client: *who, Peer: c.slot.addr, Listener: c.l.place.Name, Switch: c.l.place.Switch}
 }

@@ -77,7 +77,7 @@ func TestClusterLeavesAnUnregisteredRouteRequestAlone(t *testing.T) {
 			time.Sleep(70 * time.Second)
 			r.wantRouting(t)
 			c.update(func() {
-				if e := pick(c.requests, func(e *element) bool { return strings.HasPrefix(e.name, "Route") }); e != nil {
+				if e := pick(c.asked, func(e *element) bool { return strings.HasPrefix(e.name, "Route") }); e != nil {
 					t.Errorf("the client has received %v", e)
 				}
 			})
@@ -99,7 +99,8 @@ func TestSnapshotClearsAVanishedCallForTheOtherClients(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		r.leader.Kill()
 		time.Sleep(20 * time.Second)
-		if got := backup.sequence(backup.xref("1901")); !slices.Equal(got, []string{"Delivered", "ConnectionCleared"}) {
+		// The standby has received the Connector's own ConnectionCleared, which its claim may add.
+		if got := backup.sequence(backup.xref("1901")); !slices.Equal(slices.Compact(got), []string{"Delivered", "ConnectionCleared"}) {
 			t.Errorf("the backup has received %v", got)
 		}
 	})

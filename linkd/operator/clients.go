@@ -25,13 +25,14 @@ const (
 
 // ListClients implements the call of this name. It needs no leader.
 func (s *Service) ListClients(ctx context.Context, req *connect.Request[apipb.ListClientsRequest]) (*connect.Response[apipb.ListClientsResponse], error) {
-	r := &apipb.ListClientsResponse{Applied: s.applied(s.o.Replica.View()), Clients: s.ownClients()}
+	r := &apipb.ListClientsResponse{Applied: s.applied(s.o.Replica.View()), Clients: s.ownClients(), TrialRequests: s.ownServiceUses()}
 	if req.Msg.Local {
 		return connect.NewResponse(r), nil
 	}
 	v := s.gatherClients(ctx, r)
 	_, leader := s.o.Raft().LeaderWithID()
 	r.Applied, r.Clients = s.applied(v), combineClients(v, string(leader), r.Clients, r.Unreachable)
+	r.TrialRequests = combineServiceUses(r.TrialRequests)
 	configured := clientsByName(v)
 	for _, row := range r.Clients {
 		if !hasClientBlock(row) {
@@ -60,6 +61,7 @@ func (s *Service) gatherClients(ctx context.Context, r *apipb.ListClientsRespons
 				return
 			}
 			r.Clients = append(r.Clients, own.Clients...)
+			r.TrialRequests = append(r.TrialRequests, own.TrialRequests...)
 			if !own.Applied.GetIsland() {
 				newest = max(newest, own.Applied.GetIndex())
 			}

@@ -46,6 +46,8 @@ type conn struct {
 	register    []register
 	application application
 	relay       relaying
+	// onTrial has the service of each request that was sent during a trial, by invoke ID.
+	onTrial map[uint16]string
 }
 
 func newConn(k *clients.Conn, o *Options, events *Events) *conn {
@@ -76,10 +78,15 @@ type reader struct {
 	body    []byte
 	decoder relay.Decoder
 	ber     *cstaber.Endpoint // nil: the client speaks XML
+	hasRead bool
 }
 
 // Read implements clients.Dialect.
 func (r *reader) Read(from *bufio.Reader) (any, error) {
+	if !r.hasRead {
+		r.hasRead = true
+		return r.readFirst(from)
+	}
 	if r.ber != nil {
 		return r.readBER(from)
 	}

@@ -84,6 +84,7 @@ func duration(requested *int) time.Duration {
 func (a *application) start(invoke uint16, m *csta.StartApplicationSession) {
 	c, s := a.c, &a.c.Session
 	refuse := func(e csta.DefinedSessionError) {
+		c.noteTrialError(invoke, string(e))
 		c.sendAlone(invoke, &csta.StartApplicationSessionNegResponse{ErrorCode: sessionError(e)})
 	}
 	if s.Explicit || a.starting || s.Attached() {

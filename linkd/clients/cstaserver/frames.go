@@ -74,6 +74,7 @@ func (c *conn) nextInvoke() uint16 {
 // fail answers a request negatively.
 func (c *conn) fail(invoke uint16, why *csta.ErrorCode) {
 	c.Count.Errors.WithLabelValues(string(why.Category)).Inc()
+	c.noteTrialError(invoke, string(why.Value))
 	if c.put(invoke, csta.NewError(why.Category, why.Value)) != nil { // not one of the standard's
 		_ = c.put(invoke, csta.NewError(csta.ErrorOperation, csta.OpGeneric))
 	}

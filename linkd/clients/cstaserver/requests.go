@@ -39,6 +39,7 @@ func (c *conn) Message(message any) {
 		}
 	}
 	c.Count.Requests.WithLabelValues(name).Inc()
+	c.noteTrialRequest(in)
 	if c.system(in.invoke, in.msg, first) || c.application.serve(in.invoke, in.msg) {
 		return
 	}
@@ -230,6 +231,7 @@ func (c *conn) Refuse(r clients.Request, why error) {
 // Answer implements clients.Dialect.
 func (c *conn) Answer(r clients.Request, k *fsmpb.Reply) {
 	invoke := uint16(r.Invoke)
+	c.noteTrialReply(invoke, k)
 	if c.setupAnswered(r, k) {
 		return
 	}

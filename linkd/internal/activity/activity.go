@@ -59,6 +59,11 @@ type Contact struct {
 	Listener string
 	// HadSession is true once a session was attached, which a port check or a rejected login never does.
 	HadSession bool
+
+	// mismatch is zero unless its last connection had the wrong encoding.
+	mismatch Mismatch
+	// trial is nil until it has sent a request to a switch on trial. The Register's lock guards its content.
+	trial *trialRecord
 }
 
 // Report is a client's history, and the state of its open connections.

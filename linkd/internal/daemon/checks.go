@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/alarms"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
@@ -24,6 +25,7 @@ type checksDeps struct {
 	readiness *readiness
 	alarms    *alarms.Alarms
 	webhooks  *webhook.Webhooks
+	activity  *activity.Register
 }
 
 // newChecks builds the source of this node's findings in the cluster's status.
@@ -32,7 +34,7 @@ func newChecks(env *environment, deps checksDeps) *diagnose.Checks {
 	return &diagnose.Checks{
 		Config: env.Config, Reloaded: env.currentConfig, File: diagnose.File{Name: env.Reload.File, Read: env.Reload.Read},
 		Node: deps.node, Store: deps.data.store, DiskFault: deps.data.fault, Disk: deps.disk, Names: deps.resolver, Alarms: deps.alarms, Webhooks: deps.webhooks,
-		Monitors: new(diagnose.MonitorResponses), Waiting: deps.readiness.waiting, Served: s.View, Memory: env.memoryLimits,
+		Monitors: new(diagnose.MonitorResponses), Waiting: deps.readiness.waiting, Served: s.View, Memory: env.memoryLimits, Activity: deps.activity,
 		Links:     func() []links.LinkInfo { return s.links().Status() },
 		Listeners: func() []*clients.Listener { return s.plane().runningServers() },
 		Overload:  func() clients.Overload { return s.plane().pressure.Overload() },

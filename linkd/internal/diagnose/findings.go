@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/linkd/alarms"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/apps/appserver"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/internal/cluster/diskhealth"
@@ -32,6 +33,7 @@ type Checks struct {
 	Names    *names.Cache
 	Alarms   *alarms.Alarms
 	Webhooks *webhook.Webhooks
+	Activity *activity.Register
 
 	DiskFault error            // why an edge runs from memory
 	AppShares appserver.Shares // the node's app_listeners report to it
@@ -60,7 +62,7 @@ func (d *Checks) running() *config.Config {
 
 // Findings runs every check.
 func (d *Checks) Findings() (out []*apipb.Finding) {
-	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.overloadFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskFindings, d.memoryFindings, d.certificates, d.linkCertificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
+	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.overloadFindings, d.listenerFindings, d.refusals, d.encodings, d.monitorFindings, d.appFindings, d.clocks, d.diskFindings, d.memoryFindings, d.certificates, d.linkCertificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
 		out = append(out, source()...)
 	}
 	return out

@@ -5681,6 +5681,7 @@ type ListClientsResponse struct {
 	Applied       *Applied               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`
 	Clients       []*ClientInfo          `protobuf:"bytes,2,rep,name=clients,proto3" json:"clients,omitempty"`
 	Unreachable   []string               `protobuf:"bytes,3,rep,name=unreachable,proto3" json:"unreachable,omitempty"` // nodes whose observations are missing
+	TrialRequests []*ServiceUse          `protobuf:"bytes,4,rep,name=trial_requests,json=trialRequests,proto3" json:"trial_requests,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5736,6 +5737,114 @@ func (x *ListClientsResponse) GetUnreachable() []string {
 	return nil
 }
 
+func (x *ListClientsResponse) GetTrialRequests() []*ServiceUse {
+	if x != nil {
+		return x.TrialRequests
+	}
+	return nil
+}
+
+// ServiceUse counts one kind of request that a CSTA client has sent to a switch on trial.
+type ServiceUse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Client        string                 `protobuf:"bytes,1,opt,name=client,proto3" json:"client,omitempty"`
+	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
+	Service       string                 `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
+	Sent          uint64                 `protobuf:"varint,4,opt,name=sent,proto3" json:"sent,omitempty"`
+	Rejected      uint64                 `protobuf:"varint,5,opt,name=rejected,proto3" json:"rejected,omitempty"` // those that would be rejected after the trial too
+	Altered       uint64                 `protobuf:"varint,6,opt,name=altered,proto3" json:"altered,omitempty"`   // those that would lose parameters
+	Errors        []string               `protobuf:"bytes,7,rep,name=errors,proto3" json:"errors,omitempty"`      // of the rejected ones
+	Dropped       []string               `protobuf:"bytes,8,rep,name=dropped,proto3" json:"dropped,omitempty"`    // the names of those parameters
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServiceUse) Reset() {
+	*x = ServiceUse{}
+	mi := &file_api_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServiceUse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServiceUse) ProtoMessage() {}
+
+func (x *ServiceUse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServiceUse.ProtoReflect.Descriptor instead.
+func (*ServiceUse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *ServiceUse) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *ServiceUse) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *ServiceUse) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *ServiceUse) GetSent() uint64 {
+	if x != nil {
+		return x.Sent
+	}
+	return 0
+}
+
+func (x *ServiceUse) GetRejected() uint64 {
+	if x != nil {
+		return x.Rejected
+	}
+	return 0
+}
+
+func (x *ServiceUse) GetAltered() uint64 {
+	if x != nil {
+		return x.Altered
+	}
+	return 0
+}
+
+func (x *ServiceUse) GetErrors() []string {
+	if x != nil {
+		return x.Errors
+	}
+	return nil
+}
+
+func (x *ServiceUse) GetDropped() []string {
+	if x != nil {
+		return x.Dropped
+	}
+	return nil
+}
+
 // ClientInfo is one client's use of one protocol on one node.
 type ClientInfo struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5757,7 +5866,7 @@ type ClientInfo struct {
 
 func (x *ClientInfo) Reset() {
 	*x = ClientInfo{}
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5769,7 +5878,7 @@ func (x *ClientInfo) String() string {
 func (*ClientInfo) ProtoMessage() {}
 
 func (x *ClientInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5782,7 +5891,7 @@ func (x *ClientInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientInfo.ProtoReflect.Descriptor instead.
 func (*ClientInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{69}
+	return file_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ClientInfo) GetName() string {
@@ -5879,7 +5988,7 @@ type RemoveClientRequest struct {
 
 func (x *RemoveClientRequest) Reset() {
 	*x = RemoveClientRequest{}
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5891,7 +6000,7 @@ func (x *RemoveClientRequest) String() string {
 func (*RemoveClientRequest) ProtoMessage() {}
 
 func (x *RemoveClientRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5904,7 +6013,7 @@ func (x *RemoveClientRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClientRequest.ProtoReflect.Descriptor instead.
 func (*RemoveClientRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{70}
+	return file_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RemoveClientRequest) GetName() string {
@@ -5932,7 +6041,7 @@ type RemoveClientResponse struct {
 
 func (x *RemoveClientResponse) Reset() {
 	*x = RemoveClientResponse{}
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5944,7 +6053,7 @@ func (x *RemoveClientResponse) String() string {
 func (*RemoveClientResponse) ProtoMessage() {}
 
 func (x *RemoveClientResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5957,7 +6066,7 @@ func (x *RemoveClientResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClientResponse.ProtoReflect.Descriptor instead.
 func (*RemoveClientResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{71}
+	return file_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemoveClientResponse) GetName() string {
@@ -5991,7 +6100,7 @@ type SessionsRequest struct {
 
 func (x *SessionsRequest) Reset() {
 	*x = SessionsRequest{}
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6003,7 +6112,7 @@ func (x *SessionsRequest) String() string {
 func (*SessionsRequest) ProtoMessage() {}
 
 func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6016,7 +6125,7 @@ func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
 func (*SessionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{72}
+	return file_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SessionsRequest) GetRead() *Read {
@@ -6043,7 +6152,7 @@ type SessionsResponse struct {
 
 func (x *SessionsResponse) Reset() {
 	*x = SessionsResponse{}
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6055,7 +6164,7 @@ func (x *SessionsResponse) String() string {
 func (*SessionsResponse) ProtoMessage() {}
 
 func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6068,7 +6177,7 @@ func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsResponse.ProtoReflect.Descriptor instead.
 func (*SessionsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{73}
+	return file_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SessionsResponse) GetApplied() *Applied {
@@ -6110,7 +6219,7 @@ type SessionInfo struct {
 
 func (x *SessionInfo) Reset() {
 	*x = SessionInfo{}
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6122,7 +6231,7 @@ func (x *SessionInfo) String() string {
 func (*SessionInfo) ProtoMessage() {}
 
 func (x *SessionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6135,7 +6244,7 @@ func (x *SessionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionInfo.ProtoReflect.Descriptor instead.
 func (*SessionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{74}
+	return file_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SessionInfo) GetId() uint64 {
@@ -6266,7 +6375,7 @@ type SitesRequest struct {
 
 func (x *SitesRequest) Reset() {
 	*x = SitesRequest{}
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6278,7 +6387,7 @@ func (x *SitesRequest) String() string {
 func (*SitesRequest) ProtoMessage() {}
 
 func (x *SitesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6291,7 +6400,7 @@ func (x *SitesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesRequest.ProtoReflect.Descriptor instead.
 func (*SitesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{75}
+	return file_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SitesRequest) GetRead() *Read {
@@ -6313,7 +6422,7 @@ type SitesResponse struct {
 
 func (x *SitesResponse) Reset() {
 	*x = SitesResponse{}
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6325,7 +6434,7 @@ func (x *SitesResponse) String() string {
 func (*SitesResponse) ProtoMessage() {}
 
 func (x *SitesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6338,7 +6447,7 @@ func (x *SitesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesResponse.ProtoReflect.Descriptor instead.
 func (*SitesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{76}
+	return file_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SitesResponse) GetApplied() *Applied {
@@ -6385,7 +6494,7 @@ type SiteInfo struct {
 
 func (x *SiteInfo) Reset() {
 	*x = SiteInfo{}
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6397,7 +6506,7 @@ func (x *SiteInfo) String() string {
 func (*SiteInfo) ProtoMessage() {}
 
 func (x *SiteInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6410,7 +6519,7 @@ func (x *SiteInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SiteInfo.ProtoReflect.Descriptor instead.
 func (*SiteInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{77}
+	return file_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *SiteInfo) GetName() string {
@@ -6483,7 +6592,7 @@ type MonitorsRequest struct {
 
 func (x *MonitorsRequest) Reset() {
 	*x = MonitorsRequest{}
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6495,7 +6604,7 @@ func (x *MonitorsRequest) String() string {
 func (*MonitorsRequest) ProtoMessage() {}
 
 func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6508,7 +6617,7 @@ func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsRequest.ProtoReflect.Descriptor instead.
 func (*MonitorsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{78}
+	return file_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *MonitorsRequest) GetRead() *Read {
@@ -6564,7 +6673,7 @@ type MonitorsResponse struct {
 
 func (x *MonitorsResponse) Reset() {
 	*x = MonitorsResponse{}
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6576,7 +6685,7 @@ func (x *MonitorsResponse) String() string {
 func (*MonitorsResponse) ProtoMessage() {}
 
 func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6589,7 +6698,7 @@ func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsResponse.ProtoReflect.Descriptor instead.
 func (*MonitorsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{79}
+	return file_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *MonitorsResponse) GetApplied() *Applied {
@@ -6632,7 +6741,7 @@ type MonitorInfo struct {
 
 func (x *MonitorInfo) Reset() {
 	*x = MonitorInfo{}
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6644,7 +6753,7 @@ func (x *MonitorInfo) String() string {
 func (*MonitorInfo) ProtoMessage() {}
 
 func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6657,7 +6766,7 @@ func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorInfo.ProtoReflect.Descriptor instead.
 func (*MonitorInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{80}
+	return file_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *MonitorInfo) GetXref() uint64 {
@@ -6746,7 +6855,7 @@ type IntentsRequest struct {
 
 func (x *IntentsRequest) Reset() {
 	*x = IntentsRequest{}
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6758,7 +6867,7 @@ func (x *IntentsRequest) String() string {
 func (*IntentsRequest) ProtoMessage() {}
 
 func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6771,7 +6880,7 @@ func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsRequest.ProtoReflect.Descriptor instead.
 func (*IntentsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{81}
+	return file_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *IntentsRequest) GetRead() *Read {
@@ -6791,7 +6900,7 @@ type IntentsResponse struct {
 
 func (x *IntentsResponse) Reset() {
 	*x = IntentsResponse{}
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6803,7 +6912,7 @@ func (x *IntentsResponse) String() string {
 func (*IntentsResponse) ProtoMessage() {}
 
 func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6816,7 +6925,7 @@ func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsResponse.ProtoReflect.Descriptor instead.
 func (*IntentsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{82}
+	return file_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *IntentsResponse) GetApplied() *Applied {
@@ -6850,7 +6959,7 @@ type IntentInfo struct {
 
 func (x *IntentInfo) Reset() {
 	*x = IntentInfo{}
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6862,7 +6971,7 @@ func (x *IntentInfo) String() string {
 func (*IntentInfo) ProtoMessage() {}
 
 func (x *IntentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6875,7 +6984,7 @@ func (x *IntentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentInfo.ProtoReflect.Descriptor instead.
 func (*IntentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{83}
+	return file_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *IntentInfo) GetId() uint64 {
@@ -6956,7 +7065,7 @@ type ResyncRequest struct {
 
 func (x *ResyncRequest) Reset() {
 	*x = ResyncRequest{}
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6968,7 +7077,7 @@ func (x *ResyncRequest) String() string {
 func (*ResyncRequest) ProtoMessage() {}
 
 func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6981,7 +7090,7 @@ func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncRequest.ProtoReflect.Descriptor instead.
 func (*ResyncRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{84}
+	return file_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ResyncRequest) GetSwitch() string {
@@ -7022,7 +7131,7 @@ type ResyncProgress struct {
 
 func (x *ResyncProgress) Reset() {
 	*x = ResyncProgress{}
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7034,7 +7143,7 @@ func (x *ResyncProgress) String() string {
 func (*ResyncProgress) ProtoMessage() {}
 
 func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7047,7 +7156,7 @@ func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncProgress.ProtoReflect.Descriptor instead.
 func (*ResyncProgress) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{85}
+	return file_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ResyncProgress) GetSwitch() string {
@@ -7130,7 +7239,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7142,7 +7251,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7155,7 +7264,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{86}
+	return file_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *WatchRequest) GetSwitch() string {
@@ -7247,7 +7356,7 @@ type WatchEvent struct {
 
 func (x *WatchEvent) Reset() {
 	*x = WatchEvent{}
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7259,7 +7368,7 @@ func (x *WatchEvent) String() string {
 func (*WatchEvent) ProtoMessage() {}
 
 func (x *WatchEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7272,7 +7381,7 @@ func (x *WatchEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvent.ProtoReflect.Descriptor instead.
 func (*WatchEvent) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{87}
+	return file_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *WatchEvent) GetPosition() string {
@@ -7418,7 +7527,7 @@ type EventParty struct {
 
 func (x *EventParty) Reset() {
 	*x = EventParty{}
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7430,7 +7539,7 @@ func (x *EventParty) String() string {
 func (*EventParty) ProtoMessage() {}
 
 func (x *EventParty) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7443,7 +7552,7 @@ func (x *EventParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventParty.ProtoReflect.Descriptor instead.
 func (*EventParty) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{88}
+	return file_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *EventParty) GetDevice() string {
@@ -7472,7 +7581,7 @@ type ActionsRequest struct {
 
 func (x *ActionsRequest) Reset() {
 	*x = ActionsRequest{}
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7484,7 +7593,7 @@ func (x *ActionsRequest) String() string {
 func (*ActionsRequest) ProtoMessage() {}
 
 func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7497,7 +7606,7 @@ func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionsRequest.ProtoReflect.Descriptor instead.
 func (*ActionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{89}
+	return file_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ActionsRequest) GetAfter() uint64 {
@@ -7536,7 +7645,7 @@ type ActionInfo struct {
 
 func (x *ActionInfo) Reset() {
 	*x = ActionInfo{}
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7548,7 +7657,7 @@ func (x *ActionInfo) String() string {
 func (*ActionInfo) ProtoMessage() {}
 
 func (x *ActionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7561,7 +7670,7 @@ func (x *ActionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionInfo.ProtoReflect.Descriptor instead.
 func (*ActionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{90}
+	return file_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ActionInfo) GetId() uint64 {
@@ -7623,7 +7732,7 @@ type TokensRequest struct {
 
 func (x *TokensRequest) Reset() {
 	*x = TokensRequest{}
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7635,7 +7744,7 @@ func (x *TokensRequest) String() string {
 func (*TokensRequest) ProtoMessage() {}
 
 func (x *TokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7648,7 +7757,7 @@ func (x *TokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensRequest.ProtoReflect.Descriptor instead.
 func (*TokensRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{91}
+	return file_api_proto_rawDescGZIP(), []int{92}
 }
 
 type TokensResponse struct {
@@ -7661,7 +7770,7 @@ type TokensResponse struct {
 
 func (x *TokensResponse) Reset() {
 	*x = TokensResponse{}
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7673,7 +7782,7 @@ func (x *TokensResponse) String() string {
 func (*TokensResponse) ProtoMessage() {}
 
 func (x *TokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7686,7 +7795,7 @@ func (x *TokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensResponse.ProtoReflect.Descriptor instead.
 func (*TokensResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{92}
+	return file_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *TokensResponse) GetApplied() *Applied {
@@ -7716,7 +7825,7 @@ type TokenInfo struct {
 
 func (x *TokenInfo) Reset() {
 	*x = TokenInfo{}
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7728,7 +7837,7 @@ func (x *TokenInfo) String() string {
 func (*TokenInfo) ProtoMessage() {}
 
 func (x *TokenInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7741,7 +7850,7 @@ func (x *TokenInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenInfo.ProtoReflect.Descriptor instead.
 func (*TokenInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{93}
+	return file_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *TokenInfo) GetName() string {
@@ -7790,7 +7899,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7802,7 +7911,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7815,7 +7924,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{94}
+	return file_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -7849,7 +7958,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7861,7 +7970,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[95]
+	mi := &file_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7874,7 +7983,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{95}
+	return file_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -7901,7 +8010,7 @@ type RenewTokenRequest struct {
 
 func (x *RenewTokenRequest) Reset() {
 	*x = RenewTokenRequest{}
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7913,7 +8022,7 @@ func (x *RenewTokenRequest) String() string {
 func (*RenewTokenRequest) ProtoMessage() {}
 
 func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[96]
+	mi := &file_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7926,7 +8035,7 @@ func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewTokenRequest.ProtoReflect.Descriptor instead.
 func (*RenewTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{96}
+	return file_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RenewTokenRequest) GetName() string {
@@ -7953,7 +8062,7 @@ type RenewTokenResponse struct {
 
 func (x *RenewTokenResponse) Reset() {
 	*x = RenewTokenResponse{}
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7965,7 +8074,7 @@ func (x *RenewTokenResponse) String() string {
 func (*RenewTokenResponse) ProtoMessage() {}
 
 func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[97]
+	mi := &file_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7978,7 +8087,7 @@ func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewTokenResponse.ProtoReflect.Descriptor instead.
 func (*RenewTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{97}
+	return file_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RenewTokenResponse) GetInfo() *TokenInfo {
@@ -8004,7 +8113,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8016,7 +8125,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[98]
+	mi := &file_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8029,7 +8138,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{98}
+	return file_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -8048,7 +8157,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_api_proto_msgTypes[99]
+	mi := &file_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8060,7 +8169,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[99]
+	mi := &file_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8073,7 +8182,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{99}
+	return file_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *RevokeTokenResponse) GetName() string {
@@ -8108,7 +8217,7 @@ type TraceRequest struct {
 
 func (x *TraceRequest) Reset() {
 	*x = TraceRequest{}
-	mi := &file_api_proto_msgTypes[100]
+	mi := &file_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8120,7 +8229,7 @@ func (x *TraceRequest) String() string {
 func (*TraceRequest) ProtoMessage() {}
 
 func (x *TraceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[100]
+	mi := &file_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8133,7 +8242,7 @@ func (x *TraceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRequest.ProtoReflect.Descriptor instead.
 func (*TraceRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{100}
+	return file_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *TraceRequest) GetSwitch() string {
@@ -8239,7 +8348,7 @@ type TraceResponse struct {
 
 func (x *TraceResponse) Reset() {
 	*x = TraceResponse{}
-	mi := &file_api_proto_msgTypes[101]
+	mi := &file_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8251,7 +8360,7 @@ func (x *TraceResponse) String() string {
 func (*TraceResponse) ProtoMessage() {}
 
 func (x *TraceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[101]
+	mi := &file_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8264,7 +8373,7 @@ func (x *TraceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceResponse.ProtoReflect.Descriptor instead.
 func (*TraceResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{101}
+	return file_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *TraceResponse) GetNodes() []*TraceNode {
@@ -8299,7 +8408,7 @@ type TraceNode struct {
 
 func (x *TraceNode) Reset() {
 	*x = TraceNode{}
-	mi := &file_api_proto_msgTypes[102]
+	mi := &file_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8311,7 +8420,7 @@ func (x *TraceNode) String() string {
 func (*TraceNode) ProtoMessage() {}
 
 func (x *TraceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[102]
+	mi := &file_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8324,7 +8433,7 @@ func (x *TraceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceNode.ProtoReflect.Descriptor instead.
 func (*TraceNode) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{102}
+	return file_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *TraceNode) GetNode() string {
@@ -8372,7 +8481,7 @@ type TraceMessage struct {
 
 func (x *TraceMessage) Reset() {
 	*x = TraceMessage{}
-	mi := &file_api_proto_msgTypes[103]
+	mi := &file_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8384,7 +8493,7 @@ func (x *TraceMessage) String() string {
 func (*TraceMessage) ProtoMessage() {}
 
 func (x *TraceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[103]
+	mi := &file_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8397,7 +8506,7 @@ func (x *TraceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceMessage.ProtoReflect.Descriptor instead.
 func (*TraceMessage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{103}
+	return file_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *TraceMessage) GetTimeMs() int64 {
@@ -8522,7 +8631,7 @@ type TraceField struct {
 
 func (x *TraceField) Reset() {
 	*x = TraceField{}
-	mi := &file_api_proto_msgTypes[104]
+	mi := &file_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8534,7 +8643,7 @@ func (x *TraceField) String() string {
 func (*TraceField) ProtoMessage() {}
 
 func (x *TraceField) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[104]
+	mi := &file_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8547,7 +8656,7 @@ func (x *TraceField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceField.ProtoReflect.Descriptor instead.
 func (*TraceField) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{104}
+	return file_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *TraceField) GetName() string {
@@ -8582,7 +8691,7 @@ type CallHistoryRequest struct {
 
 func (x *CallHistoryRequest) Reset() {
 	*x = CallHistoryRequest{}
-	mi := &file_api_proto_msgTypes[105]
+	mi := &file_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8594,7 +8703,7 @@ func (x *CallHistoryRequest) String() string {
 func (*CallHistoryRequest) ProtoMessage() {}
 
 func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[105]
+	mi := &file_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8607,7 +8716,7 @@ func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryRequest.ProtoReflect.Descriptor instead.
 func (*CallHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{105}
+	return file_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *CallHistoryRequest) GetRead() *Read {
@@ -8691,7 +8800,7 @@ type CallHistoryResponse struct {
 
 func (x *CallHistoryResponse) Reset() {
 	*x = CallHistoryResponse{}
-	mi := &file_api_proto_msgTypes[106]
+	mi := &file_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8703,7 +8812,7 @@ func (x *CallHistoryResponse) String() string {
 func (*CallHistoryResponse) ProtoMessage() {}
 
 func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[106]
+	mi := &file_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8716,7 +8825,7 @@ func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryResponse.ProtoReflect.Descriptor instead.
 func (*CallHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{106}
+	return file_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *CallHistoryResponse) GetApplied() *Applied {
@@ -8801,7 +8910,7 @@ type HistoryCoverage struct {
 
 func (x *HistoryCoverage) Reset() {
 	*x = HistoryCoverage{}
-	mi := &file_api_proto_msgTypes[107]
+	mi := &file_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8813,7 +8922,7 @@ func (x *HistoryCoverage) String() string {
 func (*HistoryCoverage) ProtoMessage() {}
 
 func (x *HistoryCoverage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[107]
+	mi := &file_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8826,7 +8935,7 @@ func (x *HistoryCoverage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryCoverage.ProtoReflect.Descriptor instead.
 func (*HistoryCoverage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{107}
+	return file_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *HistoryCoverage) GetCountedFromMs() int64 {
@@ -8862,7 +8971,7 @@ type HistoryGap struct {
 
 func (x *HistoryGap) Reset() {
 	*x = HistoryGap{}
-	mi := &file_api_proto_msgTypes[108]
+	mi := &file_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8874,7 +8983,7 @@ func (x *HistoryGap) String() string {
 func (*HistoryGap) ProtoMessage() {}
 
 func (x *HistoryGap) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[108]
+	mi := &file_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8887,7 +8996,7 @@ func (x *HistoryGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryGap.ProtoReflect.Descriptor instead.
 func (*HistoryGap) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{108}
+	return file_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *HistoryGap) GetSwitch() string {
@@ -8949,7 +9058,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_api_proto_msgTypes[109]
+	mi := &file_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8961,7 +9070,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[109]
+	mi := &file_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8974,7 +9083,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{109}
+	return file_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *EndedCall) GetId() uint64 {
@@ -9151,7 +9260,7 @@ type EraseCallsRequest struct {
 
 func (x *EraseCallsRequest) Reset() {
 	*x = EraseCallsRequest{}
-	mi := &file_api_proto_msgTypes[110]
+	mi := &file_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9163,7 +9272,7 @@ func (x *EraseCallsRequest) String() string {
 func (*EraseCallsRequest) ProtoMessage() {}
 
 func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[110]
+	mi := &file_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9176,7 +9285,7 @@ func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsRequest.ProtoReflect.Descriptor instead.
 func (*EraseCallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{110}
+	return file_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *EraseCallsRequest) GetNumber() string {
@@ -9219,7 +9328,7 @@ type EraseCallsResponse struct {
 
 func (x *EraseCallsResponse) Reset() {
 	*x = EraseCallsResponse{}
-	mi := &file_api_proto_msgTypes[111]
+	mi := &file_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9231,7 +9340,7 @@ func (x *EraseCallsResponse) String() string {
 func (*EraseCallsResponse) ProtoMessage() {}
 
 func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[111]
+	mi := &file_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9244,7 +9353,7 @@ func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCallsResponse.ProtoReflect.Descriptor instead.
 func (*EraseCallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{111}
+	return file_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *EraseCallsResponse) GetCalls() uint32 {
@@ -9284,7 +9393,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_api_proto_msgTypes[112]
+	mi := &file_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9296,7 +9405,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[112]
+	mi := &file_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9309,7 +9418,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{112}
+	return file_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -9332,7 +9441,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_api_proto_msgTypes[113]
+	mi := &file_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9344,7 +9453,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[113]
+	mi := &file_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9357,7 +9466,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{113}
+	return file_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *BackupPart) GetHeader() *BackupHeader {
@@ -9395,7 +9504,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_api_proto_msgTypes[114]
+	mi := &file_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9407,7 +9516,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[114]
+	mi := &file_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9420,7 +9529,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{114}
+	return file_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *BackupHeader) GetLevel() uint32 {
@@ -9480,7 +9589,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_api_proto_msgTypes[115]
+	mi := &file_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9492,7 +9601,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[115]
+	mi := &file_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9505,7 +9614,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{115}
+	return file_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RestoreRequest) GetLevel() uint32 {
@@ -9560,7 +9669,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_api_proto_msgTypes[116]
+	mi := &file_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9572,7 +9681,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[116]
+	mi := &file_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9585,7 +9694,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{116}
+	return file_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *RestoreResponse) GetCalls() uint32 {
@@ -9613,7 +9722,7 @@ type RestoredToken struct {
 
 func (x *RestoredToken) Reset() {
 	*x = RestoredToken{}
-	mi := &file_api_proto_msgTypes[117]
+	mi := &file_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9625,7 +9734,7 @@ func (x *RestoredToken) String() string {
 func (*RestoredToken) ProtoMessage() {}
 
 func (x *RestoredToken) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[117]
+	mi := &file_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9638,7 +9747,7 @@ func (x *RestoredToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoredToken.ProtoReflect.Descriptor instead.
 func (*RestoredToken) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{117}
+	return file_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RestoredToken) GetName() string {
@@ -9675,7 +9784,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[118]
+	mi := &file_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9687,7 +9796,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[118]
+	mi := &file_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9700,7 +9809,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{118}
+	return file_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -9740,7 +9849,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[119]
+	mi := &file_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9752,7 +9861,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[119]
+	mi := &file_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9765,7 +9874,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{119}
+	return file_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -9788,7 +9897,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[120]
+	mi := &file_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9800,7 +9909,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[120]
+	mi := &file_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9813,7 +9922,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{120}
+	return file_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -9862,7 +9971,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[121]
+	mi := &file_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9874,7 +9983,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[121]
+	mi := &file_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9887,7 +9996,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{121}
+	return file_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -9916,7 +10025,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[122]
+	mi := &file_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9928,7 +10037,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[122]
+	mi := &file_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9941,7 +10050,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{122}
+	return file_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -9981,7 +10090,7 @@ type ReloadRequest struct {
 
 func (x *ReloadRequest) Reset() {
 	*x = ReloadRequest{}
-	mi := &file_api_proto_msgTypes[123]
+	mi := &file_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9993,7 +10102,7 @@ func (x *ReloadRequest) String() string {
 func (*ReloadRequest) ProtoMessage() {}
 
 func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[123]
+	mi := &file_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10006,7 +10115,7 @@ func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadRequest.ProtoReflect.Descriptor instead.
 func (*ReloadRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{123}
+	return file_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ReloadRequest) GetFile() string {
@@ -10028,7 +10137,7 @@ type ReloadResponse struct {
 
 func (x *ReloadResponse) Reset() {
 	*x = ReloadResponse{}
-	mi := &file_api_proto_msgTypes[124]
+	mi := &file_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10040,7 +10149,7 @@ func (x *ReloadResponse) String() string {
 func (*ReloadResponse) ProtoMessage() {}
 
 func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[124]
+	mi := &file_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10053,7 +10162,7 @@ func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadResponse.ProtoReflect.Descriptor instead.
 func (*ReloadResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{124}
+	return file_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ReloadResponse) GetErrors() []string {
@@ -10096,7 +10205,7 @@ type DiscoverRequest struct {
 
 func (x *DiscoverRequest) Reset() {
 	*x = DiscoverRequest{}
-	mi := &file_api_proto_msgTypes[125]
+	mi := &file_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10108,7 +10217,7 @@ func (x *DiscoverRequest) String() string {
 func (*DiscoverRequest) ProtoMessage() {}
 
 func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[125]
+	mi := &file_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10121,7 +10230,7 @@ func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoverRequest.ProtoReflect.Descriptor instead.
 func (*DiscoverRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{125}
+	return file_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *DiscoverRequest) GetRead() *Read {
@@ -10165,7 +10274,7 @@ type DiscoverResponse struct {
 
 func (x *DiscoverResponse) Reset() {
 	*x = DiscoverResponse{}
-	mi := &file_api_proto_msgTypes[126]
+	mi := &file_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10177,7 +10286,7 @@ func (x *DiscoverResponse) String() string {
 func (*DiscoverResponse) ProtoMessage() {}
 
 func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[126]
+	mi := &file_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10190,7 +10299,7 @@ func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoverResponse.ProtoReflect.Descriptor instead.
 func (*DiscoverResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{126}
+	return file_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *DiscoverResponse) GetSwitch() string {
@@ -10240,7 +10349,7 @@ type DiscoveredDevice struct {
 
 func (x *DiscoveredDevice) Reset() {
 	*x = DiscoveredDevice{}
-	mi := &file_api_proto_msgTypes[127]
+	mi := &file_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10252,7 +10361,7 @@ func (x *DiscoveredDevice) String() string {
 func (*DiscoveredDevice) ProtoMessage() {}
 
 func (x *DiscoveredDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[127]
+	mi := &file_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10265,7 +10374,7 @@ func (x *DiscoveredDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoveredDevice.ProtoReflect.Descriptor instead.
 func (*DiscoveredDevice) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{127}
+	return file_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *DiscoveredDevice) GetId() string {
@@ -10306,7 +10415,7 @@ type RetryTrialRequest struct {
 
 func (x *RetryTrialRequest) Reset() {
 	*x = RetryTrialRequest{}
-	mi := &file_api_proto_msgTypes[128]
+	mi := &file_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10318,7 +10427,7 @@ func (x *RetryTrialRequest) String() string {
 func (*RetryTrialRequest) ProtoMessage() {}
 
 func (x *RetryTrialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[128]
+	mi := &file_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10331,7 +10440,7 @@ func (x *RetryTrialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryTrialRequest.ProtoReflect.Descriptor instead.
 func (*RetryTrialRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{128}
+	return file_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *RetryTrialRequest) GetSwitch() string {
@@ -10349,7 +10458,7 @@ type RetryTrialResponse struct {
 
 func (x *RetryTrialResponse) Reset() {
 	*x = RetryTrialResponse{}
-	mi := &file_api_proto_msgTypes[129]
+	mi := &file_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10361,7 +10470,7 @@ func (x *RetryTrialResponse) String() string {
 func (*RetryTrialResponse) ProtoMessage() {}
 
 func (x *RetryTrialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[129]
+	mi := &file_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10374,7 +10483,7 @@ func (x *RetryTrialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryTrialResponse.ProtoReflect.Descriptor instead.
 func (*RetryTrialResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{129}
+	return file_api_proto_rawDescGZIP(), []int{130}
 }
 
 var File_api_proto protoreflect.FileDescriptor
@@ -10886,11 +10995,22 @@ const file_api_proto_rawDesc = "" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\"*\n" +
 	"\x12ListClientsRequest\x12\x14\n" +
-	"\x05local\x18\x01 \x01(\bR\x05local\"\xa2\x01\n" +
+	"\x05local\x18\x01 \x01(\bR\x05local\"\xe6\x01\n" +
 	"\x13ListClientsResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x125\n" +
 	"\aclients\x18\x02 \x03(\v2\x1b.holdline.api.v1.ClientInfoR\aclients\x12 \n" +
-	"\vunreachable\x18\x03 \x03(\tR\vunreachable\"\xd2\x02\n" +
+	"\vunreachable\x18\x03 \x03(\tR\vunreachable\x12B\n" +
+	"\x0etrial_requests\x18\x04 \x03(\v2\x1b.holdline.api.v1.ServiceUseR\rtrialRequests\"\xd2\x01\n" +
+	"\n" +
+	"ServiceUse\x12\x16\n" +
+	"\x06client\x18\x01 \x01(\tR\x06client\x12\x16\n" +
+	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x18\n" +
+	"\aservice\x18\x03 \x01(\tR\aservice\x12\x12\n" +
+	"\x04sent\x18\x04 \x01(\x04R\x04sent\x12\x1a\n" +
+	"\brejected\x18\x05 \x01(\x04R\brejected\x12\x18\n" +
+	"\aaltered\x18\x06 \x01(\x04R\aaltered\x12\x16\n" +
+	"\x06errors\x18\a \x03(\tR\x06errors\x12\x18\n" +
+	"\adropped\x18\b \x03(\tR\adropped\"\xd2\x02\n" +
 	"\n" +
 	"ClientInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
@@ -11345,7 +11465,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 130)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 131)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -11417,67 +11537,68 @@ var file_api_proto_goTypes = []any{
 	(*ExportResponse)(nil),         // 67: holdline.api.v1.ExportResponse
 	(*ListClientsRequest)(nil),     // 68: holdline.api.v1.ListClientsRequest
 	(*ListClientsResponse)(nil),    // 69: holdline.api.v1.ListClientsResponse
-	(*ClientInfo)(nil),             // 70: holdline.api.v1.ClientInfo
-	(*RemoveClientRequest)(nil),    // 71: holdline.api.v1.RemoveClientRequest
-	(*RemoveClientResponse)(nil),   // 72: holdline.api.v1.RemoveClientResponse
-	(*SessionsRequest)(nil),        // 73: holdline.api.v1.SessionsRequest
-	(*SessionsResponse)(nil),       // 74: holdline.api.v1.SessionsResponse
-	(*SessionInfo)(nil),            // 75: holdline.api.v1.SessionInfo
-	(*SitesRequest)(nil),           // 76: holdline.api.v1.SitesRequest
-	(*SitesResponse)(nil),          // 77: holdline.api.v1.SitesResponse
-	(*SiteInfo)(nil),               // 78: holdline.api.v1.SiteInfo
-	(*MonitorsRequest)(nil),        // 79: holdline.api.v1.MonitorsRequest
-	(*MonitorsResponse)(nil),       // 80: holdline.api.v1.MonitorsResponse
-	(*MonitorInfo)(nil),            // 81: holdline.api.v1.MonitorInfo
-	(*IntentsRequest)(nil),         // 82: holdline.api.v1.IntentsRequest
-	(*IntentsResponse)(nil),        // 83: holdline.api.v1.IntentsResponse
-	(*IntentInfo)(nil),             // 84: holdline.api.v1.IntentInfo
-	(*ResyncRequest)(nil),          // 85: holdline.api.v1.ResyncRequest
-	(*ResyncProgress)(nil),         // 86: holdline.api.v1.ResyncProgress
-	(*WatchRequest)(nil),           // 87: holdline.api.v1.WatchRequest
-	(*WatchEvent)(nil),             // 88: holdline.api.v1.WatchEvent
-	(*EventParty)(nil),             // 89: holdline.api.v1.EventParty
-	(*ActionsRequest)(nil),         // 90: holdline.api.v1.ActionsRequest
-	(*ActionInfo)(nil),             // 91: holdline.api.v1.ActionInfo
-	(*TokensRequest)(nil),          // 92: holdline.api.v1.TokensRequest
-	(*TokensResponse)(nil),         // 93: holdline.api.v1.TokensResponse
-	(*TokenInfo)(nil),              // 94: holdline.api.v1.TokenInfo
-	(*CreateTokenRequest)(nil),     // 95: holdline.api.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),    // 96: holdline.api.v1.CreateTokenResponse
-	(*RenewTokenRequest)(nil),      // 97: holdline.api.v1.RenewTokenRequest
-	(*RenewTokenResponse)(nil),     // 98: holdline.api.v1.RenewTokenResponse
-	(*RevokeTokenRequest)(nil),     // 99: holdline.api.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),    // 100: holdline.api.v1.RevokeTokenResponse
-	(*TraceRequest)(nil),           // 101: holdline.api.v1.TraceRequest
-	(*TraceResponse)(nil),          // 102: holdline.api.v1.TraceResponse
-	(*TraceNode)(nil),              // 103: holdline.api.v1.TraceNode
-	(*TraceMessage)(nil),           // 104: holdline.api.v1.TraceMessage
-	(*TraceField)(nil),             // 105: holdline.api.v1.TraceField
-	(*CallHistoryRequest)(nil),     // 106: holdline.api.v1.CallHistoryRequest
-	(*CallHistoryResponse)(nil),    // 107: holdline.api.v1.CallHistoryResponse
-	(*HistoryCoverage)(nil),        // 108: holdline.api.v1.HistoryCoverage
-	(*HistoryGap)(nil),             // 109: holdline.api.v1.HistoryGap
-	(*EndedCall)(nil),              // 110: holdline.api.v1.EndedCall
-	(*EraseCallsRequest)(nil),      // 111: holdline.api.v1.EraseCallsRequest
-	(*EraseCallsResponse)(nil),     // 112: holdline.api.v1.EraseCallsResponse
-	(*BackupRequest)(nil),          // 113: holdline.api.v1.BackupRequest
-	(*BackupPart)(nil),             // 114: holdline.api.v1.BackupPart
-	(*BackupHeader)(nil),           // 115: holdline.api.v1.BackupHeader
-	(*RestoreRequest)(nil),         // 116: holdline.api.v1.RestoreRequest
-	(*RestoreResponse)(nil),        // 117: holdline.api.v1.RestoreResponse
-	(*RestoredToken)(nil),          // 118: holdline.api.v1.RestoredToken
-	(*LogLevelRequest)(nil),        // 119: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 120: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 121: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 122: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 123: holdline.api.v1.DebugFile
-	(*ReloadRequest)(nil),          // 124: holdline.api.v1.ReloadRequest
-	(*ReloadResponse)(nil),         // 125: holdline.api.v1.ReloadResponse
-	(*DiscoverRequest)(nil),        // 126: holdline.api.v1.DiscoverRequest
-	(*DiscoverResponse)(nil),       // 127: holdline.api.v1.DiscoverResponse
-	(*DiscoveredDevice)(nil),       // 128: holdline.api.v1.DiscoveredDevice
-	(*RetryTrialRequest)(nil),      // 129: holdline.api.v1.RetryTrialRequest
-	(*RetryTrialResponse)(nil),     // 130: holdline.api.v1.RetryTrialResponse
+	(*ServiceUse)(nil),             // 70: holdline.api.v1.ServiceUse
+	(*ClientInfo)(nil),             // 71: holdline.api.v1.ClientInfo
+	(*RemoveClientRequest)(nil),    // 72: holdline.api.v1.RemoveClientRequest
+	(*RemoveClientResponse)(nil),   // 73: holdline.api.v1.RemoveClientResponse
+	(*SessionsRequest)(nil),        // 74: holdline.api.v1.SessionsRequest
+	(*SessionsResponse)(nil),       // 75: holdline.api.v1.SessionsResponse
+	(*SessionInfo)(nil),            // 76: holdline.api.v1.SessionInfo
+	(*SitesRequest)(nil),           // 77: holdline.api.v1.SitesRequest
+	(*SitesResponse)(nil),          // 78: holdline.api.v1.SitesResponse
+	(*SiteInfo)(nil),               // 79: holdline.api.v1.SiteInfo
+	(*MonitorsRequest)(nil),        // 80: holdline.api.v1.MonitorsRequest
+	(*MonitorsResponse)(nil),       // 81: holdline.api.v1.MonitorsResponse
+	(*MonitorInfo)(nil),            // 82: holdline.api.v1.MonitorInfo
+	(*IntentsRequest)(nil),         // 83: holdline.api.v1.IntentsRequest
+	(*IntentsResponse)(nil),        // 84: holdline.api.v1.IntentsResponse
+	(*IntentInfo)(nil),             // 85: holdline.api.v1.IntentInfo
+	(*ResyncRequest)(nil),          // 86: holdline.api.v1.ResyncRequest
+	(*ResyncProgress)(nil),         // 87: holdline.api.v1.ResyncProgress
+	(*WatchRequest)(nil),           // 88: holdline.api.v1.WatchRequest
+	(*WatchEvent)(nil),             // 89: holdline.api.v1.WatchEvent
+	(*EventParty)(nil),             // 90: holdline.api.v1.EventParty
+	(*ActionsRequest)(nil),         // 91: holdline.api.v1.ActionsRequest
+	(*ActionInfo)(nil),             // 92: holdline.api.v1.ActionInfo
+	(*TokensRequest)(nil),          // 93: holdline.api.v1.TokensRequest
+	(*TokensResponse)(nil),         // 94: holdline.api.v1.TokensResponse
+	(*TokenInfo)(nil),              // 95: holdline.api.v1.TokenInfo
+	(*CreateTokenRequest)(nil),     // 96: holdline.api.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),    // 97: holdline.api.v1.CreateTokenResponse
+	(*RenewTokenRequest)(nil),      // 98: holdline.api.v1.RenewTokenRequest
+	(*RenewTokenResponse)(nil),     // 99: holdline.api.v1.RenewTokenResponse
+	(*RevokeTokenRequest)(nil),     // 100: holdline.api.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),    // 101: holdline.api.v1.RevokeTokenResponse
+	(*TraceRequest)(nil),           // 102: holdline.api.v1.TraceRequest
+	(*TraceResponse)(nil),          // 103: holdline.api.v1.TraceResponse
+	(*TraceNode)(nil),              // 104: holdline.api.v1.TraceNode
+	(*TraceMessage)(nil),           // 105: holdline.api.v1.TraceMessage
+	(*TraceField)(nil),             // 106: holdline.api.v1.TraceField
+	(*CallHistoryRequest)(nil),     // 107: holdline.api.v1.CallHistoryRequest
+	(*CallHistoryResponse)(nil),    // 108: holdline.api.v1.CallHistoryResponse
+	(*HistoryCoverage)(nil),        // 109: holdline.api.v1.HistoryCoverage
+	(*HistoryGap)(nil),             // 110: holdline.api.v1.HistoryGap
+	(*EndedCall)(nil),              // 111: holdline.api.v1.EndedCall
+	(*EraseCallsRequest)(nil),      // 112: holdline.api.v1.EraseCallsRequest
+	(*EraseCallsResponse)(nil),     // 113: holdline.api.v1.EraseCallsResponse
+	(*BackupRequest)(nil),          // 114: holdline.api.v1.BackupRequest
+	(*BackupPart)(nil),             // 115: holdline.api.v1.BackupPart
+	(*BackupHeader)(nil),           // 116: holdline.api.v1.BackupHeader
+	(*RestoreRequest)(nil),         // 117: holdline.api.v1.RestoreRequest
+	(*RestoreResponse)(nil),        // 118: holdline.api.v1.RestoreResponse
+	(*RestoredToken)(nil),          // 119: holdline.api.v1.RestoredToken
+	(*LogLevelRequest)(nil),        // 120: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 121: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 122: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 123: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 124: holdline.api.v1.DebugFile
+	(*ReloadRequest)(nil),          // 125: holdline.api.v1.ReloadRequest
+	(*ReloadResponse)(nil),         // 126: holdline.api.v1.ReloadResponse
+	(*DiscoverRequest)(nil),        // 127: holdline.api.v1.DiscoverRequest
+	(*DiscoverResponse)(nil),       // 128: holdline.api.v1.DiscoverResponse
+	(*DiscoveredDevice)(nil),       // 129: holdline.api.v1.DiscoveredDevice
+	(*RetryTrialRequest)(nil),      // 130: holdline.api.v1.RetryTrialRequest
+	(*RetryTrialResponse)(nil),     // 131: holdline.api.v1.RetryTrialResponse
 }
 var file_api_proto_depIdxs = []int32{
 	4,   // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
@@ -11538,122 +11659,123 @@ var file_api_proto_depIdxs = []int32{
 	3,   // 55: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
 	4,   // 56: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
 	4,   // 57: holdline.api.v1.ListClientsResponse.applied:type_name -> holdline.api.v1.Applied
-	70,  // 58: holdline.api.v1.ListClientsResponse.clients:type_name -> holdline.api.v1.ClientInfo
-	94,  // 59: holdline.api.v1.ClientInfo.tokens:type_name -> holdline.api.v1.TokenInfo
-	3,   // 60: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
-	4,   // 61: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
-	75,  // 62: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
-	3,   // 63: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
-	4,   // 64: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
-	78,  // 65: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
-	3,   // 66: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
-	4,   // 67: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
-	81,  // 68: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
-	3,   // 69: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
-	4,   // 70: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
-	84,  // 71: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
-	89,  // 72: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
-	4,   // 73: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
-	94,  // 74: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
-	94,  // 75: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	94,  // 76: holdline.api.v1.RenewTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	103, // 77: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
-	104, // 78: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
-	105, // 79: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
-	3,   // 80: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
-	4,   // 81: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
-	110, // 82: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
-	88,  // 83: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
-	108, // 84: holdline.api.v1.CallHistoryResponse.coverage:type_name -> holdline.api.v1.HistoryCoverage
-	109, // 85: holdline.api.v1.HistoryCoverage.gaps:type_name -> holdline.api.v1.HistoryGap
-	49,  // 86: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	115, // 87: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
-	118, // 88: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
-	121, // 89: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	3,   // 90: holdline.api.v1.DiscoverRequest.read:type_name -> holdline.api.v1.Read
-	128, // 91: holdline.api.v1.DiscoverResponse.devices:type_name -> holdline.api.v1.DiscoveredDevice
-	128, // 92: holdline.api.v1.DiscoverResponse.new_aliases:type_name -> holdline.api.v1.DiscoveredDevice
-	5,   // 93: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	19,  // 94: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	22,  // 95: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	24,  // 96: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	26,  // 97: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	28,  // 98: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	36,  // 99: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	39,  // 100: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	43,  // 101: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	45,  // 102: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	51,  // 103: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	57,  // 104: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	61,  // 105: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	73,  // 106: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	76,  // 107: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	79,  // 108: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	82,  // 109: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	63,  // 110: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	66,  // 111: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	85,  // 112: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	87,  // 113: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	90,  // 114: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	92,  // 115: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	95,  // 116: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	99,  // 117: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	101, // 118: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	106, // 119: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	119, // 120: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	122, // 121: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	111, // 122: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
-	68,  // 123: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
-	71,  // 124: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
-	97,  // 125: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
-	113, // 126: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
-	116, // 127: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
-	124, // 128: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
-	126, // 129: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
-	129, // 130: holdline.api.v1.Trials.RetryTrial:input_type -> holdline.api.v1.RetryTrialRequest
-	6,   // 131: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	20,  // 132: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	23,  // 133: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	25,  // 134: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	27,  // 135: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	29,  // 136: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	37,  // 137: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	40,  // 138: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	44,  // 139: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	46,  // 140: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	52,  // 141: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	59,  // 142: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	62,  // 143: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	74,  // 144: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	77,  // 145: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	80,  // 146: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	83,  // 147: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	64,  // 148: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	67,  // 149: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	86,  // 150: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	88,  // 151: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	91,  // 152: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	93,  // 153: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	96,  // 154: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	100, // 155: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	102, // 156: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	107, // 157: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	120, // 158: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	123, // 159: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	112, // 160: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	69,  // 161: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
-	72,  // 162: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
-	98,  // 163: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
-	114, // 164: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
-	117, // 165: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
-	125, // 166: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
-	127, // 167: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
-	130, // 168: holdline.api.v1.Trials.RetryTrial:output_type -> holdline.api.v1.RetryTrialResponse
-	131, // [131:169] is the sub-list for method output_type
-	93,  // [93:131] is the sub-list for method input_type
-	93,  // [93:93] is the sub-list for extension type_name
-	93,  // [93:93] is the sub-list for extension extendee
-	0,   // [0:93] is the sub-list for field type_name
+	71,  // 58: holdline.api.v1.ListClientsResponse.clients:type_name -> holdline.api.v1.ClientInfo
+	70,  // 59: holdline.api.v1.ListClientsResponse.trial_requests:type_name -> holdline.api.v1.ServiceUse
+	95,  // 60: holdline.api.v1.ClientInfo.tokens:type_name -> holdline.api.v1.TokenInfo
+	3,   // 61: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 62: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
+	76,  // 63: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
+	3,   // 64: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 65: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
+	79,  // 66: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
+	3,   // 67: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 68: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
+	82,  // 69: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
+	3,   // 70: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 71: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
+	85,  // 72: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
+	90,  // 73: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
+	4,   // 74: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
+	95,  // 75: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
+	95,  // 76: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	95,  // 77: holdline.api.v1.RenewTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	104, // 78: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
+	105, // 79: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
+	106, // 80: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
+	3,   // 81: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
+	4,   // 82: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
+	111, // 83: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
+	89,  // 84: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
+	109, // 85: holdline.api.v1.CallHistoryResponse.coverage:type_name -> holdline.api.v1.HistoryCoverage
+	110, // 86: holdline.api.v1.HistoryCoverage.gaps:type_name -> holdline.api.v1.HistoryGap
+	49,  // 87: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
+	116, // 88: holdline.api.v1.BackupPart.header:type_name -> holdline.api.v1.BackupHeader
+	119, // 89: holdline.api.v1.RestoreResponse.tokens:type_name -> holdline.api.v1.RestoredToken
+	122, // 90: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	3,   // 91: holdline.api.v1.DiscoverRequest.read:type_name -> holdline.api.v1.Read
+	129, // 92: holdline.api.v1.DiscoverResponse.devices:type_name -> holdline.api.v1.DiscoveredDevice
+	129, // 93: holdline.api.v1.DiscoverResponse.new_aliases:type_name -> holdline.api.v1.DiscoveredDevice
+	5,   // 94: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	19,  // 95: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	22,  // 96: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	24,  // 97: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	26,  // 98: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	28,  // 99: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	36,  // 100: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	39,  // 101: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	43,  // 102: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	45,  // 103: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	51,  // 104: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	57,  // 105: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	61,  // 106: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	74,  // 107: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	77,  // 108: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	80,  // 109: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	83,  // 110: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	63,  // 111: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	66,  // 112: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	86,  // 113: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	88,  // 114: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	91,  // 115: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	93,  // 116: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	96,  // 117: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	100, // 118: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	102, // 119: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	107, // 120: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	120, // 121: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	123, // 122: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	112, // 123: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
+	68,  // 124: holdline.api.v1.Clients.ListClients:input_type -> holdline.api.v1.ListClientsRequest
+	72,  // 125: holdline.api.v1.Clients.RemoveClient:input_type -> holdline.api.v1.RemoveClientRequest
+	98,  // 126: holdline.api.v1.Clients.RenewToken:input_type -> holdline.api.v1.RenewTokenRequest
+	114, // 127: holdline.api.v1.Backups.Backup:input_type -> holdline.api.v1.BackupRequest
+	117, // 128: holdline.api.v1.Backups.Restore:input_type -> holdline.api.v1.RestoreRequest
+	125, // 129: holdline.api.v1.Configuration.Reload:input_type -> holdline.api.v1.ReloadRequest
+	127, // 130: holdline.api.v1.Configuration.Discover:input_type -> holdline.api.v1.DiscoverRequest
+	130, // 131: holdline.api.v1.Trials.RetryTrial:input_type -> holdline.api.v1.RetryTrialRequest
+	6,   // 132: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	20,  // 133: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	23,  // 134: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	25,  // 135: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	27,  // 136: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	29,  // 137: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	37,  // 138: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	40,  // 139: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	44,  // 140: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	46,  // 141: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	52,  // 142: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	59,  // 143: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	62,  // 144: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	75,  // 145: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	78,  // 146: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	81,  // 147: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	84,  // 148: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	64,  // 149: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	67,  // 150: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	87,  // 151: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	89,  // 152: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	92,  // 153: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	94,  // 154: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	97,  // 155: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	101, // 156: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	103, // 157: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	108, // 158: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	121, // 159: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	124, // 160: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	113, // 161: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	69,  // 162: holdline.api.v1.Clients.ListClients:output_type -> holdline.api.v1.ListClientsResponse
+	73,  // 163: holdline.api.v1.Clients.RemoveClient:output_type -> holdline.api.v1.RemoveClientResponse
+	99,  // 164: holdline.api.v1.Clients.RenewToken:output_type -> holdline.api.v1.RenewTokenResponse
+	115, // 165: holdline.api.v1.Backups.Backup:output_type -> holdline.api.v1.BackupPart
+	118, // 166: holdline.api.v1.Backups.Restore:output_type -> holdline.api.v1.RestoreResponse
+	126, // 167: holdline.api.v1.Configuration.Reload:output_type -> holdline.api.v1.ReloadResponse
+	128, // 168: holdline.api.v1.Configuration.Discover:output_type -> holdline.api.v1.DiscoverResponse
+	131, // 169: holdline.api.v1.Trials.RetryTrial:output_type -> holdline.api.v1.RetryTrialResponse
+	132, // [132:170] is the sub-list for method output_type
+	94,  // [94:132] is the sub-list for method input_type
+	94,  // [94:94] is the sub-list for extension type_name
+	94,  // [94:94] is the sub-list for extension extendee
+	0,   // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -11667,7 +11789,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   130,
+			NumMessages:   131,
 			NumExtensions: 0,
 			NumServices:   6,
 		},
