@@ -62,6 +62,9 @@ func (r *router) choose(caller string) tserver.Route {
 	}
 	draw := crc32.ChecksumIEEE([]byte(caller))
 	route := tserver.Route{To: routeTarget, After: time.Duration(draw%30) * maxThinking / 30}
+	if r.w.o.has(LeastHelpful) { // the guarantees assume that two actions are further apart than a subscription's delay
+		route.After = max(route.After, step)
+	}
 	if !r.w.protocol.csta {
 		route.Message = []string{"", "", "music", "ringback"}[draw/30%4]
 	}
