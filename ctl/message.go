@@ -47,6 +47,7 @@ var jsonKeys = map[protoreflect.Name]string{
 	"SessionInfo": "id switch identity name seat edition explicit attached node peer delivered behind resumed monitors opened " +
 		"ends node_unreachable",
 	"ClientInfo":     "name configured kind state node peer connections lag seen rejected rejection tokens",
+	"ServiceUse":     "client switch service sent rejected altered errors dropped",
 	"MonitorInfo":    "xref session client switch device call type filter state claimed upstream",
 	"IntentInfo":     "id session switch service device term due sent overdue",
 	"ActionInfo":     "id time who from node what outcome",
