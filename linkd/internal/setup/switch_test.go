@@ -134,7 +134,7 @@ func TestListenerHasTheProbedEncoding(t *testing.T) {
 	}}
 	var err error
 	h.simulate(&pbx, func() {
-		err = h.run(Options{Nodes: 3, Seed: Seed{CSTA: "pbx:1040", DNs: "1000-1001", Probe: new(true)}})
+		err = h.run(Options{Nodes: 3, Seed: Seed{CSTA: "pbx:1040", DNs: "1000-1001", Listeners: "csta", Probe: new(true)}})
 	})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &h.out)
