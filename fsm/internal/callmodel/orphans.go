@@ -86,13 +86,16 @@ func (src *Source) ReleaseCallID(name string) {
 
 // ForgetCallID takes a switch's call ID that means a new call from the live and ended calls that have it.
 func (src *Source) ForgetCallID(name string) {
-	for {
+	isName := func(n *fsmpb.CallName) bool { return n.Link == src.Link.Name && n.Call == name }
+	for { // each turn removes a name, so it ends even if one ID has both a call and a tombstone
 		id := src.CallFor(src.Link.Name, name)
-		if c, live := src.Calls.Get(id); live {
+		c, b := src.Calls.At(id), src.Tombstones.At(id)
+		switch {
+		case slices.ContainsFunc(c.GetNames(), isName):
 			src.removeCallID(c, name)
-		} else if b, ended := src.Tombstones.Get(id); ended {
+		case slices.ContainsFunc(b.GetNames(), isName):
 			src.calls.tombstoneTable.Edit(b, func(b *fsmpb.Tombstone) { b.Names = withoutCallID(b.Names, src.Link.Name, name) })
-		} else {
+		default:
 			return
 		}
 	}
