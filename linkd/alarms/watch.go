@@ -49,7 +49,9 @@ func (w *watch) look(s *apipb.StatusResponse, v *fsm.State) *fsmpb.ChangeAlarms 
 		}
 	}
 	cleared, active := w.review(s, v, present)
-	return &fsmpb.ChangeAlarms{Clear: cleared, Raise: w.raise(faults, active)}
+	raised := w.raise(faults, active)
+	raised = append(raised, shortOutages(v, raised, active)...)
+	return &fsmpb.ChangeAlarms{Clear: cleared, Raise: raised}
 }
 
 // review returns the IDs of the alarms that have ended, and the health of those that stay active.
