@@ -46,6 +46,8 @@ type Buffer struct {
 	lastLogged time.Time
 	mismatches uint64
 	delivery   delivery
+	// activeStopped is true if a round has shown that the active link receives no events, and none has come since.
+	activeStopped bool
 
 	reordered, overtaken Anomaly
 }
@@ -186,6 +188,7 @@ func (b *Buffer) commitEvent(f *fsmpb.Fact) {
 	device := evidence.Device(f)
 	if device != "" {
 		b.lastLogged = time.Now()
+		b.activeStopped = false
 	}
 	s := b.streams[device]
 	if s == nil {

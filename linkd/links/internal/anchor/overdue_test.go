@@ -54,8 +54,8 @@ func TestRoundsWithASilentActiveLinkDropNoEvent(t *testing.T) {
 		s.rounds(time.Second) // the anchors are provisional
 		s.own("1000 DELIVERED 7")
 		s.rounds(3 * anchor.MaxLag)
-		if backlog, gaps := s.claim(); len(backlog) != 1 || len(gaps) != 1 {
-			t.Errorf("backlog %v and gaps %v, want the event and its device's gap", backlog, gaps)
+		if backlog, gaps := s.claim(); len(backlog) != 1 || len(gaps) != 2 {
+			t.Errorf("backlog %v and gaps %v, want the event and a gap for both devices", backlog, gaps)
 		}
 	})
 }

@@ -2,7 +2,6 @@ package anchor
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -83,6 +82,9 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 	}
 	b.round = nil
 	behind := b.activeLinkIsBehind()
+	if behind && b.activeLinkHasStopped(v, r) {
+		b.activeStopped = true
+	}
 	sw, _ := v.Switch(b.sw)
 	if sw.GetEpoch() == b.stamps.epoch {
 		b.follow(sw) // the buffer may have missed the epoch's inheritance
@@ -110,20 +112,6 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 			b.restart(device)
 		}
 	}
-}
-
-// activeLinkIsBehind reports whether this connection has received a call's event long after the Raft log's
-// last event. The active link may then have stopped its events, and rounds would agree on an offset by
-// which the missing ones count as committed.
-func (b *Buffer) activeLinkIsBehind() bool {
-	horizon := b.lastLogged.Add(b.lag + undeclaredLag)
-	return slices.ContainsFunc(b.withBacklog(), func(s *stream) bool {
-		if q := s.search; q != nil && (q.first == nil || len(s.own) <= max(q.first.own, len(s.logged))) {
-			return false // its events may predate the search, or be late copies
-		}
-		last := &s.own[len(s.own)-1]
-		return last.At.After(horizon) && last.parse().GetCall() != nil
-	})
 }
 
 // isReported reports whether a device is among the active link's monitors. Apply waits for a round's

@@ -1,0 +1,60 @@
+package anchor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+)
+
+// A switch can stop the active link's events, and go on responding to its probes. Rounds then agree on offsets
+// by which the missing events count as committed.
+
+// activeLinkIsBehind reports whether the active link may have stopped its events.
+func (b *Buffer) activeLinkIsBehind() bool {
+	return slices.ContainsFunc(b.withBacklog(), func(s *stream) bool { return !b.aheadSince(s).IsZero() })
+}
+
+// activeLinkHasStopped reports whether it still lacked such an event in a round that began long afterwards.
+func (b *Buffer) activeLinkHasStopped(v *fsm.State, r *Round) bool {
+	return slices.ContainsFunc(b.withBacklog(), func(s *stream) bool {
+		since := b.aheadSince(s)
+		if since.IsZero() || r.began.Sub(since) < b.patience() {
+			return false
+		}
+		d, _ := v.Device(b.sw, s.monitor.GetMonitor().Device)
+		return v.Reported(d)
+	})
+}
+
+// aheadSince returns when a stream first received a call's event long after the Raft log's last event; zero: never.
+func (b *Buffer) aheadSince(s *stream) time.Time {
+	first := 0
+	if q := s.search; q != nil {
+		if q.first == nil {
+			return time.Time{}
+		}
+		first = max(q.first.own, len(s.logged)) // earlier events may predate the search, or be late copies
+	}
+	horizon := b.lastLogged.Add(b.lag + undeclaredLag)
+	for i := first; i < len(s.own); i++ {
+		if e := &s.own[i]; e.At.After(horizon) && e.parse().GetCall() != nil {
+			return e.At
+		}
+	}
+	return time.Time{}
+}
+
+// markUnobserved gives a gap to the streams that began after a stopped link's last event, and adds them to differ.
+// Even a silent one may have had events in between, which neither connection has received.
+func (b *Buffer) markUnobserved(differ map[string]bool) {
+	if !b.activeStopped {
+		return
+	}
+	for device, s := range b.streams {
+		if s.started.After(b.lastLogged) {
+			s.gap = true
+			differ[device] = true
+		}
+	}
+}

@@ -1,0 +1,34 @@
+package anchor_test
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// Device 1001 is silent, but may have had events between the active link's last one and the standby's start.
+func TestStandbyCoversNothingIfTheActiveLinkStoppedBeforeItsStart(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, after []string // the active link's events around the standby's own
+		wantGaps      []string
+	}{
+		"stopped before the start": {wantGaps: []string{"1000", "1001"}},
+		"stopped after the start":  {before: []string{"1000 HELD 1"}, wantGaps: []string{"1000"}},
+		"only late":                {after: []string{"1000 RETRIEVED 1", "1000 AGENT_BUSY"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newStandby(t, "b")
+			s.own(c.before...)
+			s.log(c.before...)
+			s.rounds(4 * time.Second)
+			s.own("1000 RETRIEVED 1", "1000 AGENT_BUSY")
+			s.rounds(6 * time.Second)
+			s.log(c.after...)
+			s.rounds(7 * time.Second)
+			if _, gaps := s.claim(); !slices.Equal(gaps, c.wantGaps) {
+				t.Errorf("%s: the devices %v have a gap, want %v", name, gaps, c.wantGaps)
+			}
+		})
+	}
+}
