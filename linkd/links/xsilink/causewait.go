@@ -67,9 +67,11 @@ func (i *inbox) waitsForCause(b blocked, a arrival) bool {
 		a.blockedAt = new(commitMark)
 		i.Sink.Settled(a.blockedAt.settle)
 	}
-	left := causeWait - min(time.Since(a.at), i.freeToSendFor(source))
+	left := causeWait - min(i.age(a), i.freeToSendFor(source))
 	left = min(left, causeLimit-a.blockedAt.age())
-	left = max(left, failoverWait-time.Since(i.ledAt))
+	if i.mayBeRedelivered(a) {
+		left = max(left, failoverWait-time.Since(i.ledAt))
+	}
 	if left <= 0 {
 		return false
 	}

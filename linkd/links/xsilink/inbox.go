@@ -51,6 +51,9 @@ type inbox struct {
 	orders map[string]*ordering // by device, or by extra.key
 	signs  signs
 
+	// feedAt is when the event arrived that is being read from a feed; zero: the feed is empty, or there is none.
+	feedAt time.Time
+
 	strayed chan struct{} // has one slot, which an event fills while this node doesn't lead
 
 	blocked []blocked // see causewait.go

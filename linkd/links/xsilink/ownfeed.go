@@ -1,6 +1,8 @@
 package xsilink
 
 import (
+	"time"
+
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/ownset"
 	"github.com/holdline/holdline/transport/xsi"
@@ -8,13 +10,41 @@ import (
 
 // The events of a node's own subscriptions are acknowledged and in order before they reach the inbox. They only
 // get the numbers that follow the state's, and wait for their causes as all events do.
+//
+// A claim maps minutes of backlog at once. If one user's event waited even briefly, the other users' later events
+// would overtake it. Its wait is therefore measured by the times of arrival, which repeats the order of a node
+// that has led all along.
+
+// age returns how long an event has waited.
+func (i *inbox) age(a arrival) time.Duration {
+	if i.feedAt.IsZero() {
+		return time.Since(a.at)
+	}
+	return i.feedAt.Sub(a.at)
+}
+
+// mayBeRedelivered is false for an event of a standby's backlog, whose order no failover has disturbed.
+func (i *inbox) mayBeRedelivered(a arrival) bool {
+	return !i.readsOwnSet || i.ledAt.Sub(a.at) < causeWait
+}
+
+// setFeedTime sets feedAt, and maps the events whose wait has ended by then.
+func (i *inbox) setFeedTime(at time.Time) {
+	i.feedAt = at
+	if i.Err() == nil {
+		i.unblock()
+	}
+}
 
 // readFeed maps a feed's events until the connection ends.
 func (i *inbox) readFeed(feed *ownset.Feed) {
 	for {
-		for _, item := range feed.Take() {
-			i.Hear(func() { i.enterItem(item) })
+		for items := feed.Take(); len(items) > 0; items = feed.Take() {
+			for _, item := range items {
+				i.Hear(func() { i.enterItem(item) })
+			}
 		}
+		i.InTurn(func() { i.setFeedTime(time.Time{}) })
 		select {
 		case <-feed.Ready():
 		case <-i.Done():
@@ -30,6 +60,7 @@ func (i *inbox) enterItem(item ownset.Item) {
 	device := item.Device
 	switch item.Kind {
 	case ownset.Event:
+		i.setFeedTime(item.At)
 		if i.subs.isTarget(device, item.User) {
 			i.enterOwn(item)
 		}

@@ -49,7 +49,7 @@ func (i *inbox) expectBacklog() {
 
 // noteVisit takes an event that has begun to wait under its number.
 func (i *inbox) noteVisit(device string, o *ordering, number uint32) {
-	if i.visits == nil {
+	if i.visits == nil || !i.mayBeRedelivered(o.waiting[number]) {
 		return
 	}
 	event := o.waiting[number].event
