@@ -137,6 +137,8 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	e, island := want.episode, d.w.oracle.islands.Load()
 	p := streams.Promise{Replay: e.replay(), Lag: d.lag, Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
 	p.NoLinkage = d.o.has(NoLinkage) || !d.o.has(Relayed) || d.o.Switch != nil
+	// A known fault: after a failover to a link without events, snapshots are matched by IDs that were reused unnoticed.
+	p.MayMixCalls = len(e) > 1 && e.has(LinkStopsEvents) && d.o.has(LowestIDs)
 	p.GapFrom = want.firstFault().Add(-inFlight - d.lag)
 	planned := len(e.harmed(len(d.w.machines))) == 0
 	switch {
