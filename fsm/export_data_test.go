@@ -26,7 +26,7 @@ func exportData(t *testing.T, pkg string) []byte {
 
 // Each package that can reach the generic tables compiles them again, which doubles the first build.
 func TestImportersCannotReachTheTables(t *testing.T) {
-	table := []byte("LastUpTo") // a method of state.Table
+	table := []byte("eachEncoded") // a method of the core of state.Table
 	if !bytes.Contains(exportData(t, "./internal/state"), table) {
 		t.Fatalf("package state does not export %s: update this test", table)
 	}

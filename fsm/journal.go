@@ -31,13 +31,7 @@ func (s *State) Journal(sw string) (*fsmpb.Journal, bool) { return dataOf(s).Jou
 //
 //go:noinline
 func (s *State) JournalAfter(sw string, n uint64) iter.Seq[*fsmpb.JournalEntry] {
-	return func(yield func(*fsmpb.JournalEntry) bool) {
-		for _, e := range dataOf(s).JournalEntries.From(state.JournalKey(sw, n+1)) {
-			if e.Switch != sw || !yield(e) {
-				return
-			}
-		}
-	}
+	return dataOf(s).JournalEntries.From(sw, n+1)
 }
 
 // EventOf decodes a journal entry.
@@ -68,7 +62,7 @@ func (s *State) CallsOfRecord(id uint64) []*Call { return dataOf(s).CallsOfRecor
 
 // EndedCall decodes the n-th call that has ended in a switch's journal, if it is kept.
 func (s *State) EndedCall(sw string, n uint64) (*fsmpb.CallRecord, bool) {
-	c, ok := dataOf(s).EndedCalls.Get(state.JournalKey(sw, n))
+	c, ok := dataOf(s).EndedCalls.Get(sw, n)
 	if !ok {
 		return nil, false
 	}
@@ -77,7 +71,7 @@ func (s *State) EndedCall(sw string, n uint64) (*fsmpb.CallRecord, bool) {
 
 // HasEndedCall reports whether the n-th call that has ended in a switch's journal is kept.
 func (s *State) HasEndedCall(sw string, n uint64) bool {
-	return dataOf(s).EndedCalls.At(state.JournalKey(sw, n)) != nil
+	return dataOf(s).EndedCalls.At(sw, n) != nil
 }
 
 // JournalAgents returns the agents at a device, which may be nil, as applications see them.

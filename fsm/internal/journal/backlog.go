@@ -34,13 +34,7 @@ func Queued(s *state.Data, w *fsmpb.Webhook, after uint64) iter.Seq[*fsmpb.Journ
 
 // entriesAfter yields the entries above a number, of a switch or of a backlog's key.
 func entriesAfter(s *state.Data, key string, after uint64) iter.Seq[*fsmpb.JournalEntry] {
-	return func(yield func(*fsmpb.JournalEntry) bool) {
-		for _, x := range s.JournalEntries.From(state.JournalKey(key, after+1)) {
-			if x.Switch != key || !yield(x) {
-				return
-			}
-		}
-	}
+	return s.JournalEntries.From(key, after+1)
 }
 
 // Lost is the number up to which a queue's undelivered entries may have been dropped.
@@ -157,7 +151,7 @@ func (t *Journals) trimBacklog(w *fsmpb.Webhook) {
 		dropped = append(dropped, x.Number)
 	}
 	for _, number := range dropped {
-		t.tables.Entries.Delete(state.JournalKey(w.Kept.Key, number))
+		t.tables.Entries.Delete(w.Kept.Key, number)
 	}
 	if len(dropped) == state.BatchLimit {
 		t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_SWEEP, w.Kept.Key, t.TimeMS)

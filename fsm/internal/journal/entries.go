@@ -56,13 +56,12 @@ func (t *Journals) append(sw string, e *fsmpb.JournalEvent, before *fsmpb.Before
 // dropOldestEntry deletes the first entry of a span that the caller owns.
 func (t *Journals) dropOldestEntry(sw string, s *fsmpb.Span) {
 	s.Floor++
-	key := state.JournalKey(sw, s.Floor)
-	x := t.JournalEntries.At(key)
+	x := t.JournalEntries.At(sw, s.Floor)
 	if t.Level >= state.LevelOwnBacklogs {
 		t.handOver(x)
 	}
 	s.Bytes -= sizeOf(x)
-	t.tables.Entries.Delete(key)
+	t.tables.Entries.Delete(sw, s.Floor)
 }
 
 func sizeOf(x *fsmpb.JournalEntry) uint64 {
@@ -102,8 +101,7 @@ func (t *Journals) keep(c *fsmpb.CallRecord) {
 // dropOldestCall deletes the first ended call of a journal that the caller owns, with its span.
 func (t *Journals) dropOldestCall(j *fsmpb.Journal) {
 	j.Ended.Floor++
-	key := state.JournalKey(j.Switch, j.Ended.Floor)
-	c, ok := t.EndedCalls.Get(key)
+	c, ok := t.EndedCalls.Get(j.Switch, j.Ended.Floor)
 	if !ok {
 		return // it was erased
 	}
@@ -111,7 +109,7 @@ func (t *Journals) dropOldestCall(j *fsmpb.Journal) {
 		j.CoveredMs = max(j.CoveredMs, min(RecordOf(c).ChangedMs, t.Now().WallMS)+1)
 	}
 	j.Ended.Bytes -= sizeOfCall(c)
-	t.tables.EndedCalls.Delete(key)
+	t.tables.EndedCalls.Delete(j.Switch, j.Ended.Floor)
 }
 
 // Ended returns the record of an ended call, or nil if it is not kept.

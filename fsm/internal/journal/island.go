@@ -27,7 +27,7 @@ func IslandRecords(s, cluster *state.Data, sw string) (all []*fsmpb.IslandRecord
 		return nil
 	}
 	for n := max(j.EndedBeforeIsland, j.Ended.Floor) + 1; n <= j.Ended.Last; n++ {
-		if c, ok := s.EndedCalls.Get(state.JournalKey(sw, n)); ok {
+		if c, ok := s.EndedCalls.Get(sw, n); ok {
 			all = append(all, &fsmpb.IslandRecord{Record: RecordOf(c)})
 		}
 	}

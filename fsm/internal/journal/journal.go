@@ -14,10 +14,10 @@ import (
 type Tables struct {
 	Subscriptions state.Writer[string, *fsmpb.Subscriptions]
 	Journals      state.Writer[string, *fsmpb.Journal]
-	Entries       state.Writer[string, *fsmpb.JournalEntry]
+	Entries       state.HistoryWriter[*fsmpb.JournalEntry]
 	CallRecords   state.Writer[uint64, *fsmpb.CallRecord]
 	JoinedCalls   state.Writer[uint64, *fsmpb.JoinedCall]
-	EndedCalls    state.Writer[string, *fsmpb.EndedCall]
+	EndedCalls    state.HistoryWriter[*fsmpb.EndedCall]
 	Webhooks      state.Writer[string, *fsmpb.Webhook]
 }
 

@@ -32,7 +32,7 @@ func openOutageOf(j *fsmpb.Journal) *fsmpb.Outage {
 // lastEventMS is the wall time up to which a journal is known to have received the switch's events.
 func (t *Journals) lastEventMS(j *fsmpb.Journal) int64 {
 	ms := j.CoveredMs
-	if x, ok := t.JournalEntries.Get(state.JournalKey(j.Switch, j.Events.Last)); ok {
+	if x, ok := t.JournalEntries.Get(j.Switch, j.Events.Last); ok {
 		ms = EventOf(x).TimeMs
 	}
 	return min(ms, t.Now().WallMS)

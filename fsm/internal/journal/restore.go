@@ -89,8 +89,7 @@ func (t *Journals) mergeCalls(j *fsmpb.Journal, rows []datedCall) {
 // takeCallsBefore removes the oldest calls of a journal that the caller owns, up to a wall time.
 func (t *Journals) takeCallsBefore(j *fsmpb.Journal, ms int64) (rows []datedCall) {
 	for ; j.Ended.Floor < j.Ended.Last; j.Ended.Floor++ {
-		key := state.JournalKey(j.Switch, j.Ended.Floor+1)
-		c, ok := t.EndedCalls.Get(key)
+		c, ok := t.EndedCalls.Get(j.Switch, j.Ended.Floor+1)
 		if !ok {
 			continue // it was erased
 		}
@@ -100,7 +99,7 @@ func (t *Journals) takeCallsBefore(j *fsmpb.Journal, ms int64) (rows []datedCall
 		}
 		rows = append(rows, datedCall{c, endedMS})
 		j.Ended.Bytes -= sizeOfCall(c)
-		t.tables.EndedCalls.Delete(key)
+		t.tables.EndedCalls.Delete(j.Switch, j.Ended.Floor+1)
 	}
 	return rows
 }
@@ -110,7 +109,7 @@ func (t *Journals) takeCallsBefore(j *fsmpb.Journal, ms int64) (rows []datedCall
 func (t *Journals) restoreCoverage(j *fsmpb.Journal, c *fsmpb.RestoredCoverage) {
 	from, own := c.FromMs, j.CoveredMs
 	if c.OldestCall != 0 && !t.HasEndedCall(t.CallOfPublicID(c.OldestCall)) { // not all had room
-		oldest, ok := t.EndedCalls.Get(state.JournalKey(j.Switch, j.Ended.Floor+1))
+		oldest, ok := t.EndedCalls.Get(j.Switch, j.Ended.Floor+1)
 		if !ok {
 			return
 		}

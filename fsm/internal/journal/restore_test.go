@@ -120,7 +120,7 @@ func TestEarlierRecordOfACallCanBeErasedAfterTheUpgrade(t *testing.T) {
 	l := fsmtest.LayersOf(r.M)
 	records := l.Store.Writers().EndedCalls
 	second := proto.CloneOf(l.Txn.EndedCall("pbx", state.RestoredCall(2)))
-	records.Delete(state.JournalKey("pbx", second.Number))
+	records.Delete("pbx", second.Number)
 	second.Call = call // it has ended twice
 	records.Put(second)
 	wantAfterErasure := func(want int) {

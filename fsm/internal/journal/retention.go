@@ -42,11 +42,11 @@ func (t *Journals) DeleteOld() {
 	limitMS, room := t.TimeMS-t.Settings.CallRetentionMs, state.BatchLimit
 	for _, j := range slices.Collect(t.Journals.Values()) {
 		oldCall := func(j *fsmpb.Journal) bool {
-			c, ok := t.EndedCalls.Get(state.JournalKey(j.Switch, j.Ended.Floor+1))
+			c, ok := t.EndedCalls.Get(j.Switch, j.Ended.Floor+1)
 			return j.Ended.Floor < j.Ended.Last && (!ok || cmp.Or(c.StoredMs, RecordOf(c).ChangedMs) <= limitMS)
 		}
 		oldEntry := func(j *fsmpb.Journal) bool {
-			x, ok := t.JournalEntries.Get(state.JournalKey(j.Switch, j.Events.Floor+1))
+			x, ok := t.JournalEntries.Get(j.Switch, j.Events.Floor+1)
 			return ok && t.tooOld(x)
 		}
 		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) {
@@ -118,14 +118,14 @@ func (t *Journals) Erase(c *fsmpb.Erase) state.Result {
 func (t *Journals) eraseRecord(j *fsmpb.Journal, id uint64) {
 	if c := t.EndedCall(j.Switch, id); c.GetNumber() > j.Ended.Floor {
 		j.Ended.Bytes, j.Erased = j.Ended.Bytes-sizeOfCall(c), j.Erased+1
-		t.tables.EndedCalls.Delete(state.JournalKey(j.Switch, c.Number))
+		t.tables.EndedCalls.Delete(j.Switch, c.Number)
 	}
 }
 
 // eraseEntry empties an entry of a switch or a backlog if it is an ended call's, and returns the bytes
 // that this frees.
 func (t *Journals) eraseEntry(key string, number uint64) uint64 {
-	x, ok := t.JournalEntries.Get(state.JournalKey(key, number))
+	x, ok := t.JournalEntries.Get(key, number)
 	if !ok {
 		return 0
 	}

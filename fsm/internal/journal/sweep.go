@@ -7,19 +7,10 @@ import (
 
 // A closed journal's rows are deleted in batches. A new journal of the switch numbers its rows above them.
 
-// row is an entry or an ended call.
-type row interface {
-	state.Row
-	GetSwitch() string
-	GetNumber() uint64
-}
-
 // emptySpan returns the span with which a switch's new journal starts.
-func emptySpan[V row](rows *state.Table[string, V], sw string) *fsmpb.Span {
-	if last := rows.LastUpTo(state.JournalKey(sw, ^uint64(0))); last.GetSwitch() == sw {
-		return &fsmpb.Span{Floor: last.GetNumber(), Last: last.GetNumber()}
-	}
-	return new(fsmpb.Span)
+func emptySpan[V state.NumberedRow](rows *state.History[V], sw string) *fsmpb.Span {
+	last := rows.Last(sw)
+	return &fsmpb.Span{Floor: last, Last: last}
 }
 
 // Sweep deletes a batch of the rows of a switch's closed journals. In place of a switch it takes the key of
@@ -38,16 +29,16 @@ func (t *Journals) Sweep(sw string) {
 }
 
 // sweep deletes a batch of the rows below a span, which may be nil, and reports whether more may remain.
-func sweep[V row](rows *state.Table[string, V], w state.Writer[string, V], sw string, kept *fsmpb.Span) bool {
-	var keys []string
-	for key, x := range state.RowsUnder(rows, sw+state.Sep) {
-		if len(keys) == state.BatchLimit || kept != nil && x.GetNumber() > kept.Floor {
+func sweep[V state.NumberedRow](rows *state.History[V], w state.HistoryWriter[V], sw string, kept *fsmpb.Span) bool {
+	var numbers []uint64
+	for x := range rows.From(sw, 0) {
+		if len(numbers) == state.BatchLimit || kept != nil && x.GetNumber() > kept.Floor {
 			break
 		}
-		keys = append(keys, key)
+		numbers = append(numbers, x.GetNumber())
 	}
-	for _, key := range keys {
-		w.Delete(key)
+	for _, number := range numbers {
+		w.Delete(sw, number)
 	}
-	return len(keys) == state.BatchLimit
+	return len(numbers) == state.BatchLimit
 }

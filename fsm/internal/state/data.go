@@ -62,11 +62,11 @@ type Data struct {
 
 	Subscriptions  Table[string, *fsmpb.Subscriptions] // by node
 	Journals       Table[string, *fsmpb.Journal]
-	JournalEntries Table[string, *fsmpb.JournalEntry] // by JournalKey
-	CallRecords    Table[uint64, *fsmpb.CallRecord]   // of the live calls of switches with a journal
-	GapLists       Table[string, *fsmpb.GapList]      // by switch
-	JoinedCalls    Table[uint64, *fsmpb.JoinedCall]   // by the ID of the record
-	EndedCalls     Table[string, *fsmpb.EndedCall]    // by JournalKey
+	JournalEntries History[*fsmpb.JournalEntry]
+	CallRecords    Table[uint64, *fsmpb.CallRecord] // of the live calls of switches with a journal
+	GapLists       Table[string, *fsmpb.GapList]    // by switch
+	JoinedCalls    Table[uint64, *fsmpb.JoinedCall] // by the ID of the record
+	EndedCalls     History[*fsmpb.EndedCall]
 	Webhooks       Table[string, *fsmpb.Webhook]
 	KeyedOutcomes  Table[uint64, *fsmpb.KeyedOutcome]
 

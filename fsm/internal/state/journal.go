@@ -15,12 +15,6 @@ func (s *Data) MaxCallRecords() uint64 {
 	return uint64(cmp.Or(s.Settings.CallRecords, DefaultCallRecords))
 }
 
-// JournalKey is the key of a switch's numbered journal entry or ended call.
-func JournalKey(sw string, number uint64) string {
-	var b [64]byte
-	return string(padded(append(append(b[:0], sw...), Sep...), number, idDigits))
-}
-
 // HasJournal reports whether a switch's events are kept for applications.
 func (s *Data) HasJournal(sw string) bool { return s.Journals.At(sw) != nil }
 
@@ -30,7 +24,7 @@ func KeepsGap(j *fsmpb.Journal) bool { return j.GetLastGap() > j.GetEvents().Get
 
 // EndedCall finds an ended call by its ID; nil if it is not kept.
 func (s *Data) EndedCall(sw string, id uint64) *fsmpb.EndedCall {
-	if c := s.EndedCalls.At(JournalKey(sw, s.endedNumber(id))); c.GetCall() == id {
+	if c := s.EndedCalls.At(sw, s.endedNumber(id)); c.GetCall() == id {
 		return c
 	}
 	return nil

@@ -35,9 +35,9 @@ var schema = [...]tableDefinition{
 	24: define(80, func(s *Data) *Table[uint64, *fsmpb.ClientCallID] { return &s.ClientCallIDs }, (*fsmpb.ClientCallID).GetCall, (*Data).clientCallIDChanged),
 	25: define(60, func(s *Data) *Table[string, *fsmpb.Subscriptions] { return &s.Subscriptions }, (*fsmpb.Subscriptions).GetNode, nil),
 	26: define(61, func(s *Data) *Table[string, *fsmpb.Journal] { return &s.Journals }, (*fsmpb.Journal).GetSwitch, nil),
-	27: define(62, func(s *Data) *Table[string, *fsmpb.JournalEntry] { return &s.JournalEntries }, keyOfJournalEntry, nil),
+	27: defineHistory(journalEntryField, func(s *Data) *History[*fsmpb.JournalEntry] { return &s.JournalEntries }, decodeJournalEntry, nil),
 	28: define(63, func(s *Data) *Table[uint64, *fsmpb.CallRecord] { return &s.CallRecords }, (*fsmpb.CallRecord).GetId, (*Data).callRecordChanged),
-	29: define(64, func(s *Data) *Table[string, *fsmpb.EndedCall] { return &s.EndedCalls }, keyOfEndedCall, (*Data).endedCallChanged),
+	29: defineHistory(endedCallField, func(s *Data) *History[*fsmpb.EndedCall] { return &s.EndedCalls }, decodeEndedCall, (*Data).endedCallChanged),
 	30: define(65, func(s *Data) *Table[string, *fsmpb.Webhook] { return &s.Webhooks }, (*fsmpb.Webhook).GetName, nil),
 	31: define(66, func(s *Data) *Table[uint64, *fsmpb.KeyedOutcome] { return &s.KeyedOutcomes }, (*fsmpb.KeyedOutcome).GetNumber, (*Data).keyedOutcomeChanged),
 	32: define(90, func(s *Data) *Table[string, *fsmpb.WaitingFact] { return &s.WaitingFacts }, WaitingKey, (*Data).waitingChanged),
@@ -45,12 +45,10 @@ var schema = [...]tableDefinition{
 	34: define(92, func(s *Data) *Table[string, *fsmpb.GapList] { return &s.GapLists }, (*fsmpb.GapList).GetSwitch, nil),
 }
 
-func keyOfDevice(d *fsmpb.Device) string             { return DeviceKey(d.Switch, d.Id) }
-func keyOfDeadline(d *fsmpb.Deadline) string         { return DeadlineKey(d.Kind, d.Key) }
-func keyOfNote(n *fsmpb.Note) string                 { return NoteKey(n.Switch, n.Key) }
-func keyOfJournalEntry(e *fsmpb.JournalEntry) string { return JournalKey(e.Switch, e.Number) }
-func keyOfEndedCall(c *fsmpb.EndedCall) string       { return JournalKey(c.Switch, c.Number) }
-func keyOfJoinedCall(j *fsmpb.JoinedCall) uint64     { return j.GetRecord().GetId() }
+func keyOfDevice(d *fsmpb.Device) string         { return DeviceKey(d.Switch, d.Id) }
+func keyOfDeadline(d *fsmpb.Deadline) string     { return DeadlineKey(d.Kind, d.Key) }
+func keyOfNote(n *fsmpb.Note) string             { return NoteKey(n.Switch, n.Key) }
+func keyOfJoinedCall(j *fsmpb.JoinedCall) uint64 { return j.GetRecord().GetId() }
 
 // tableDefinition describes one table of every Data.
 type tableDefinition struct {
@@ -65,14 +63,29 @@ func define[K keyType, V Row](field protowire.Number, of func(*Data) *Table[K, V
 		t := &of(s).core
 		t.live = &liveRows[K]{byKey: make(map[K]*liveRow[K]), turn: 1}
 		t.key = func(row any) K { return key(row.(V)) }
-		if changed == nil {
-			return
-		}
-		t.changed = func(old, now any) {
-			before, _ := old.(V)
-			after, _ := now.(V)
-			changed(s, before, after)
-		}
+		t.changed = withoutTypes(s, changed)
 	}
 	return tableDefinition{field, func(s *Data) stored { return &of(s).core }, create}
+}
+
+// defineHistory is define for a History.
+func defineHistory[V NumberedRow](field protowire.Number, of func(*Data) *History[V], decode func(string, []byte) V, changed func(s *Data, old, now V)) tableDefinition {
+	create := func(s *Data) {
+		h := &of(s).core
+		h.decode = func(sw string, encoded []byte) any { return decode(sw, encoded) }
+		h.changed = withoutTypes(s, changed)
+	}
+	return tableDefinition{field, func(s *Data) stored { return &of(s).core }, create}
+}
+
+// withoutTypes adapts the function that maintains a table's indexes to its core. It returns nil for nil.
+func withoutTypes[V Row](s *Data, changed func(s *Data, old, now V)) func(old, now any) {
+	if changed == nil {
+		return nil
+	}
+	return func(old, now any) {
+		before, _ := old.(V)
+		after, _ := now.(V)
+		changed(s, before, after)
+	}
 }

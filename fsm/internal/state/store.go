@@ -145,11 +145,11 @@ type Writers struct {
 
 	Subscriptions  Writer[string, *fsmpb.Subscriptions]
 	Journals       Writer[string, *fsmpb.Journal]
-	JournalEntries Writer[string, *fsmpb.JournalEntry]
+	JournalEntries HistoryWriter[*fsmpb.JournalEntry]
 	GapLists       Writer[string, *fsmpb.GapList]
 	JoinedCalls    Writer[uint64, *fsmpb.JoinedCall]
 	CallRecords    Writer[uint64, *fsmpb.CallRecord]
-	EndedCalls     Writer[string, *fsmpb.EndedCall]
+	EndedCalls     HistoryWriter[*fsmpb.EndedCall]
 	Webhooks       Writer[string, *fsmpb.Webhook]
 	KeyedOutcomes  Writer[uint64, *fsmpb.KeyedOutcome]
 }
@@ -187,11 +187,11 @@ func (st *Store) Writers() Writers {
 
 		Subscriptions:  writerOf(&s.Subscriptions),
 		Journals:       writerOf(&s.Journals),
-		JournalEntries: writerOf(&s.JournalEntries),
+		JournalEntries: HistoryWriter[*fsmpb.JournalEntry]{&s.JournalEntries},
 		GapLists:       writerOf(&s.GapLists),
 		JoinedCalls:    writerOf(&s.JoinedCalls),
 		CallRecords:    writerOf(&s.CallRecords),
-		EndedCalls:     writerOf(&s.EndedCalls),
+		EndedCalls:     HistoryWriter[*fsmpb.EndedCall]{&s.EndedCalls},
 		Webhooks:       writerOf(&s.Webhooks),
 		KeyedOutcomes:  writerOf(&s.KeyedOutcomes),
 	}

@@ -11,7 +11,8 @@ type table[K keyType] struct {
 // stored is what views, Raft snapshots and the state hash need of a table.
 type stored interface {
 	put(row any)
-	each(yield func(Row) bool)
+	// eachEncoded yields the encodings in key order. Each is valid until the next.
+	eachEncoded(yield func([]byte) bool)
 	freeze()
 	detach()
 	adopt(from stored)
@@ -58,10 +59,13 @@ func (t *table[K]) clear() {
 	}
 }
 
-// each yields the objects in key order.
-func (t *table[K]) each(yield func(Row) bool) {
+func (t *table[K]) eachEncoded(yield func([]byte) bool) {
 	var lowest K
-	treeWalk(&t.rows, lowest, ascending, func(_ K, row any) bool { return yield(row.(Row)) })
+	var encoded []byte
+	treeWalk(&t.rows, lowest, ascending, func(_ K, row any) bool {
+		encoded = AppendEncoded(encoded[:0], row.(Row))
+		return yield(encoded)
+	})
 }
 
 // adopt replaces the objects by a copy of another table's.

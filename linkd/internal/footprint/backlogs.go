@@ -60,5 +60,5 @@ func fullBacklog(v *fsm.State, w *fsmpb.Webhook) Backlogs {
 	}
 	size := averageSize(j.GetEvents(), usualEvent)
 	events := capacity(limit, size)
-	return Backlogs{Webhooks: events * (size + eventOverhead), undoubled: events * (size + webhook.EntryOverhead)}
+	return Backlogs{Webhooks: events * (withRoom(size) + eventOverhead), undoubled: events * (size + webhook.EntryOverhead)}
 }

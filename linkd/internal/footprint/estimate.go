@@ -13,9 +13,9 @@ const (
 	nodeBytes      = trace.Kept + 32<<20 // the buffers of a fixed size
 	deviceBytes    = 6 << 10             // with its share of calls and monitors in bench scale
 	feedOverhead   = 150                 // of a feed record, beside its encoding
-	eventOverhead  = 450                 // of a journal's event, beside the bytes that its limit counts
-	recordOverhead = 800                 // the same of a call record, with its summary in a report index
-	changeOverhead = 320                 // the same of an agent change, which has no uncounted bytes
+	eventOverhead  = 150                 // of a journal's event, beside the bytes that its limit counts
+	recordOverhead = 580                 // the same of a call record, with its summary in a report index
+	changeOverhead = 80                  // the same of an agent change, which has no uncounted bytes
 )
 
 // Encoded bytes of ordinary items. A journal's own average applies once it has minSample items.
@@ -60,7 +60,7 @@ func Estimate(v *fsm.State) (h Heap) {
 		devices += v.Census(sw.Name).Devices
 		if j, ok := v.Journal(sw.Name); ok {
 			size := averageSize(j.Events, usualEvent)
-			h.Events += capacity(journalEvents, size) * (size + eventOverhead)
+			h.Events += capacity(journalEvents, size) * (withRoom(size) + eventOverhead)
 			h.Records += fullRecords(j, recordLimit(v))
 		}
 	}
@@ -76,8 +76,11 @@ func recordLimit(v *fsm.State) uint64 {
 
 func fullRecords(j *fsmpb.Journal, limit uint64) uint64 {
 	size := averageSize(j.GetEnded(), usualRecord)
-	return capacity(limit, size) * (size + recordOverhead)
+	return capacity(limit, size) * (withRoom(size) + recordOverhead)
 }
+
+// withRoom adds an item's share of the spare room in its segment.
+func withRoom(size uint64) uint64 { return size * 9 / 8 }
 
 func averageSize(s *fsmpb.Span, usual uint64) uint64 {
 	items := s.GetLast() - s.GetFloor()

@@ -138,7 +138,7 @@ func backlog(v *fsm.State, name string) uint64 {
 }
 
 // EntryOverhead is the bytes that BacklogMemory counts for a journal entry beside its event.
-const EntryOverhead = 256
+const EntryOverhead = 80
 
 // BacklogMemory estimates the bytes of memory that the queues and their switches' journals occupy.
 func BacklogMemory(v *fsm.State) (total uint64) {

@@ -1,0 +1,128 @@
+package state
+
+import (
+	"bytes"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// withAllFields gives each field of a row another value.
+func withAllFields[V NumberedRow](row V) V {
+	m := row.ProtoReflect()
+	for i := range m.Descriptor().Fields().Len() {
+		f := m.Descriptor().Fields().Get(i)
+		values := map[protoreflect.Kind]any{
+			protoreflect.StringKind: "pbx",
+			protoreflect.BytesKind:  []byte{byte(i)},
+			protoreflect.Uint64Kind: uint64(i) << 40,
+			protoreflect.Uint32Kind: uint32(i),
+			protoreflect.Int64Kind:  int64(-i),
+		}
+		m.Set(f, protoreflect.ValueOf(values[f.Kind()]))
+	}
+	return row
+}
+
+func TestHistoryDecodesEveryField(t *testing.T) {
+	entry := withAllFields(new(fsmpb.JournalEntry))
+	if got := decodeJournalEntry("pbx", AppendEncoded(nil, entry)); !proto.Equal(got, entry) {
+		t.Errorf("decoded %v, want %v", got, entry)
+	}
+	call := withAllFields(new(fsmpb.EndedCall))
+	if got := decodeEndedCall("pbx", AppendEncoded(nil, call)); !proto.Equal(got, call) {
+		t.Errorf("decoded %v, want %v", got, call)
+	}
+}
+
+// historyModel has the expected entries of the switch "b", by number.
+type historyModel map[uint64]*fsmpb.JournalEntry
+
+const modelNumbers = 4 * segmentRows
+
+// change writes or deletes a run of consecutive rows, upwards or downwards.
+func (m historyModel) change(st *Store, dice *rand.Rand) {
+	w := st.Writers().JournalEntries
+	number := dice.Uint64N(modelNumbers)
+	step := []uint64{1, modelNumbers - 1}[dice.IntN(2)]
+	deletes := dice.IntN(2) == 0
+	for range dice.IntN(2 * segmentRows) {
+		number = (number + step) % modelNumbers
+		if deletes {
+			delete(m, number)
+			w.Delete("b", number)
+			continue
+		}
+		m[number] = &fsmpb.JournalEntry{Switch: "b", Number: number, Epoch: dice.Uint64(), Event: make([]byte, dice.IntN(40))}
+		w.Put(m[number])
+	}
+}
+
+func (m historyModel) compare(t *testing.T, name string, s *Data) {
+	t.Helper()
+	const first, ofOtherSwitches = segmentRows / 2, 2
+	h := &s.JournalEntries
+	var want []*fsmpb.JournalEntry
+	var last uint64
+	for number := range uint64(modelNumbers) {
+		if got := h.At("b", number); !proto.Equal(got, m[number]) {
+			t.Fatalf("%s: row %d is %v, want %v", name, number, got, m[number])
+		}
+		if m[number] == nil {
+			continue
+		}
+		last = number
+		if number >= first {
+			want = append(want, m[number])
+		}
+	}
+	got := slices.Collect(h.From("b", first))
+	if !slices.EqualFunc(got, want, func(a, b *fsmpb.JournalEntry) bool { return proto.Equal(a, b) }) {
+		t.Fatalf("%s: From yields %v, want %v", name, got, want)
+	}
+	if h.Len() != len(m)+ofOtherSwitches || h.Last("b") != last {
+		t.Fatalf("%s: %d rows up to %d, want %d up to %d", name, h.Len(), h.Last("b"), len(m)+ofOtherSwitches, last)
+	}
+}
+
+func TestHistoryAndItsCopiesStayIndependent(t *testing.T) {
+	dice := rand.New(rand.NewPCG(1, 1))
+	st, model := NewStore(), historyModel{}
+	for _, sw := range []string{"a", "bb"} {
+		st.Writers().JournalEntries.Put(&fsmpb.JournalEntry{Switch: sw, Number: 70})
+	}
+	for range 300 {
+		trial, inTrial := Trial(&st.data), maps.Clone(model)
+		model.change(st, dice)
+		inTrial.change(trial, dice)
+		view, inView := DataOf(st.View()), maps.Clone(model)
+		model.change(st, dice)
+
+		model.compare(t, "state", &st.data)
+		inTrial.compare(t, "trial", &trial.data)
+		inView.compare(t, "view", view)
+		model.compare(t, "restored state", restoreWithEqualSum(t, st))
+	}
+}
+
+func restoreWithEqualSum(t *testing.T, st *Store) *Data {
+	t.Helper()
+	var b bytes.Buffer
+	written, err := st.data.WriteSnapshot(&b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	restored, err := ReadSnapshot(&b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if written != st.ObjectSum() || written != restored.ObjectSum() {
+		t.Fatalf("the Raft snapshot's sum is %x, the state's %x and the restored one's %x", written, st.ObjectSum(), restored.ObjectSum())
+	}
+	return &restored.data
+}

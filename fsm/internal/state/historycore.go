@@ -1,0 +1,217 @@
+package state
+
+import "math"
+
+// history is a History without the type of its rows.
+type history struct {
+	segments tree // by segmentKey; none is empty
+	count    int
+	decode   func(sw string, encoded []byte) any
+	changed  func(old, now any) // as in table
+
+	// open is the segment that was changed last, if no view has it. It may be changed in place.
+	open *segment
+	// borrowed is true if the segments are those of another history, which may append to their arrays.
+	borrowed bool
+	sum      historySum
+	buf      []byte
+}
+
+// segment returns nil if a block has no rows.
+func (h *history) segment(sw string, block uint64) *segment {
+	if h.isOpen(sw, block) {
+		return h.open
+	}
+	found, _ := h.segments.getText(segmentKey(sw, block))
+	g, _ := found.(*segment)
+	return g
+}
+
+func (h *history) isOpen(sw string, block uint64) bool {
+	return h.open != nil && h.open.block == block && h.open.sw == sw
+}
+
+func (h *history) get(sw string, number uint64) any {
+	g := h.segment(sw, number/segmentRows)
+	if g == nil {
+		return nil
+	}
+	i, found := g.find(number)
+	if !found {
+		return nil
+	}
+	return h.decode(sw, g.encoded(g.rows[i]))
+}
+
+func (h *history) from(sw string, number uint64, yield func(any) bool) {
+	walk(&h.segments, segmentKey(sw, number/segmentRows), ascending, func(_ string, g *segment) bool {
+		if g.sw != sw {
+			return false
+		}
+		first, _ := g.find(number)
+		for _, p := range g.rows[first:] {
+			if !yield(h.decode(sw, g.encoded(p))) {
+				return false
+			}
+		}
+		return true
+	})
+}
+
+func (h *history) last(sw string) (number uint64) {
+	walk(&h.segments, segmentKey(sw, math.MaxUint64), descending, func(_ string, g *segment) bool {
+		if g.sw == sw {
+			number = g.rows[len(g.rows)-1].number
+		}
+		return false
+	})
+	return number
+}
+
+func (h *history) eachEncoded(yield func([]byte) bool) {
+	walk(&h.segments, "", ascending, func(_ string, g *segment) bool {
+		for _, p := range g.rows {
+			if !yield(g.encoded(p)) {
+				return false
+			}
+		}
+		return true
+	})
+}
+
+func (h *history) put(v any) {
+	row := v.(NumberedRow)
+	h.buf = AppendEncoded(h.buf[:0], row)
+	h.store(row.GetSwitch(), row.GetNumber(), h.buf)
+}
+
+// load stores a row of a Raft snapshot. It reports false if the row must be validated by decoding it, as
+// each switch's first one is.
+func (h *history) load(encoded []byte) bool {
+	f, ok := fieldsOfRow(encoded)
+	if !ok || h.open == nil || string(f[switchField].bytes) != h.open.sw {
+		return false
+	}
+	h.store(h.open.sw, f[numberField].value, encoded)
+	return true
+}
+
+func (h *history) store(sw string, number uint64, encoded []byte) {
+	g := h.edit(sw, number/segmentRows)
+	var old []byte
+	i, found := g.find(number)
+	if found {
+		old = g.encoded(g.rows[i])
+		g.remove(i)
+	}
+	g.insert(i, number, encoded)
+	h.noteChange(sw, old, encoded)
+}
+
+func (h *history) delete(sw string, number uint64) {
+	g := h.edit(sw, number/segmentRows)
+	if i, found := g.find(number); found {
+		old := g.encoded(g.rows[i])
+		g.remove(i)
+		h.noteChange(sw, old, nil)
+	}
+	if len(g.rows) == 0 {
+		h.segments.deleteText(segmentKey(sw, g.block))
+		h.open = nil
+	}
+}
+
+// noteChange maintains the count, the sum and the indexes. Either encoding may be nil.
+func (h *history) noteChange(sw string, old, now []byte) {
+	if old != nil {
+		h.count--
+		h.sum.change -= hashOf(h.sum.kind, old)
+	}
+	if now != nil {
+		h.count++
+		h.sum.change += hashOf(h.sum.kind, now)
+	}
+	if h.changed != nil {
+		h.changed(h.rowOrNil(sw, old), h.rowOrNil(sw, now))
+	}
+}
+
+func (h *history) rowOrNil(sw string, encoded []byte) any {
+	if encoded == nil {
+		return nil
+	}
+	return h.decode(sw, encoded)
+}
+
+// edit opens a block's segment, which is empty if it is new.
+func (h *history) edit(sw string, block uint64) *segment {
+	if h.isOpen(sw, block) {
+		return h.open
+	}
+	g := &segment{sw: sw, block: block}
+	h.open = g
+	old, exists := h.segments.setText(segmentKey(sw, block), g)
+	if !exists {
+		h.follow(g, block-1)
+		h.follow(g, block+1) // a backup is restored backwards
+		return g
+	}
+	*g = *old.(*segment)
+	if h.borrowed {
+		g.repack()
+	}
+	return g
+}
+
+// follow sizes a new segment by a neighbouring block, which is probably complete and needs no more room.
+func (h *history) follow(g *segment, block uint64) {
+	neighbour := h.segment(g.sw, block)
+	if neighbour == nil {
+		return
+	}
+	g.reserveLike(neighbour)
+	if neighbour.wastesSpace() {
+		packed := *neighbour
+		packed.repack()
+		h.segments.setText(segmentKey(g.sw, block), &packed)
+	}
+}
+
+func (h *history) freeze() {
+	h.segments.freeze()
+	h.open = nil
+}
+
+func (h *history) detach() { h.buf = nil }
+
+func (h *history) adopt(from stored) {
+	other := from.(*history)
+	if other.open != nil { // never in a view, which other goroutines read
+		other.freeze()
+	}
+	h.segments = other.segments.copy()
+	h.count = other.count
+	h.borrowed = true
+}
+
+func (h *history) share(kind byte) tableSum {
+	h.sum.kind = kind
+	return &h.sum
+}
+
+// historySum is a history's share of the state hash. Rows are hashed as they are written, so none is ever queued.
+type historySum struct {
+	kind byte
+	// change is what the total still lacks.
+	change uint64
+}
+
+func (*historySum) turn() {}
+
+func (*historySum) waiting() int { return 0 }
+
+func (s *historySum) add(total uint64, _ int) uint64 {
+	total += s.change
+	s.change = 0
+	return total
+}
