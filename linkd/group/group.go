@@ -129,6 +129,7 @@ func (g *Group) Start(ctx context.Context, t raft.Transport) error {
 	}
 	ctx, g.ended = context.WithCancel(context.WithoutCancel(ctx))
 	node.NotifyOfCommits(g.servesClients)
+	node.PaceSnapshots(g.replica.Late)
 	g.raft = node.Raft()
 	g.late.node.Store(node)
 	g.late.raft.Store(g.raft)
@@ -137,7 +138,7 @@ func (g *Group) Start(ctx context.Context, t raft.Transport) error {
 	g.running.Go(func() { g.watchLeader(ctx) })
 	g.running.Go(func() { g.lead(ctx) })
 	snapshot := func() { g.snapshot(ctx) }
-	g.running.Go(func() { takeSnapshots(ctx, g.replica, g.leaderAge, snapshot) })
+	g.running.Go(func() { takeSnapshots(ctx, g.replica, snapshot) })
 	return nil
 }
 

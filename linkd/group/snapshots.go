@@ -30,13 +30,13 @@ type applier interface {
 }
 
 // takeSnapshots calls take whenever a snapshot is due, until ctx ends.
-func takeSnapshots(ctx context.Context, r applier, leaderAge func() time.Duration, take func()) {
+func takeSnapshots(ctx context.Context, r applier, take func()) {
 	for {
 		clock.Sleep(ctx, snapshotCheck+rand.N(snapshotCheck))
 		if ctx.Err() != nil {
 			return
 		}
-		if snapshotDue(r) && !yieldsToFailover(r, leaderAge()) {
+		if snapshotDue(r) {
 			take()
 		}
 	}
@@ -51,20 +51,6 @@ func snapshotDue(r applier) bool {
 	return r.Unsaved() >= snapshotCommands && lag < snapshotLag
 }
 
-// A large snapshot takes seconds of CPU time. After a failover, returning clients need that time first.
-// But a postponed snapshot lengthens the next restart, so a node that keeps up waits only for briefGrace.
-const (
-	largeSnapshot = 32 << 20
-	failoverGrace = time.Minute
-	briefGrace    = 10 * time.Second
-	keepingUp     = 100 * time.Millisecond // of lag
-	// overdueCommands ends the wait, so that repeated failovers cannot prevent snapshots.
-	overdueCommands = 4 * snapshotCommands
-)
-
-// leaderAge is the time since the last change of leader.
-func (g *Group) leaderAge() time.Duration { return time.Since(g.role.get().since) }
-
 // snapshot returns when a Raft snapshot is written. Until then it would still seem due.
 func (g *Group) snapshot(ctx context.Context) {
 	written := make(chan error, 1) // Raft logs a failure
@@ -73,12 +59,4 @@ func (g *Group) snapshot(ctx context.Context) {
 	case <-written:
 	case <-ctx.Done():
 	}
-}
-
-func yieldsToFailover(r applier, leaderAge time.Duration) bool {
-	grace := failoverGrace
-	if lag, _ := r.ApplyLoad(); lag < keepingUp {
-		grace = briefGrace
-	}
-	return leaderAge < grace && r.SnapshotBytes() >= largeSnapshot && r.Unsaved() < overdueCommands
 }

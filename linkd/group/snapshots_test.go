@@ -24,8 +24,7 @@ func TestSnapshotFollowsManyCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r fakeApplier
 		var taken atomic.Int64
-		leaderAge := func() time.Duration { return time.Hour }
-		go takeSnapshots(t.Context(), &r, leaderAge, func() { r.unsaved.Store(0); taken.Add(1) })
+		go takeSnapshots(t.Context(), &r, func() { r.unsaved.Store(0); taken.Add(1) })
 		for _, c := range []struct {
 			unsaved int64
 			lag     time.Duration
@@ -57,33 +56,5 @@ func TestSnapshotWaitsUntilTheLogHasOutgrownTheLast(t *testing.T) {
 		if got := snapshotDue(&r); got != c.want {
 			t.Errorf("%s: due is %t, want %t", name, got, c.want)
 		}
-	}
-}
-
-func TestLargeSnapshotYieldsToAFailover(t *testing.T) {
-	for name, c := range map[string]struct {
-		size           uint64
-		unsaved        int64
-		leaderAge, lag time.Duration
-		want           bool
-	}{
-		"large":      {size: largeSnapshot, unsaved: snapshotCommands, want: true},
-		"small":      {size: largeSnapshot - 1, unsaved: snapshotCommands},
-		"later":      {size: largeSnapshot, unsaved: snapshotCommands, leaderAge: failoverGrace, lag: keepingUp},
-		"lagging":    {size: largeSnapshot, unsaved: snapshotCommands, leaderAge: briefGrace, lag: keepingUp, want: true},
-		"keeping up": {size: largeSnapshot, unsaved: snapshotCommands, leaderAge: briefGrace},
-		"overdue":    {size: largeSnapshot, unsaved: overdueCommands},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			r := fakeApplier{snapshotBytes: c.size}
-			r.unsaved.Store(c.unsaved)
-			r.lag.Store(int64(c.lag))
-			var taken atomic.Bool
-			go takeSnapshots(t.Context(), &r, func() time.Duration { return c.leaderAge }, func() { taken.Store(true) })
-			time.Sleep(3 * snapshotCheck)
-			if got := !taken.Load(); got != c.want {
-				t.Errorf("%s: yields is %t, want %t", name, got, c.want)
-			}
-		})
 	}
 }

@@ -27,6 +27,7 @@ type Node struct {
 	pipelines sync.Map                                   // *pipeline keys
 	notified  atomic.Pointer[func(raft.ServerID) bool]   // see NotifyOfCommits
 	estimate  atomic.Pointer[func(string) time.Duration] // see EstimateRoundTrips
+	lag       atomic.Pointer[func() time.Duration]       // see PaceSnapshots
 	elections elections
 	gate      gate
 	confirmed confirmations

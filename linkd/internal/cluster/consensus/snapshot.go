@@ -56,7 +56,7 @@ type ownSnapshot struct {
 }
 
 func (s *ownSnapshot) Persist(sink raft.SnapshotSink) error {
-	if err := s.FSMSnapshot.Persist(unclosed{sink}); err != nil {
+	if err := s.FSMSnapshot.Persist(unclosed{s.n.paced(sink)}); err != nil {
 		return err
 	}
 	s.n.completing <- struct{}{}
