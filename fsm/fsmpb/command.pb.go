@@ -2150,8 +2150,10 @@ type LinkReport struct {
 	OldEpoch uint64                 `protobuf:"varint,6,opt,name=old_epoch,json=oldEpoch,proto3" json:"old_epoch,omitempty"` // if set, the report says that this earlier epoch's connection was seen closed
 	Rejected bool                   `protobuf:"varint,7,opt,name=rejected,proto3" json:"rejected,omitempty"`                 // level 12: the report says only that the switch rejected a login without a reason
 	// Level 16. A report with one of these says nothing else: it sets or clears Link.eventless.
-	Eventless     *FactPosition `protobuf:"bytes,30,opt,name=eventless,proto3" json:"eventless,omitempty"`
-	Delivers      bool          `protobuf:"varint,31,opt,name=delivers,proto3" json:"delivers,omitempty"`
+	Eventless *FactPosition `protobuf:"bytes,30,opt,name=eventless,proto3" json:"eventless,omitempty"`
+	Delivers  bool          `protobuf:"varint,31,opt,name=delivers,proto3" json:"delivers,omitempty"`
+	// Level 17, at the end of an epoch: a silence has delayed its last events, which may be so old.
+	BacklogAgeMs  int64 `protobuf:"varint,32,opt,name=backlog_age_ms,json=backlogAgeMs,proto3" json:"backlog_age_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2247,6 +2249,13 @@ func (x *LinkReport) GetDelivers() bool {
 		return x.Delivers
 	}
 	return false
+}
+
+func (x *LinkReport) GetBacklogAgeMs() int64 {
+	if x != nil {
+		return x.BacklogAgeMs
+	}
+	return 0
 }
 
 // SwitchReady: monitors are up, live calls are verified or marked unverified.
@@ -5350,7 +5359,7 @@ const file_command_proto_rawDesc = "" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x18\n" +
-	"\aservers\x18\x05 \x01(\bR\aservers\"\x88\x02\n" +
+	"\aservers\x18\x05 \x01(\bR\aservers\"\xae\x02\n" +
 	"\n" +
 	"LinkReport\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
@@ -5361,7 +5370,8 @@ const file_command_proto_rawDesc = "" +
 	"\told_epoch\x18\x06 \x01(\x04R\boldEpoch\x12\x1a\n" +
 	"\brejected\x18\a \x01(\bR\brejected\x12;\n" +
 	"\teventless\x18\x1e \x01(\v2\x1d.holdline.fsm.v1.FactPositionR\teventless\x12\x1a\n" +
-	"\bdelivers\x18\x1f \x01(\bR\bdelivers\";\n" +
+	"\bdelivers\x18\x1f \x01(\bR\bdelivers\x12$\n" +
+	"\x0ebacklog_age_ms\x18  \x01(\x03R\fbacklogAgeMs\";\n" +
 	"\vSwitchReady\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\":\n" +

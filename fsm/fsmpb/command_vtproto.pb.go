@@ -2281,6 +2281,13 @@ func (m *LinkReport) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.BacklogAgeMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.BacklogAgeMs))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0x80
+	}
 	if m.Delivers {
 		i--
 		if m.Delivers {
@@ -6218,6 +6225,9 @@ func (m *LinkReport) SizeVT() (n int) {
 	}
 	if m.Delivers {
 		n += 3
+	}
+	if m.BacklogAgeMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.BacklogAgeMs))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -83,7 +83,9 @@ func (t *tenure) endEpoch(fault error) phase.Handover {
 	if errors.Is(fault, active.ErrMissesEvents) {
 		t.m.mark(ctx, &fsmpb.LinkReport{Link: t.c.link.name, Eventless: &fsmpb.FactPosition{Epoch: t.epoch, Ordinal: t.sink.Last()}})
 	}
-	t.m.report(ctx, &fsmpb.LinkReport{Link: t.c.link.name, Epoch: t.epoch, Closed: true, Reason: reason.Error()})
+	report := &fsmpb.LinkReport{Link: t.c.link.name, Epoch: t.epoch, Closed: true, Reason: reason.Error()}
+	report.BacklogAgeMs = t.c.silence.BacklogAge().Milliseconds() // an older release ignores it
+	t.m.report(ctx, report)
 	if !flushed {
 		return phase.Abrupt
 	}

@@ -36,6 +36,15 @@ func TestGapStartsMonitorLagBeforeTheLastEvent(t *testing.T) {
 	r.want("-4.. no_link 0")
 }
 
+func TestGapAfterABacklogStartsWithItsSilence(t *testing.T) {
+	for level, want := range map[uint32]string{16: "0.. no_link 0", fsm.MaxLevel: "-16.. no_link 0"} {
+		r := newSite(t, level)
+		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: r.Link, Epoch: r.Epoch, BacklogAgeMs: 16_000}}})
+		r.Pass(3000)
+		r.want(want)
+	}
+}
+
 func (r site) editSwitch(change func(*fsmpb.Switch)) {
 	switches := fsmtest.LayersOf(r.M).Store.Writers().Switches
 	switches.Edit(fsmtest.Data(r.M).Switches.At("pbx"), change)

@@ -48,6 +48,14 @@ func (t *Links) Accept(f *fsmpb.Fact) (*fsmpb.Link, state.Result) {
 	return l, state.Result{ID: f.Ordinal}
 }
 
+// backdateLastEvent corrects the time of a link's last event, which is that of its receipt, if it came late.
+func (t *Links) backdateLastEvent(l *fsmpb.Link, ageMS int64) *fsmpb.Link {
+	if t.Level < state.LevelBacklogGaps || ageMS <= 0 {
+		return l
+	}
+	return t.table.Edit(l, func(l *fsmpb.Link) { l.LastEventMs = min(l.LastEventMs, t.Now().WallMS-ageMS) })
+}
+
 // noteEvent dates the last event of the link that Accept has copied, or to the second that of a separate server.
 func (t *Links) noteEvent(l *fsmpb.Link, server string) {
 	nowMS := t.Now().WallMS

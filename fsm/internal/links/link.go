@@ -185,6 +185,7 @@ func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
 	case c.Up || !l.Up:
 		return state.Result{ID: c.Epoch}
 	}
+	l = t.backdateLastEvent(l, c.BacklogAgeMs)
 	t.gaps.LinkLost(s.Name, c.Reason)
 	l = t.SetUp(l, false, c.Reason)
 	s = proto.CloneOf(s)

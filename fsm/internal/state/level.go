@@ -405,6 +405,9 @@ const (
 
 	// LevelAuditGaps: no failover is charged with a difference that an audit finds, and an outage ends the audit.
 	LevelAuditGaps = 17
+
+	// LevelBacklogGaps: if a link ends with the backlog of a silence, its gap starts with that silence.
+	LevelBacklogGaps = 17
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -36,7 +36,9 @@ const (
 
 // wait lasts from a probe until the next response. Its durations count from began.
 type wait struct {
-	// began is the time of the probe, plus the time since then in which this node was not reading.
+	// probed is the time of the probe.
+	probed time.Time
+	// began is the same, plus the time since then in which this node was not reading.
 	began time.Time
 	// tolerance is the driver's, before which no other connection replaces this one.
 	tolerance time.Duration

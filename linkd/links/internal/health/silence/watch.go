@@ -38,6 +38,8 @@ type Watch struct {
 	// heard is the time of the last response, and resumed that of the last one that ended a silence. Both
 	// begin with the connection.
 	heard, resumed time.Time
+	// silentFrom is when the silence before resumed began; zero: there was none.
+	silentFrom time.Time
 	// wait is nil unless a probe is outstanding.
 	wait *wait
 	// requests are those that may not have reached the switch.
@@ -62,7 +64,7 @@ func (w *Watch) Probed() {
 	defer w.mu.Unlock()
 	if w.wait == nil {
 		tolerance := max(w.tolerance.SinceResponse-time.Since(w.heard), w.tolerance.SinceProbe)
-		w.wait = &wait{began: time.Now(), tolerance: tolerance}
+		w.wait = &wait{probed: time.Now(), began: time.Now(), tolerance: tolerance}
 	}
 }
 
@@ -71,6 +73,7 @@ func (w *Watch) Responded(at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.wait.isSilent() {
+		w.silentFrom = w.backlogFrom()
 		w.resumed = at
 	}
 	w.heard, w.wait = at, nil
