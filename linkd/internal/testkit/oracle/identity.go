@@ -18,15 +18,13 @@ type identities struct {
 	callers  map[string][]string        // of each family, as its events have named them
 	numbers  map[string]map[string]bool // the external parties of each family
 	began    map[string]time.Time
-	lastGap  time.Time       // when the client last received messagesLost
-	mixed    map[string]bool // the client's call IDs that Promise.MayMixCalls has excused
+	lastGap  time.Time // when the client last received messagesLost
 }
 
 func newIdentities() identities {
 	return identities{
 		mergedInto: map[string]string{}, byNumber: map[string]string{}, monitors: map[string]map[string]bool{},
 		callers: map[string][]string{}, numbers: map[string]map[string]bool{}, began: map[string]time.Time{},
-		mixed: map[string]bool{},
 	}
 }
 
@@ -100,18 +98,6 @@ type pairing map[string]string
 // identify notes which call a received event is about, and returns a contradiction, if any. sent is
 // the switch's event, or nil if it is unknown. The external parties identify a call too.
 func (x *identities) identify(p pairing, got, sent *message) string {
-	problem := x.pair(p, got, sent)
-	if problem != "" && x.promise.MayMixCalls {
-		x.mixed[got.call] = true
-	}
-	if x.mixed[got.call] {
-		return ""
-	}
-	return problem
-}
-
-// pair is identify without its exception.
-func (x *identities) pair(p pairing, got, sent *message) string {
 	if (got.name == "ConnectionCleared" || got.name == "Diverted") && sent == nil {
 		return "" // after a gap, nothing can show whether it ends the old call or a later one with that ID
 	}

@@ -38,8 +38,6 @@ type Promise struct {
 	Listed func(sent time.Time) bool
 	// NoLinkage says that events have no linkage IDs.
 	NoLinkage bool
-	// MayMixCalls allows one call ID to stand for two calls, until it ends.
-	MayMixCalls bool
 	// KeepsCalls forbids clearing a connection that continues at the switch.
 	KeepsCalls bool
 	// Restates allows a new connection to state the present in any order: up to its first messagesLost,

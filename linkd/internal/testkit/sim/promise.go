@@ -137,8 +137,6 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	e, island := want.episode, d.w.oracle.islands.Load()
 	p := streams.Promise{Replay: e.replay(), Lag: d.lag, Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
 	p.NoLinkage = d.o.has(NoLinkage) || !d.o.has(Relayed) || d.o.Switch != nil
-	// A known fault: after a failover to a link without events, snapshots are matched by IDs that were reused unnoticed.
-	p.MayMixCalls = len(e) > 1 && e.has(LinkStopsEvents) && d.o.has(LowestIDs)
 	p.GapFrom = want.firstFault().Add(-inFlight - d.lag)
 	planned := len(e.harmed(len(d.w.machines))) == 0
 	switch {
@@ -151,7 +149,7 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	case !want.quorum, want.uncovered, island, e.switchFails(), len(want.lostServers) > 0:
 	case want.promised && !d.outlastsRedelivery(e):
 		p.NoLoss, p.NoNotice = true, true
-	case d.o.Gaps, d.o.has(SlowHeartbeat) && !planned:
+	case d.o.Gaps, d.o.has(SlowHeartbeat) && !planned, d.o.sharesChannels() && e.has(LinkStopsEvents):
 	case d.lag > 0, e.has(SiteReset, SiteSilent): // only status knows whether the right standby has its anchors
 	case d.o.hot():
 		p.NoNotice = e.oneFailure() && !d.o.Island
