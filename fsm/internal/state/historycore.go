@@ -1,7 +1,5 @@
 package state
 
-import "math"
-
 // history is a History without the type of its rows.
 type history struct {
 	segments tree // by segmentKey; none is empty
@@ -59,7 +57,7 @@ func (h *history) from(sw string, number uint64, yield func(any) bool) {
 }
 
 func (h *history) last(sw string) (number uint64) {
-	walk(&h.segments, segmentKey(sw, math.MaxUint64), descending, func(_ string, g *segment) bool {
+	walk(&h.segments, segmentKey(sw, ^uint64(0)), descending, func(_ string, g *segment) bool {
 		if g.sw == sw {
 			number = g.rows[len(g.rows)-1].number
 		}
