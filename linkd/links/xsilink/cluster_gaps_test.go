@@ -279,3 +279,23 @@ func TestBroadWorksResyncEventRepairsTheAgent(t *testing.T) {
 		}
 	})
 }
+
+// 1900 was called, and has been transferred to a phone that rings. Its snapshot is the first sign of that call.
+func TestBroadWorksSnapshotDoesNotConnectARingingPhone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.New(t, linktest.BroadWorks, "n1")
+		defer r.Close()
+		first := step(r, switchsim.Move{Action: "dial", Device: "1901", To: "1900"})
+		step(r, switchsim.Move{Action: "answer", Device: "1900", Call: first})
+		second := step(r, switchsim.Move{Action: "consult", Device: "1901", Call: first, To: "1902"})
+		step(r, switchsim.Move{Action: "transfer", Device: "1901", Call: first, Other: second})
+		leadWithOneMonitor(r)
+		if got := connections(r); !slices.Equal(got, []string{"1900:connected"}) {
+			t.Errorf("while 1902 rings, the connections are %v", got)
+		}
+		step(r, switchsim.Move{Action: "answer", Device: "1902"})
+		if got := connections(r); !slices.Equal(got, []string{"1900:connected", "1902:connected"}) {
+			t.Errorf("after the answer, the connections are %v", got)
+		}
+	})
+}

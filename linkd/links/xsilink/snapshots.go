@@ -61,7 +61,12 @@ func (vs *views) snapshotCall(device string, was, h *half, call *xsi.Call) *fsmp
 	s := &fsmpb.SnapshotCall{Call: h.tracking, Linkage: h.tracking, State: own(h), Far: vs.party(call.RemoteParty), NoControl: h.noControl}
 	s.Calling, s.Called, _ = vs.ends(device, call)
 	s.Withheld = vs.withheld(call)
-	renamed := was != nil && was.tracking != h.tracking && len(vs.o.liveCall(h.tracking).Parties) == 0
+	unknown := len(vs.o.liveCall(h.tracking).Parties) == 0
+	if unknown && h.answered && h.state == xsi.CallAlerting {
+		// The user has been transferred to a phone that rings. As the caller, that phone would count as connected.
+		s.Calling, s.Called = named(device), s.Far
+	}
+	renamed := was != nil && was.tracking != h.tracking && unknown
 	if renamed && (was.far == h.far || vs.subs.tells(was.far)) { // the event was lost; no party that only this user reports has left
 		s.Joined = []string{was.tracking}
 	}
