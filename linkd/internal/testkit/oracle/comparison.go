@@ -163,7 +163,8 @@ func (r *round) compareStream(s Stream) {
 			for equal < min(len(got), len(want)) && r.equal(got[equal], want[equal]) && trial.pair(got[equal].calls, want[equal].calls) {
 				equal++
 			}
-			if r.Unordered && slices.Equal(sortedKinds(got), sortedKinds(want)) && trial.pair([]string{s.Call}, []string{o.Call}) {
+			sameKinds := r.Unordered && (haveSameKinds(got, want) || r.agreesAfterGapStart(all[len(known):], o))
+			if sameKinds && trial.pair([]string{s.Call}, []string{o.Call}) {
 				equal = max(len(got), len(want))
 			}
 			if equal == max(len(got), len(want)) {
@@ -200,6 +201,19 @@ func (r *round) describePairs(s Stream) string {
 	}
 	return text.String()
 }
+
+// agreesAfterGapStart compares beyond GapFrom, which may lie between two messages that have changed places.
+func (r *round) agreesAfterGapStart(got []receipt, counterpart Stream) bool {
+	want := r.control.streams[counterpart]
+	for n := len(r.expected(counterpart)) + 1; n <= min(len(got), len(want)); n++ {
+		if haveSameKinds(got[:n], want[:n]) {
+			return true
+		}
+	}
+	return false
+}
+
+func haveSameKinds(a, b []receipt) bool { return slices.Equal(sortedKinds(a), sortedKinds(b)) }
 
 func sortedKinds(messages []receipt) (kinds []string) {
 	for _, m := range messages {

@@ -47,6 +47,8 @@ func TestComparison(t *testing.T) {
 		"order between calls":           {tested: "a5 a7 b7 c7 d5", byCall: true, equal: true},
 		"any order":                     {tested: "a1 a2 b1 d2 c1", unordered: true, equal: true},
 		"loss in any order":             {tested: "a1 a2 b1 d2", unordered: true},
+		"swap at the start of the gap":  {tested: "a1 a2 b1 x3", gapAt: 1500 * time.Millisecond, unordered: true, equal: true},
+		"unordered loss before the gap": {tested: "a1 a2 c1 d2", gapAt: 1500 * time.Millisecond, unordered: true},
 		"missing call":                  {tested: "a1 b1 c1", byCall: true},
 		"loss in the gap":               {tested: "a1 b1 x3", gapAt: 1500 * time.Millisecond, equal: true},
 		"loss before the gap":           {tested: "a1 a2 c1 d2", gapAt: 1500 * time.Millisecond},

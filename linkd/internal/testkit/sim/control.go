@@ -34,6 +34,8 @@ const (
 	controlClientIP = "10.0.9.2"
 	// maxSkew is how far the times in a message may be from the control node's.
 	maxSkew = time.Second
+	// missingEventWait is how long a node without hot standby waits for BroadWorks to send a missing event again.
+	missingEventWait = 3 * time.Second
 )
 
 // control is the control node with its clients.
@@ -264,7 +266,7 @@ func (c *control) check(want *expectation) {
 	if c.reordered {
 		w.count(func(r *Result) { r.Reordered++ })
 	}
-	if gap || c.reordered || c.delaysReceipt(want) || c.reordersForSeconds(want) {
+	if gap || c.reordered || c.delaysReceipt(want) || c.reordersForSeconds(want) || c.mayLoseEvents(want) {
 		c.restart()
 	}
 }
@@ -280,6 +282,9 @@ func (c *control) restart() {
 		}
 	})
 	time.Sleep(w.lag + 2*step)
+	if w.o.has(LeastHelpful) { // the control node may have lost an event, and holds the user's later ones back
+		time.Sleep(missingEventWait)
+	}
 	c.awaitSilence(2 * step)
 	for _, o := range c.observed {
 		o.comparison.Skip()
