@@ -35,6 +35,7 @@ func scaleCommand() *cli.Command {
 			&cli.IntFlag{Name: "kills", Value: 20, Usage: "number of leader crashes in the full and small runs; one-switch and medium have a quarter as many"},
 			&cli.BoolFlag{Name: "brief", Usage: "skip the resync, restart and wiped node after the last crash"},
 			&cli.BoolFlag{Name: "edge", Usage: "connect all clients to an edge node, whose CPU time and memory count too"},
+			&cli.BoolFlag{Name: "journals", Usage: "give the full run application listeners and full journals; its steady load then lasts until each node has written two Raft snapshots"},
 			&cli.BoolFlag{Name: "profile", Usage: "serve Go profiles; --linkd must be built from cmd/bench/linkdprofile"},
 		),
 		OnUsageError: usageError,
@@ -65,6 +66,7 @@ func scaleSizes(c *cli.Context) (sizes []scale.Size, err error) {
 		}[name]
 		s.Name, s.Agents, s.Desks = name, s.Agents-s.Agents%s.Switches, min((s.Agents-s.Idle)/48, 1000)
 		s.Edge = c.Bool("edge")
+		s.Journals = c.Bool("journals") && name == scale.Full
 		s.Brief = c.Bool("brief")
 		sizes = append(sizes, s)
 	}

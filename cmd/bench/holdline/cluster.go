@@ -35,10 +35,14 @@ type Node struct {
 
 	config   string
 	operator apipbconnect.OperatorClient
+	backups  apipbconnect.BackupsClient
 }
 
 // Operator is the node's API.
 func (n *Node) Operator() apipbconnect.OperatorClient { return n.operator }
+
+// Backups returns a client of the node's backup service.
+func (n *Node) Backups() apipbconnect.BackupsClient { return n.backups }
 
 // Start starts a cluster and waits until all nodes are ready.
 func Start(ctx context.Context, o Options) (_ *Cluster, err error) {
@@ -59,6 +63,7 @@ func Start(ctx context.Context, o Options) (_ *Cluster, err error) {
 			args = []string{n.config, n.Profile}
 		}
 		n.Process = process.New(process.Spec{Name: n.ID, Program: o.Linkd, Args: args, Host: n.Host, Log: n.Log})
+		n.backups = apipbconnect.NewBackupsClient(c.http, "http://"+n.API, connect.WithGRPC())
 		n.operator = apipbconnect.NewOperatorClient(c.http, "http://"+n.API, connect.WithGRPC())
 	}
 	defer func() {

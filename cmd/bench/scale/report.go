@@ -53,6 +53,7 @@ type Result struct {
 	Machine     measure.Used          `json:"machine"`
 	Memory      []int                 `json:"resident_mib"` // of the largest node, every 5 s
 	Latency     measure.Summary       `json:"latency"`
+	Snapshots   int                   `json:"raft_snapshots"` // in the steady period, on the node with the fewest
 	Requests    map[string]measure.MS `json:"requests_ms"`
 	Backlog     measure.Summary       `json:"backlog"`
 	Reattach    measure.Summary       `json:"reattachment"`
@@ -73,7 +74,7 @@ func (r Result) cpuPerEntry() float64 { return measure.Ratio(r.CPUPerEvent*r.Eve
 func Tables(all []Result) []*report.Table {
 	n := report.Number
 	ms := func(v measure.MS) string { return n(float64(v)) }
-	load := &report.Table{Title: "Steady load", Head: []string{"run", "switches", "agents", "live calls", "events/s", "leader cores", "follower cores", "CPU µs/event", "entries/s", "GB/day", "MiB", "p50 ms", "p99 ms"}}
+	load := &report.Table{Title: "Steady load", Head: []string{"run", "switches", "agents", "live calls", "events/s", "leader cores", "follower cores", "CPU µs/event", "entries/s", "GB/day", "MiB", "p50 ms", "p99 ms", "worst ms", "Raft snapshots"}}
 	requests := &report.Table{Title: "Operator requests, ms", Head: []string{"run", "status", "calls", "devices", "metrics"}}
 	crashes := &report.Table{Title: "Failover, ms", Head: []string{"run", "kills", "backlog p50", "p95", "max", "reattachment p50", "max", "cover p50", "max", "worst latency", "resync", "wiped node"}}
 	faults := &report.Table{Title: "Checks", Head: []string{"run", "events", "faults"}}
@@ -81,7 +82,7 @@ func Tables(all []Result) []*report.Table {
 	for _, r := range all {
 		by[r.Name] = r
 		load.Row(r.Name, fmt.Sprint(r.Switches), fmt.Sprint(r.Agents), fmt.Sprint(r.LiveCalls), n(r.Events), n(r.Cores[0]), n(max(r.Cores[1], r.Cores[2])),
-			n(r.CPUPerEvent), n(r.Entries), n(r.Written), fmt.Sprint(r.peak()), ms(r.Latency.P50), ms(r.Latency.P99))
+			n(r.CPUPerEvent), n(r.Entries), n(r.Written), fmt.Sprint(r.peak()), ms(r.Latency.P50), ms(r.Latency.P99), ms(r.Latency.Max), fmt.Sprint(r.Snapshots))
 		requests.Row(r.Name, ms(r.Requests["status"]), ms(r.Requests["calls"]), ms(r.Requests["devices"]), ms(r.Requests["metrics"]))
 		if r.Kills > 0 {
 			crashes.Row(r.Name, fmt.Sprint(r.Kills), ms(r.Backlog.P50), ms(r.Backlog.P95), ms(r.Backlog.Max), ms(r.Reattach.P50), ms(r.Reattach.Max),
@@ -106,6 +107,8 @@ func Tables(all []Result) []*report.Table {
 	atMost("CPU per event, full size relative to a tenth", 1.3, measure.Ratio(full.CPUPerEvent, tenth.CPUPerEvent), " ×")
 	atMost("CPU per entry, sparse run relative to the office run", 1.3, measure.Ratio(by[Sparse].cpuPerEntry(), by[Office].cpuPerEntry()), " ×")
 	atMost("memory per agent, full size relative to a tenth", 1.3, measure.Ratio(float64(full.peak()*tenth.Agents), float64(tenth.peak()*full.Agents)), " ×")
-	atMost("memory per node", 2048, float64(full.peak()), " MiB")
+	if !full.Journals { // their size is a setting
+		atMost("memory per node", 2048, float64(full.peak()), " MiB")
+	}
 	return []*report.Table{load, requests, crashes, faults, report.Targets(targets)}
 }

@@ -57,6 +57,9 @@ func (r *rig) settings(n *holdline.Node) string {
 		fmt.Fprintf(&b, dns, centre.Number(0), centre.Number(agents-1), "station")
 		fmt.Fprintf(&b, dns+"}\n", centre.Number(agents), centre.Number(sw.Devices()-1), "acd")
 	}
+	if r.size.Journals {
+		fmt.Fprintf(&b, "app_listener \"apps\" {\n  address = %q\n  switches = [\"*\"]\n}\n", n.Any)
+	}
 	return b.String()
 }
 
@@ -91,6 +94,11 @@ func (r *rig) start(ctx context.Context) (err error) {
 	leader, err := r.settled(ctx, false)
 	if err != nil {
 		return err
+	}
+	if size.Journals {
+		if err := r.restoreCalls(ctx, leader); err != nil {
+			return fmt.Errorf("fill the journals: %w", err)
+		}
 	}
 	follower := r.cluster.Nodes[0]
 	if follower == leader {

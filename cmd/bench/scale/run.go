@@ -33,8 +33,9 @@ type Size struct {
 	Steady   time.Duration `json:"steady_ns"`
 	Kills    int           `json:"kills"`
 	Wipe     bool          `json:"wipe"`
-	Brief    bool          `json:"brief"` // the checks follow as soon as the clients are back from the last crash
-	Edge     bool          `json:"edge"`  // all clients use one edge node
+	Brief    bool          `json:"brief"`    // the checks follow as soon as the clients are back from the last crash
+	Edge     bool          `json:"edge"`     // all clients use one edge node
+	Journals bool          `json:"journals"` // each node has an application listener, and the journals are full
 }
 
 // standbyAge is how long all standbys have had their monitors before a crash: they need 5 s.
@@ -62,6 +63,11 @@ func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 		t.locked(func() { t.faults = Faults{} })
 	}
 	r.traffic(true)
+	if size.Journals {
+		if err := r.warmUp(ctx); err != nil {
+			return res, err
+		}
+	}
 	if err := r.steady(ctx, leader, &res); err != nil {
 		return res, err
 	}
@@ -81,6 +87,9 @@ func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 
 // memoryEvery is the time between two samples of the nodes' memory.
 const memoryEvery = 5 * time.Second
+
+// steadySnapshots is how many Raft snapshots each node writes at least, in the steady period of a run with journals.
+const steadySnapshots = 2
 
 // steady measures CPU, memory and latency without faults.
 func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) error {
@@ -103,10 +112,12 @@ func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) er
 	before, _ := r.totals()
 	index, written := status(ctx, leader).GetApplied().GetIndex(), measure.WrittenBytes(leader.PID())
 	began, cpu := time.Now(), measure.StartCPU(pids)
-	for left := r.size.Steady; left > 0; left -= memoryEvery {
-		if err := sleep(ctx, min(left, memoryEvery)); err != nil {
+	snapshots := countSnapshots(r.cluster)
+	for time.Since(began) < r.size.Steady || r.size.Journals && res.Snapshots < steadySnapshots {
+		if err := sleep(ctx, min(r.size.Steady, memoryEvery)); err != nil {
 			return err
 		}
+		res.Snapshots = snapshots.fewest()
 		most := 0
 		for _, pid := range pids {
 			most = max(most, measure.ResidentMiB(pid))
@@ -127,7 +138,7 @@ func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) er
 		t.locked(func() { times, t.times = append(times, t.times...), nil })
 	}
 	res.Latency = times.Summary()
-	r.Say("%s: %.0f events/s, cores %.2f, %v MiB, p99 %.0f ms; others used %.0f %% of the machine", r.size.Name, res.Events, res.Cores, res.peak(), res.Latency.P99, 100*res.Machine.Others)
+	r.Say("%s: %.0f events/s, cores %.2f, %v MiB, p99 %.0f ms, worst %.0f ms; others used %.0f %% of the machine", r.size.Name, res.Events, res.Cores, res.peak(), res.Latency.P99, res.Latency.Max, 100*res.Machine.Others)
 	return nil
 }
 
