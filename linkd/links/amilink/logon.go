@@ -13,9 +13,6 @@ import (
 // FreePBX's login key takes a member's settings from AstDB, and sets a lamp. A request does the same itself,
 // because that key is a toggle. Without those entries, it only adds or removes the member.
 
-// membershipScripts are the scripts of SetAgentState, by the requested state.
-var membershipScripts = map[string]script{"loggedOn": (*request).joinQueue, "loggedOff": (*request).leaveQueues}
-
 var errRestrictedQueue = graphlink.Refused("operation", "invalidAgentGroup")
 
 // planMembership returns the request's DN and its actions.
@@ -30,11 +27,19 @@ func (r *request) planMembership() (dn string, actions []ami.Action, err error) 
 	return dn, actions, err
 }
 
-func (r *request) joinQueue() error {
+// setAgentState is a script even for a pause, which would otherwise overtake a logon that is reading AstDB.
+func (r *request) setAgentState() error {
 	dn, actions, err := r.planMembership()
 	if err != nil {
 		return err
 	}
+	if r.Request.Option == "loggedOn" {
+		return r.joinQueue(dn, actions)
+	}
+	return r.changeMembers(dn, actions)
+}
+
+func (r *request) joinQueue(dn string, actions []ami.Action) error {
 	add := &actions[0]
 	if err := r.addPenalty(add, dn); err != nil {
 		return err
@@ -49,21 +54,17 @@ func (r *request) joinQueue() error {
 	return nil
 }
 
-// leaveQueues continues after a queue's refusal, and returns the first.
-func (r *request) leaveQueues() (refusal error) {
-	dn, actions, err := r.planMembership()
-	if err != nil {
-		return err
-	}
-	for _, remove := range actions {
-		err := r.do(remove)
+// changeMembers pauses, unpauses or removes them. It continues after a queue's refusal, and returns the first.
+func (r *request) changeMembers(dn string, actions []ami.Action) (refusal error) {
+	for _, change := range actions {
+		err := r.do(change)
 		switch {
-		case err == nil:
-			r.setLamps(remove, dn, "NOT_INUSE")
 		case errors.Is(err, ami.ErrRefused):
 			refusal = cmp.Or(refusal, err)
-		default:
+		case err != nil:
 			return err
+		case r.Request.Option == "loggedOff":
+			r.setLamps(change, dn, "NOT_INUSE")
 		}
 	}
 	return refusal

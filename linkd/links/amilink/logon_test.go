@@ -68,3 +68,26 @@ func TestOnlyALogoffRemovesAMemberAndItsLamp(t *testing.T) {
 		})
 	}
 }
+
+func TestPauseDoesNotOvertakeALogon(t *testing.T) {
+	for range 10 {
+		inShop(t, false, func(s *shop) {
+			s.play(eventWith("QueueMemberAdded", "Queue", "7002", "Interface", "PJSIP/1001", "StateInterface", "PJSIP/1001", "Membership", "dynamic"))
+			var sent []string
+			s.locked(func() {
+				s.respond = func(m *ami.Message) string {
+					sent = append(sent, m.Get("Action"))
+					return "Message: done"
+				}
+			})
+			for n, q := range []*fsmpb.Request{{Option: "loggedOn", Group: "7003"}, {Option: "notReady"}} {
+				q.Service, q.Device = fsmpb.Service_SET_AGENT_STATE, "1001"
+				s.conn.Execute(uint64(n+1), func() (*driver.Order, error) { return &driver.Order{Request: q}, nil }, func(error) {})
+			}
+			synctest.Wait()
+			if got := strings.Join(sent, " "); !strings.HasPrefix(got, "DBGet DBGet DBGet QueueAdd QueuePause") {
+				t.Errorf("the actions are %s, want the pause after the logon", got)
+			}
+		})
+	}
+}

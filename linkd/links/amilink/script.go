@@ -42,8 +42,8 @@ var (
 
 // script finds a request's script, and the call or agent whose earlier scripts it waits for. It must be called in turn.
 func (r *request) script() (s script, call string) {
-	if change := membershipScripts[r.Request.Option]; change != nil && r.Request.Service == fsmpb.Service_SET_AGENT_STATE {
-		return change, "agent " + r.Picture.Resolve(r.Request.Device)
+	if r.Request.Service == fsmpb.Service_SET_AGENT_STATE {
+		return (*request).setAgentState, "agent " + r.Picture.Resolve(r.Request.Device)
 	}
 	s = scripts[r.Request.Service]
 	c := r.waiter()
