@@ -1,6 +1,7 @@
 package xsilink
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -30,8 +31,29 @@ func (i *inbox) mayBeRedelivered(a arrival) bool {
 
 // setFeedTime sets feedAt, and maps the events whose wait has ended by then.
 func (i *inbox) setFeedTime(at time.Time) {
+	if !i.feedAt.IsZero() {
+		i.endWaitsBefore(cmp.Or(at, time.Now()))
+	}
 	i.feedAt = at
 	if i.Err() == nil {
+		i.unblock()
+	}
+}
+
+// endWaitsBefore stops feedAt at the end of each wait, so that the older of two waiting events is mapped first.
+func (i *inbox) endWaitsBefore(limit time.Time) {
+	for i.Err() == nil {
+		next := limit
+		for _, b := range i.blocked {
+			end := b.order.waiting[b.order.next()].at.Add(causeWait)
+			if end.After(i.feedAt) && end.Before(next) {
+				next = end
+			}
+		}
+		if next.Equal(limit) {
+			return
+		}
+		i.feedAt = next
 		i.unblock()
 	}
 }
