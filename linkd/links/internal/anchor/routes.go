@@ -41,6 +41,10 @@ func (o openRoutes) noteProgress(end *fsmpb.RouteEnded) {
 
 // noteEvent takes a device's event. A dialogue that another association has decided need not end with a message.
 func (o openRoutes) noteEvent(e *fsmpb.CallEvent, device string) {
+	waits := e.GetLocal() == fsmpb.ConnectionState_QUEUED_STATE || e.GetLocal() == fsmpb.ConnectionState_ALERTING
+	if waits && e.GetType() != fsmpb.EventType_CALL_CLEARED && e.Subject.GetDevice() != device {
+		return // it concerns another party, such as an announcement port
+	}
 	switch e.GetType() {
 	case fsmpb.EventType_DIVERTED, fsmpb.EventType_ESTABLISHED, fsmpb.EventType_CONNECTION_CLEARED, fsmpb.EventType_CALL_CLEARED:
 		o.close(device, func(q *fsmpb.RouteRequested) bool { return q.Call == nil || q.Call.Call == e.Subject.GetCall() })

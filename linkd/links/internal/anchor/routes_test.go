@@ -32,3 +32,18 @@ func TestClaimCommitsOnlyOpenRouteRequests(t *testing.T) {
 		}
 	})
 }
+
+// An announcement port leaves the call, which still waits at the route point 1000.
+func TestRouteRequestOutlastsAnotherPartysExit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "b")
+		q := &fsmpb.RouteRequested{SwitchRoute: "r", Device: "1000", Call: &fsmpb.SwitchConn{Call: "x", Device: "1000"}}
+		s.Add(&fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: q}})
+		e := &fsmpb.CallEvent{Via: "1000", Type: fsmpb.EventType_CONNECTION_CLEARED, Subject: &fsmpb.SwitchConn{Call: "x", Device: "4000"}, Local: fsmpb.ConnectionState_QUEUED_STATE}
+		s.Add(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
+		_, _, backlog := s.Inherit(s.v, s.sw)
+		if !slices.ContainsFunc(backlog, func(f *fsmpb.Fact) bool { return f.GetRouteRequested() != nil }) {
+			t.Error("the claim omits the route request of a waiting call")
+		}
+	})
+}
