@@ -118,7 +118,7 @@ func (t *Journals) Erase(c *fsmpb.Erase) state.Result {
 func (t *Journals) eraseRecord(j *fsmpb.Journal, id uint64) {
 	if c := t.EndedCall(j.Switch, id); c.GetNumber() > j.Ended.Floor {
 		j.Ended.Bytes, j.Erased = j.Ended.Bytes-sizeOfCall(c), j.Erased+1
-		t.tables.EndedCalls.Delete(j.Switch, c.Number)
+		t.tables.EndedCalls.Erase(j.Switch, c.Number)
 	}
 }
 

@@ -62,7 +62,14 @@ type HistoryWriter[V NumberedRow] struct{ table *History[V] }
 func (w HistoryWriter[V]) Put(v V) { w.table.core.put(v) }
 
 // Delete removes a row, if it exists.
-func (w HistoryWriter[V]) Delete(sw string, number uint64) { w.table.core.delete(sw, number) }
+func (w HistoryWriter[V]) Delete(sw string, number uint64) {
+	w.table.core.delete(sw, number, (*segment).expire)
+}
+
+// Erase is Delete for personal data. It is slower, but keeps none of the row's bytes in the table's memory.
+func (w HistoryWriter[V]) Erase(sw string, number uint64) {
+	w.table.core.delete(sw, number, (*segment).erase)
+}
 
 // The fields that all numbered rows have.
 const (

@@ -126,3 +126,21 @@ func restoreWithEqualSum(t *testing.T, st *Store) *Data {
 	}
 	return &restored.data
 }
+
+func TestErasedRowLeavesMemory(t *testing.T) {
+	const caller = "+49301234567"
+	st := NewStore()
+	w := st.Writers()
+	for n, text := range []string{caller, "another call"} {
+		number := uint64(n + 1)
+		w.JournalEntries.Put(&fsmpb.JournalEntry{Switch: "a", Number: number, Event: []byte(text)})
+		w.EndedCalls.Put(&fsmpb.EndedCall{Switch: "a", Number: number, Call: number, Record: []byte(text)})
+	}
+	w.JournalEntries.Put(&fsmpb.JournalEntry{Switch: "a", Number: 1})
+	w.EndedCalls.Erase("a", 1)
+	for _, g := range []*segment{st.data.JournalEntries.core.segment("a", 0), st.data.EndedCalls.core.segment("a", 0)} {
+		if bytes.Contains(g.data, []byte(caller)) {
+			t.Errorf("the erased number remains in %q", g.data)
+		}
+	}
+}

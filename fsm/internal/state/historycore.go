@@ -100,17 +100,17 @@ func (h *history) store(sw string, number uint64, encoded []byte) {
 	i, found := g.find(number)
 	if found {
 		old = g.encoded(g.rows[i])
-		g.remove(i)
+		g.erase(i)
 	}
 	g.insert(i, number, encoded)
 	h.noteChange(sw, old, encoded)
 }
 
-func (h *history) delete(sw string, number uint64) {
+func (h *history) delete(sw string, number uint64, remove func(*segment, int)) {
 	g := h.edit(sw, number/segmentRows)
 	if i, found := g.find(number); found {
 		old := g.encoded(g.rows[i])
-		g.remove(i)
+		remove(g, i)
 		h.noteChange(sw, old, nil)
 	}
 	if len(g.rows) == 0 {

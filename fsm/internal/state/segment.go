@@ -46,12 +46,17 @@ func (g *segment) insert(i int, number uint64, encoded []byte) {
 	g.rows = slices.Insert(g.rows, i, rowPlace{number, uint32(from), uint32(len(g.data))})
 }
 
-// remove frees a row's bytes, except those of the first row: old rows expire in order, and their segment with them.
-func (g *segment) remove(i int) {
+// expire leaves the first row's bytes in place: old rows expire in order, and their segment with them.
+func (g *segment) expire(i int) {
 	if i == 0 {
 		g.rows = g.rows[1:]
 		return
 	}
+	g.erase(i)
+}
+
+// erase removes a row with its bytes.
+func (g *segment) erase(i int) {
 	g.rows = slices.Concat(g.rows[:i], g.rows[i+1:])
 	g.repack()
 }
