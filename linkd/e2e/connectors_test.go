@@ -105,3 +105,15 @@ func TestSnapshotClearsAVanishedCallForTheOtherClients(t *testing.T) {
 		}
 	})
 }
+
+func TestEveryMonitorReceivesTheEndOfADialogue(t *testing.T) {
+	testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
+		r, a := inFrontOfConnectors(t, bed, drill.SceneOptions{})
+		b := r.open(t, r.leader.CSTA["tserver1"], "127.0.0.3", 4)
+		b.monitor(t, "6000")
+		r.do(t, switchsim.Move{Action: "inbound", Device: "+19005551", To: "6000"})
+		b.request(t, "RouteRequest")
+		a.send("RouteEnd", "<crossRefIdentifier>"+a.request(t, "RouteRequest").at("crossRefIdentifier").text+"</crossRefIdentifier>")
+		b.request(t, "RouteEnd")
+	})
+}

@@ -306,6 +306,8 @@ func (t *Routes) passOn(r *fsmpb.Route, s *fsmpb.Session, q *fsmpb.RouteAnswer) 
 	last := &fsmpb.Request{Service: fsmpb.Service_ROUTE_REJECT}
 	if q.Kind == fsmpb.RouteAnswer_END {
 		last.Service = fsmpb.Service_ROUTE_END
+		r.Monitoring = slices.DeleteFunc(r.Monitoring, func(session uint64) bool { return session == s.Id })
+		t.emitToMonitors(r, &fsmpb.RouteOver{Reason: q.Reason})
 		defer t.Drop(r.Id)
 	}
 	t.choose(r, t.relay.RouterIntent(s, last, q))
