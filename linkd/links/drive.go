@@ -77,6 +77,7 @@ func (t *tenure) endEpoch(fault error) phase.Handover {
 		return phase.Abrupt
 	}
 	reason := cmp.Or(t.c.conn.Err(), fault, errGivenUp)
+	backlogAge := t.c.silence.BacklogAge() // it can lapse during the flush
 	flushed := t.sink.Flush(t.m.run, factsink.FlushLimit)
 	ctx, cancel := context.WithTimeout(t.m.run, factsink.FlushLimit)
 	defer cancel()
@@ -84,7 +85,7 @@ func (t *tenure) endEpoch(fault error) phase.Handover {
 		t.m.mark(ctx, &fsmpb.LinkReport{Link: t.c.link.name, Eventless: &fsmpb.FactPosition{Epoch: t.epoch, Ordinal: t.sink.Last()}})
 	}
 	report := &fsmpb.LinkReport{Link: t.c.link.name, Epoch: t.epoch, Closed: true, Reason: reason.Error()}
-	report.BacklogAgeMs = t.c.silence.BacklogAge().Milliseconds() // an older release ignores it
+	report.BacklogAgeMs = max(backlogAge, t.c.silence.BacklogAge()).Milliseconds() // an older release ignores it
 	t.m.report(ctx, report)
 	if !flushed {
 		return phase.Abrupt
