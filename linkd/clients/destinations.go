@@ -13,7 +13,7 @@ import (
 
 // NumberToDial returns a destination without its formatting. It must replace the destination before any check,
 // so that the switch receives what was checked. Devices and exact entries of destinations stay as they are. So
-// does any permitted destination on a CSTA switch, which may give punctuation a meaning.
+// does any permitted destination whose punctuation may have a meaning for the switch.
 func (c Client) NumberToDial(v *fsm.State, sw, destination string) string {
 	_, isDevice := v.Device(sw, destination)
 	switch {
@@ -21,10 +21,16 @@ func (c Client) NumberToDial(v *fsm.State, sw, destination string) string {
 		return destination
 	case c.delegated != nil && listsExactly(c.delegated.Destinations, destination):
 		return destination
-	case !v.Emulates(sw) && c.mayReach(v, sw, destination) == nil:
+	case readsPunctuation(v, sw, destination) && c.mayReach(v, sw, destination) == nil:
 		return destination
 	}
 	return dialling.PlainNumber(destination)
+}
+
+// readsPunctuation is true for a CSTA switch, and for BroadWorks if a URI has parameters such as ext.
+func readsPunctuation(v *fsm.State, name, destination string) bool {
+	sw, _ := v.Switch(name)
+	return !v.Emulates(name) || sw.GetProtocol() == "broadworks" && strings.Contains(destination, ";")
 }
 
 // unformat applies NumberToDial to a command.

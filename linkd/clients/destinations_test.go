@@ -46,6 +46,8 @@ func TestFormattedNumberIsCheckedAsItIsDialled(t *testing.T) {
 		isAllowed            bool
 	}{
 		{free, "broadworks", "+1 (900) 555-0123", "+19005550123", true},
+		{free, "broadworks", "tel:+1900;ext=12", "tel:+1900;ext=12", true},
+		{limited, "broadworks", "tel:+1900;ext=12", "+1900", true},
 		{free, "broadworks", "10.1", "10.1", true},
 		{free, "broadworks", "1-01", "1-01", true},
 		{free, "csta", "+1 (900) 555-0123", "+1 (900) 555-0123", true},
