@@ -65,13 +65,12 @@ func TestStatusNamesAClientWithAnotherEncoding(t *testing.T) {
 		const association = "\x60\x07\x80\x02\x07\x80\xa1\x01\x00"
 		for _, test := range []struct {
 			listener, sent string
-			status         int
 			want           string
 		}{
-			{"tserver1", "\x00\x09" + association, 5, `encoding = "ber" and framing = "length"`},
-			{drill.BERListener, association, 5, `framing = "none"`},
-			{drill.BERListener, string(frame(1, "<RequestSystemStatus/>")), 5, "it sends XML"},
-			{drill.BERListener, "", 0, "may be XML"},
+			{"tserver1", "\x00\x09" + association, `encoding = "ber" and framing = "length"`},
+			{drill.BERListener, association, `framing = "none"`},
+			{drill.BERListener, string(frame(1, "<RequestSystemStatus/>")), "it sends XML"},
+			{drill.BERListener, "", "may be XML"},
 		} {
 			c := r.connect(t, r.leader.CSTA[test.listener], "127.0.0.2")
 			if _, err := c.Write([]byte(test.sent)); err != nil {
@@ -79,7 +78,7 @@ func TestStatusNamesAClientWithAnotherEncoding(t *testing.T) {
 			}
 			time.Sleep(3 * time.Second)
 			c.Close()
-			status := strings.Join(strings.Fields(r.operate(t, test.status, "spare", "status")), " ")
+			status := strings.Join(strings.Fields(r.operate(t, 0, "spare", "status")), " ")
 			if !strings.Contains(status, test.want) {
 				t.Errorf("%q is missing in %s", test.want, status)
 			}

@@ -88,5 +88,5 @@ var (
 	SubscriptionRefused  = define(Kind{Name: "subscription_refused", Cause: "resourceAtOrNearingCapacity", Problem: true})
 	ProtectionLost       = define(Kind{Name: "protection_lost", Cause: "lossOfRedundancy", Scope: Promises, Grace: 90 * time.Second})
 	EventsLost           = define(Kind{Name: "events_lost", Cause: "informationMissing", Scope: Promises, Incident: true})
-	ClientEncoding       = define(Kind{Name: "client_encoding", Cause: misconfigured})
+	ClientEncoding       = define(Kind{Name: "client_encoding", Cause: misconfigured, Scope: Clients})
 )
