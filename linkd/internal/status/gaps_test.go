@@ -64,3 +64,13 @@ func TestEachConfirmedGapIsAFindingUntilItHasHadItsAlarm(t *testing.T) {
 		}
 	})
 }
+
+func TestOpenGapStaysRecent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := recordingPBX(t, new(fsmpb.Settings))
+		p.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: fsm.StatusMessagesLost}}})
+		if n := RecentGaps(p.View(), "pbx", p.View().TimeMS()+2*gapCounted.Milliseconds()); n != 1 {
+			t.Errorf("%d of the gaps %v are recent, want 1", n, p.View().Gaps("pbx"))
+		}
+	})
+}

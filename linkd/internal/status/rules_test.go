@@ -287,3 +287,11 @@ func TestLimitsThatAreReached(t *testing.T) {
 		}
 	}
 }
+
+func TestHalfOfTheVotersAreNoQuorum(t *testing.T) {
+	r := well()
+	lost(r, 1)
+	if found := lostQuorum(&snapshot{members: r.Members[:2]}); len(found) != 1 {
+		t.Errorf("one of two voters is lost, and the findings are %v", found)
+	}
+}
