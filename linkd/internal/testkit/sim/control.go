@@ -282,7 +282,8 @@ func (c *control) restart() {
 		}
 	})
 	time.Sleep(w.lag + 2*step)
-	if w.o.has(LeastHelpful) { // the control node may have lost an event, and holds the user's later ones back
+	// The control node may have lost an event, and holds the user's later ones back.
+	if w.o.has(LeastHelpful) || w.o.Protocol == BroadWorks && w.o.has(Restarts) {
 		time.Sleep(missingEventWait)
 	}
 	c.awaitSilence(2 * step)
