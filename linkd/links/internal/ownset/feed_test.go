@@ -174,21 +174,6 @@ func TestRefreshThatRevealsAHoleStillBringsItsSnapshot(t *testing.T) {
 	})
 }
 
-// On a congested path, the snapshot of a request that has timed out can arrive in the place of a later one.
-func TestLateSnapshotIsNoFence(t *testing.T) {
-	withCover(t, func(r *rig) {
-		feed := r.claim()
-		r.congested = true
-		feed.ServeRound(r.Context(), 1, []string{dn})
-		r.congested = false
-		feed.ServeRound(r.Context(), 2, []string{dn})
-		r.wantItems(feed, "fence fence") // only the ends of the rounds
-		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
-		feed.ServeRound(r.Context(), 3, []string{dn})
-		r.wantItems(feed, "fence fence")
-	})
-}
-
 func TestEventOfAFormerCountDoesNotHideThePresentOne(t *testing.T) {
 	withCover(t, func(r *rig) {
 		feed := r.claim()

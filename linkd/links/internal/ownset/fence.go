@@ -68,9 +68,9 @@ func (q *snapshots) timeOut(r *request) {
 	q.finish(r, false)
 }
 
-// noteHole gives up all requests but the newest, because their snapshots may be among the lost events. A
+// noteLoss gives up all requests but the newest, because their snapshots may be among the lost events. A
 // feed that awaits one gets the next.
-func (q *snapshots) noteHole() {
+func (q *snapshots) noteLoss() {
 	q.overdue = 0
 	for len(q.requests) > 1 {
 		q.requests[1].feed = cmp.Or(q.requests[1].feed, q.oldest().feed)
@@ -80,10 +80,21 @@ func (q *snapshots) noteHole() {
 
 func (q *snapshots) mayBeLate() bool { return time.Since(q.givenUpAt) < lateSnapshots }
 
+// hasOverdue reports whether the next snapshot may be that of a request that has timed out.
+func (q *snapshots) hasOverdue() bool { return q.overdue > 0 && q.mayBeLate() }
+
 // awaitsLateSnapshot reports whether a fence of the device may end too early, and so is of no use to a round.
 func (d *device) awaitsLateSnapshot() bool {
+	return slices.ContainsFunc(d.subscriptions, func(sub *subscription) bool { return sub.snapshots.hasOverdue() })
+}
+
+// isDraining reports whether a device still has open requests after a timeout. Their snapshots may be lost too.
+// A further fence would give them its own and time out in their place, which would prolong the wait each time.
+func (s *Set) isDraining(d *device) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	return slices.ContainsFunc(d.subscriptions, func(sub *subscription) bool {
-		return sub.snapshots.overdue > 0 && sub.snapshots.mayBeLate()
+		return sub.snapshots.hasOverdue() && sub.snapshots.oldest() != nil
 	})
 }
 
@@ -195,6 +206,9 @@ func (s *Set) advanceFence(f *fence, arrived bool) {
 
 // passFence runs a whole fence, and reports whether all its snapshots have arrived.
 func (s *Set) passFence(ctx context.Context, class driver.Class, d *device) bool {
+	if s.isDraining(d) {
+		return false
+	}
 	passed, err := s.startFence(ctx, class, d, nil)
 	if err != nil {
 		return false

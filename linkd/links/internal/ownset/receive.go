@@ -109,7 +109,7 @@ func (s *Set) stopWaiting(sub *subscription, e *xsi.SubscriptionEvent) {
 
 func (s *Set) skipHole(sub *subscription) {
 	sub.counter.skipHole()
-	sub.snapshots.noteHole()
+	sub.snapshots.noteLoss()
 	s.lose(sub.device, "events are missing")
 	s.takeEarly(sub)
 }
@@ -117,6 +117,7 @@ func (s *Set) skipHole(sub *subscription) {
 // restart takes the first event of a new count, which hides whether events were lost before it.
 func (s *Set) restart(sub *subscription, e *xsi.SubscriptionEvent) {
 	d := sub.device
+	sub.snapshots.noteLoss()
 	switch {
 	case sub.bringsCalls():
 		for _, other := range d.subscriptions {

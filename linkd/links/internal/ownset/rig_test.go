@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,7 +26,7 @@ type rig struct {
 	*testing.T
 	set *Set
 	// congested is true while no snapshot follows a refresh.
-	congested bool
+	congested atomic.Bool
 
 	mu             sync.Mutex
 	events, number int
@@ -57,7 +58,7 @@ func (r *rig) Subscribe(ctx context.Context, _ string, _ xsi.Package) (*xsi.Subs
 }
 
 func (r *rig) Refresh(_ context.Context, _ driver.Class, id string) (*xsi.Subscription, error) {
-	if !r.congested {
+	if !r.congested.Load() {
 		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
 	}
 	return &xsi.Subscription{SubscriptionID: id}, nil

@@ -1,0 +1,71 @@
+package ownset
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdline/holdline/transport/xsi"
+)
+
+// withCover runs each of these tests in a synctest bubble.
+
+// loseSnapshots starts rounds whose snapshots never come, one per second.
+func (r *rig) loseSnapshots(feed *Feed, rounds int) {
+	r.congested.Store(true)
+	for range rounds {
+		go feed.ServeRound(r.Context(), 0, []string{dn})
+		time.Sleep(time.Second)
+	}
+	r.congested.Store(false)
+}
+
+// wantFence serves a round, which must add the device's fence.
+func (r *rig) wantFence(feed *Feed) {
+	r.Helper()
+	const number = 1
+	feed.ServeRound(r.Context(), number, []string{dn})
+	isFence := func(item Item) bool { return item.Round == number && item.Device == dn }
+	if !slices.ContainsFunc(feed.Take(), isFence) {
+		r.Error("the round has no fence for the device")
+	}
+}
+
+func TestNewCountGivesUpTheSnapshotsOfTheOldOne(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.loseSnapshots(feed, 3)
+		r.number = 0
+		r.must(feed.Refresh(r.Context(), target.User))
+		r.wantFence(feed)
+	})
+}
+
+// Each snapshot completes an earlier round's request, so the last round would be the one to time out.
+func TestOverlappingRoundsDoNotInheritLostSnapshots(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.loseSnapshots(feed, 3)
+		time.Sleep(2500 * time.Millisecond) // only the first has timed out
+		for range 40 {
+			go feed.ServeRound(r.Context(), 0, []string{dn})
+			time.Sleep(time.Second)
+		}
+		r.wantFence(feed)
+	})
+}
+
+// On a congested path, the snapshot of a request that has timed out can arrive in the place of a later one.
+func TestLateSnapshotIsNoFence(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.congested.Store(true)
+		feed.ServeRound(r.Context(), 1, []string{dn})
+		r.congested.Store(false)
+		feed.ServeRound(r.Context(), 2, []string{dn})
+		r.wantItems(feed, "fence fence") // only the ends of the rounds
+		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
+		feed.ServeRound(r.Context(), 3, []string{dn})
+		r.wantItems(feed, "fence fence")
+	})
+}
