@@ -39,7 +39,7 @@ func afterTrial(u *apipb.ServiceUse) string {
 		parts = append(parts, number(u.Altered)+" without "+strings.Join(u.Dropped, ", "))
 	}
 	if len(parts) == 0 {
-		return "accepted"
+		return "allowed" // the switch can still refuse it
 	}
 	return strings.Join(parts, "; ")
 }

@@ -37,7 +37,7 @@ func TestTrialForetellsRejectedAndAlteredRequests(t *testing.T) {
 			c.monitor(t, "1900")
 
 			report := strings.Join(strings.Fields(r.operate(t, 0, "AFTER-THE-TRIAL", "trial")), " ")
-			for _, want := range []string{"MonitorStart 2 accepted", "MakeCall 1 1 without privateData", "RecordMessage 1 1 rejected with securityViolation"} {
+			for _, want := range []string{"MonitorStart 2 allowed", "MakeCall 1 1 without privateData", "RecordMessage 1 1 rejected with securityViolation"} {
 				if !strings.Contains(report, "spare pbx "+want) {
 					t.Errorf("%s: %q is missing in %s", protocol, want, report)
 				}
