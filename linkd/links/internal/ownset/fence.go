@@ -32,8 +32,10 @@ type snapshots struct {
 	requests []*request
 	// givenUpAt is when a request was last given up.
 	givenUpAt time.Time
-	// overdue counts the requests that have timed out, and whose snapshots can still pass for those of later ones.
-	overdue int
+	// overdue counts the abandoned requests, whose snapshots can pass for those of later ones. overdueAt is
+	// when the last was abandoned.
+	overdue   int
+	overdueAt time.Time
 }
 
 func (q *snapshots) oldest() *request {
@@ -56,39 +58,41 @@ func (q *snapshots) finish(r *request, arrived bool) {
 	r.done(arrived)
 }
 
-// timeOut gives up a request that the server may yet respond to, unless it has ended.
-func (q *snapshots) timeOut(r *request) {
+// abandon gives up a request whose snapshot may yet come, unless it has ended.
+func (q *snapshots) abandon(r *request) {
 	if !slices.Contains(q.requests, r) {
 		return
 	}
-	if !q.mayBeLate() {
+	if !q.hasOverdue() {
 		q.overdue = 0
 	}
 	q.overdue++
+	q.overdueAt = time.Now()
 	q.finish(r, false)
 }
 
-// noteLoss gives up all requests but the newest, because their snapshots may be among the lost events. A
+// noteLoss abandons all requests but the newest, because their snapshots may be among the lost events. A
 // feed that awaits one gets the next.
 func (q *snapshots) noteLoss() {
-	q.overdue = 0
 	for len(q.requests) > 1 {
 		q.requests[1].feed = cmp.Or(q.requests[1].feed, q.oldest().feed)
-		q.finish(q.oldest(), false)
+		q.abandon(q.oldest())
 	}
 }
 
 func (q *snapshots) mayBeLate() bool { return time.Since(q.givenUpAt) < lateSnapshots }
 
-// hasOverdue reports whether the next snapshot may be that of a request that has timed out.
-func (q *snapshots) hasOverdue() bool { return q.overdue > 0 && q.mayBeLate() }
+// hasOverdue reports whether the next snapshot may be that of an abandoned request.
+func (q *snapshots) hasOverdue() bool {
+	return q.overdue > 0 && time.Since(q.overdueAt) < lateSnapshots
+}
 
 // awaitsLateSnapshot reports whether a fence of the device may end too early, and so is of no use to a round.
 func (d *device) awaitsLateSnapshot() bool {
 	return slices.ContainsFunc(d.subscriptions, func(sub *subscription) bool { return sub.snapshots.hasOverdue() })
 }
 
-// isDraining reports whether a device still has open requests after a timeout. Their snapshots may be lost too.
+// isDraining reports whether a device has open requests behind an abandoned one. Their snapshots may be lost too.
 // A further fence would give them its own and time out in their place, which would prolong the wait each time.
 func (s *Set) isDraining(d *device) bool {
 	s.mu.Lock()
@@ -103,7 +107,7 @@ func (s *Set) limitWait(sub *subscription, r *request) {
 	time.AfterFunc(s.o.SnapshotWait, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		sub.snapshots.timeOut(r)
+		sub.snapshots.abandon(r)
 	})
 }
 
@@ -123,14 +127,22 @@ func (s *Set) refresh(ctx context.Context, class driver.Class, sub *subscription
 		s.limitWait(sub, r)
 		return nil
 	}
-	if errors.Is(err, context.DeadlineExceeded) && !xsi.NotObeyed(err) {
-		sub.snapshots.timeOut(r)
+	if lacksResponse(err) {
+		sub.snapshots.abandon(r)
 	}
 	sub.snapshots.finish(r, false)
 	if s.o.Server.Refused(err) {
 		s.ended(sub.id)
 	}
 	return err
+}
+
+// lacksResponse reports whether a request was sent, and its response was lost or is late.
+func lacksResponse(err error) bool {
+	if failed, ok := errors.AsType[*xsi.RequestError](err); ok {
+		return failed.Sent
+	}
+	return errors.Is(err, context.DeadlineExceeded)
 }
 
 func ignoreSnapshot() *request { return &request{done: func(bool) {}} }

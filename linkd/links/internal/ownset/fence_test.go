@@ -1,6 +1,7 @@
 package ownset
 
 import (
+	"io"
 	"slices"
 	"testing"
 	"time"
@@ -20,24 +21,62 @@ func (r *rig) loseSnapshots(feed *Feed, rounds int) {
 	r.congested.Store(false)
 }
 
-// wantFence serves a round, which must add the device's fence.
-func (r *rig) wantFence(feed *Feed) {
+// wantFence serves a round, and checks whether that adds the device's fence.
+func (r *rig) wantFence(feed *Feed, want bool) {
 	r.Helper()
 	const number = 1
 	feed.ServeRound(r.Context(), number, []string{dn})
 	isFence := func(item Item) bool { return item.Round == number && item.Device == dn }
-	if !slices.ContainsFunc(feed.Take(), isFence) {
-		r.Error("the round has no fence for the device")
+	if got := slices.ContainsFunc(feed.Take(), isFence); got != want {
+		r.Errorf("the device's fence is %t, want %t", got, want)
 	}
 }
 
-func TestNewCountGivesUpTheSnapshotsOfTheOldOne(t *testing.T) {
+func TestRefreshAfterANewCountBringsItsSnapshot(t *testing.T) {
 	withCover(t, func(r *rig) {
 		feed := r.claim()
-		r.loseSnapshots(feed, 3)
+		r.loseSnapshots(feed, 1)
 		r.number = 0
 		r.must(feed.Refresh(r.Context(), target.User))
-		r.wantFence(feed)
+		if !slices.ContainsFunc(feed.Take(), func(item Item) bool { return item.Kind == Event }) {
+			r.Error("the snapshot went to a request from before the new count")
+		}
+	})
+}
+
+// A hole does not show which snapshots are lost, and which are still on their way.
+func TestNoFenceWhileASnapshotFromBeforeAHoleMayCome(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.loseSnapshots(feed, 1)
+		r.next(held)
+		r.must(feed.Refresh(r.Context(), target.User))
+		time.Sleep(2 * holeWait)
+		r.wantFence(feed, false)
+		time.Sleep(lateSnapshots)
+		r.wantFence(feed, true)
+	})
+}
+
+func TestNoFenceWhileTheSnapshotOfALostResponseMayCome(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.failure.Store(new(error(&xsi.RequestError{Sent: true, Err: io.EOF})))
+		r.wantFence(feed, false)
+		r.wantFence(feed, false)
+		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
+		r.wantFence(feed, true)
+	})
+}
+
+func TestUnsentRefreshDoesNotReviveALostSnapshot(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.loseSnapshots(feed, 1)
+		time.Sleep(2 * lateSnapshots)
+		r.failure.Store(new(error(&xsi.RequestError{Err: io.EOF})))
+		r.wantFence(feed, false)
+		r.wantFence(feed, true)
 	})
 }
 
@@ -51,7 +90,7 @@ func TestOverlappingRoundsDoNotInheritLostSnapshots(t *testing.T) {
 			go feed.ServeRound(r.Context(), 0, []string{dn})
 			time.Sleep(time.Second)
 		}
-		r.wantFence(feed)
+		r.wantFence(feed, true)
 	})
 }
 

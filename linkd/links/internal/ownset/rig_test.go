@@ -27,6 +27,8 @@ type rig struct {
 	set *Set
 	// congested is true while no snapshot follows a refresh.
 	congested atomic.Bool
+	// failure is the result of the next refresh; nil: it succeeds.
+	failure atomic.Pointer[error]
 
 	mu             sync.Mutex
 	events, number int
@@ -58,6 +60,9 @@ func (r *rig) Subscribe(ctx context.Context, _ string, _ xsi.Package) (*xsi.Subs
 }
 
 func (r *rig) Refresh(_ context.Context, _ driver.Class, id string) (*xsi.Subscription, error) {
+	if err := r.failure.Swap(nil); err != nil {
+		return nil, *err
+	}
 	if !r.congested.Load() {
 		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
 	}
