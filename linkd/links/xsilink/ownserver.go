@@ -3,10 +3,13 @@ package xsilink
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/ownset"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -28,18 +31,30 @@ func (s ownServer) request(ctx context.Context, class driver.Class, send func(co
 	return ch.await(ctx, class, func(ctx context.Context) error { return send(ctx, ch) })
 }
 
-// await is afterBackOff for a caller that waits. If it fails, send may still be running.
+// await is afterBackOff for a caller that waits. If the wait ends early, it withdraws the request, or returns
+// ownset.ErrNoResponse because send has begun. send may then still be running.
 func (l *link) await(ctx context.Context, class driver.Class, send func(context.Context) error) error {
 	result := make(chan error, 1)
-	l.afterBackOff(class, forRefreshing, func(ctx context.Context) { result <- send(ctx) }, func(err error) { result <- err })
+	var decided atomic.Bool // by sending or by withdrawing, whichever comes first
+	sendUnlessWithdrawn := func(ctx context.Context) {
+		if !decided.Swap(true) {
+			result <- send(ctx)
+		}
+	}
+	l.afterBackOff(class, forRefreshing, sendUnlessWithdrawn, func(err error) { result <- err })
+	var cause error
 	select {
 	case err := <-result:
 		return err
 	case <-l.Done():
-		return driver.ErrClosed
+		cause = driver.ErrClosed
 	case <-ctx.Done():
-		return ctx.Err()
+		cause = ctx.Err()
 	}
+	if sent := decided.Swap(true); sent {
+		return fmt.Errorf("%w: %w", ownset.ErrNoResponse, cause)
+	}
+	return cause
 }
 
 func (s ownServer) Subscribe(ctx context.Context, user string, p xsi.Package) (*xsi.Subscription, error) {

@@ -142,7 +142,7 @@ func lacksResponse(err error) bool {
 	if failed, ok := errors.AsType[*xsi.RequestError](err); ok {
 		return failed.Sent
 	}
-	return errors.Is(err, context.DeadlineExceeded)
+	return errors.Is(err, ErrNoResponse)
 }
 
 func ignoreSnapshot() *request { return &request{done: func(bool) {}} }

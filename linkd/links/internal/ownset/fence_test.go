@@ -59,14 +59,16 @@ func TestNoFenceWhileASnapshotFromBeforeAHoleMayCome(t *testing.T) {
 }
 
 func TestNoFenceWhileTheSnapshotOfALostResponseMayCome(t *testing.T) {
-	withCover(t, func(r *rig) {
-		feed := r.claim()
-		r.failure.Store(new(error(&xsi.RequestError{Sent: true, Err: io.EOF})))
-		r.wantFence(feed, false)
-		r.wantFence(feed, false)
-		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
-		r.wantFence(feed, true)
-	})
+	for _, failure := range []error{&xsi.RequestError{Sent: true, Err: io.EOF}, ErrNoResponse} {
+		withCover(t, func(r *rig) {
+			feed := r.claim()
+			r.failure.Store(&failure)
+			r.wantFence(feed, false)
+			r.wantFence(feed, false)
+			r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscription})
+			r.wantFence(feed, true)
+		})
+	}
 }
 
 func TestUnsentRefreshDoesNotReviveALostSnapshot(t *testing.T) {

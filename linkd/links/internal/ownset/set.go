@@ -2,6 +2,7 @@ package ownset
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -14,6 +15,9 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 	"golang.org/x/sync/errgroup"
 )
+
+// ErrNoResponse is a Server's error for a request that it has sent, and no longer waits for.
+var ErrNoResponse = errors.New("no response")
 
 // Server sends requests for the node's own application. A class is the request's priority.
 type Server interface {
