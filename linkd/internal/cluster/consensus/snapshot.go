@@ -56,16 +56,18 @@ type ownSnapshot struct {
 }
 
 func (s *ownSnapshot) Persist(sink raft.SnapshotSink) error {
-	if err := s.FSMSnapshot.Persist(unclosed{s.n.paced(sink)}); err != nil {
+	if err := s.FSMSnapshot.Persist(ownSink{s.n.paced(sink), s}); err != nil {
 		return err
 	}
 	s.n.completing <- struct{}{}
 	s.completing = true
-	if s.n.installed.Load() != s.installed {
+	if s.isSuperseded() {
 		return errSuperseded
 	}
 	return nil
 }
+
+func (s *ownSnapshot) isSuperseded() bool { return s.n.installed.Load() != s.installed }
 
 func (s *ownSnapshot) Release() {
 	if s.completing {
@@ -74,7 +76,19 @@ func (s *ownSnapshot) Release() {
 	s.FSMSnapshot.Release()
 }
 
-// unclosed leaves it to Raft to close or cancel a sink.
-type unclosed struct{ raft.SnapshotSink }
+// ownSink is the sink that the state machine sees.
+type ownSink struct {
+	raft.SnapshotSink
+	snapshot *ownSnapshot
+}
 
-func (unclosed) Close() error { return nil }
+// Write ends a superseded snapshot at once, because that keeps a whole former state in memory.
+func (s ownSink) Write(p []byte) (int, error) {
+	if s.snapshot.isSuperseded() {
+		return 0, errSuperseded
+	}
+	return s.SnapshotSink.Write(p)
+}
+
+// Close leaves it to Raft to close or cancel the sink.
+func (ownSink) Close() error { return nil }

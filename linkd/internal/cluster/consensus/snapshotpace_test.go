@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,4 +50,18 @@ func TestSnapshotYieldsWhileTheNodeLags(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSupersededSnapshotEndsAfterItsPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := &Node{ctx: t.Context(), completing: make(chan struct{}, 1)}
+		n.PaceSnapshots(func() time.Duration { return time.Hour })
+		time.AfterFunc(snapshotPause/2, func() { n.installed.Add(1) })
+		began := time.Now()
+		s := &ownSnapshot{FSMSnapshot: zeroSnapshot(2000), n: n}
+		err := s.Persist(new(raft.DiscardSnapshotSink))
+		if took := time.Since(began); !errors.Is(err, errSuperseded) || took != snapshotPause {
+			t.Errorf("the snapshot took %s with error %v, want errSuperseded after %s", took, err, snapshotPause)
+		}
+	})
 }
