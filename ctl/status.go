@@ -59,6 +59,7 @@ func status(ctx context.Context, c *cmd) error {
 		return err
 	}
 	v.warnOfUnseenClients(c)
+	v.warnOfTrials(c)
 	return v.result()
 }
 
@@ -160,6 +161,18 @@ func (v *statusView) unattachedClients() string {
 		return ""
 	}
 	return "these clients have no attached session: " + someOf(names, 5) + "; check their links, and their names in linkctl client list"
+}
+
+// warnOfTrials is for the check of a cut-over, which an attached client passes although it can control no call.
+func (v *statusView) warnOfTrials(c *cmd) {
+	if len(v.namedClients) == 0 {
+		return
+	}
+	for _, sw := range v.Switches {
+		if sw.Trial {
+			fmt.Fprintf(c.std.Err, "linkctl: warning: switch %[1]s is on trial, and rejects call control; for a cut-over, run linkctl trial end %[1]s\n", clean(sw.Name))
+		}
+	}
 }
 
 // warnOfUnseenClients names the clients that --clients does not check.

@@ -35,6 +35,7 @@ func awaitRedundancy(ctx context.Context, c *cmd) error {
 	missing := v.obstacle()
 	if missing == "" {
 		v.warnOfUnseenClients(c)
+		v.warnOfTrials(c)
 		if absence := v.Verdict.ClientObstacle; absence != "" {
 			fmt.Fprintf(c.std.Err, "linkctl: warning: %s\n", clean(absence))
 		}

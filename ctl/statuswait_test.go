@@ -117,3 +117,12 @@ func TestStatusFollowsTheNodesVerdict(t *testing.T) {
 		run(t, []string{serve(t, f)}, strings.Fields("status "+c.flags)...).want(t, c.code, c.text)
 	}
 }
+
+func TestCutOverCheckWarnsOfATrial(t *testing.T) {
+	f := newFake()
+	f.status.Verdict = &apipb.Verdict{AttachedClients: []string{"primary"}}
+	f.status.Switches = []*apipb.SwitchStatus{{Name: "pbx", Status: "normal", Trial: true}}
+	for _, flags := range []string{"--client primary", "--wait --timeout 10ms --client primary"} {
+		run(t, []string{serve(t, f)}, strings.Fields("status "+flags)...).want(t, exitOK, "warning: switch pbx is on trial")
+	}
+}
