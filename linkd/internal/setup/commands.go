@@ -46,6 +46,7 @@ func (d *draft) printNext(ctx context.Context) {
 		d.printf("\n")
 	}
 	d.printConnections(ctx)
+	d.printOtherEncodings()
 	if d.hasAppClient() {
 		d.printf("Create the applications' token%s:\n  %s token create --role application %s\n", l.where(), linkctl, appClient)
 	}

@@ -16,6 +16,8 @@ import (
 // probeListen is how long the probe collects events, whose call IDs can identify the switch.
 const probeListen = 2 * time.Second
 
+var berEncoding = probe.Setting{Name: "encoding", Value: config.Quote("ber")}
+
 // switchSettings are the probe's recommendations, or else what follows from the flags.
 func (d *draft) switchSettings() (all []probe.Setting) {
 	if d.settings != nil {
@@ -73,7 +75,7 @@ func (d *draft) probeCSTA(ctx context.Context) error {
 // probedBER returns a listener's lines for the encoding and framing that the probe has found, or "" for XML.
 // A client uses those of its present link to the switch.
 func (d *draft) probedBER() (lines string) {
-	if !slices.Contains(d.settings, probe.Setting{Name: "encoding", Value: config.Quote("ber")}) {
+	if !slices.Contains(d.settings, berEncoding) {
 		return ""
 	}
 	for _, s := range d.settings {
@@ -82,6 +84,18 @@ func (d *draft) probedBER() (lines string) {
 		}
 	}
 	return lines
+}
+
+// printOtherEncodings names the XML listeners of BER switches. Only a probe changes a listener's encoding,
+// so that a script's flags give the same files in every release.
+func (d *draft) printOtherEncodings() {
+	for _, l := range d.switchListeners() {
+		usesBER := l.sw.profileIsBER() || slices.Contains(l.sw.switchSettings(), berEncoding)
+		if l.Kind == csta && usesBER && l.sw.settings == nil {
+			d.printf("Switch %s uses BER, but its CSTA listener uses XML. For clients that now connect to the switch itself,\n"+
+				"set encoding = \"ber\" and the switch's framing in each csta_listener block.\n", l.sw.name)
+		}
+	}
 }
 
 func (d *draft) runProbe(ctx context.Context, listen time.Duration) (*probe.Report, error) {

@@ -144,6 +144,16 @@ func TestListenerHasTheProbedEncoding(t *testing.T) {
 	}
 }
 
+func TestInitNamesTheXMLListenerOfABERSwitch(t *testing.T) {
+	for profile, want := range map[string]bool{"panasonic-kx": true, "mitel-mx-one": false} {
+		h := newHost(t)
+		h.must(Options{Seed: Seed{CSTA: "pbx:1040", DNs: "1000", Clients: "192.0.2.8", Profile: profile}})
+		if got := strings.Contains(h.out.String(), "listener uses XML"); got != want {
+			t.Errorf("%s: the notice is %t, want %t:\n%s", profile, got, want, &h.out)
+		}
+	}
+}
+
 func TestLoginHasTheProfilesFormat(t *testing.T) {
 	for address, want := range map[string]string{"aes:4721": "<a:password>a&lt;&amp;%s</a:password>", "hipath:7001": "cti:a<&%s"} {
 		h := newHost(t)
