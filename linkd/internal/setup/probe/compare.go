@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ const (
 	maxLag, tolerableLag = 5 * time.Second, 250 * time.Millisecond
 	// warmUp, plus the lag, is how long after a monitor's start the other's events may predate it.
 	warmUp = time.Second
+	// maxEarly bounds the events of one device that may predate the other monitor.
+	maxEarly = 32
 )
 
 // stream is one monitor's events, and their times of arrival.
@@ -36,6 +39,8 @@ type comparison struct {
 	// delays has the time between the two copies of each event.
 	delays []time.Duration
 }
+
+func newComparison() *comparison { return &comparison{parties: make(map[string]bool)} }
 
 // listen collects events, and compares those of the associations that have monitors with the first one's.
 func (r *Report) listen(ctx context.Context, standbys ...*association) {
@@ -58,22 +63,58 @@ func (r *Report) listen(ctx context.Context, standbys ...*association) {
 }
 
 func (r *Report) compare(a *association, end time.Time) *comparison {
-	c := &comparison{parties: make(map[string]bool)}
+	c := newComparison()
 	margin := warmUp + max(r.o.Switch.MonitorLag, repeated(r.attempts[0].monitorDelays()))
 	for _, device := range a.watched() {
 		own, _ := a.stream(device)
 		if active, ok := r.attempts[0].stream(device); ok {
-			c.add(active, own, own.started.Add(margin), end)
+			from := own.started.Add(margin)
+			active, own = commonStart(active.since(own.started), own, from, end)
+			c.add(active, own, from, end)
 		}
 	}
 	return c
 }
 
+// since omits the events that arrived before a time.
+func (s stream) since(t time.Time) stream { return s.skip(s.countBefore(t)) }
+
+func (s stream) countBefore(t time.Time) int {
+	n, _ := slices.BinarySearchFunc(s.times, t, time.Time.Compare)
+	return n
+}
+
+func (s stream) skip(n int) stream { return stream{s.started, s.events[n:], s.times[n:]} }
+
+// commonStart omits those of one stream's events before from that leave the fewest faults. Among equal events,
+// one that predates the other monitor would otherwise shift all later pairs.
+func commonStart(active, own stream, from, end time.Time) (stream, stream) {
+	best := [2]stream{active, own}
+	fewest := uint64(math.MaxUint64)
+	try := func(active, own stream) {
+		c := newComparison()
+		c.add(active, own, from, end)
+		if faults := c.faults(); faults < fewest {
+			best = [2]stream{active, own}
+			fewest = faults
+		}
+	}
+	try(active, own)
+	for n := 1; n <= maxEarly && fewest > 0; n++ {
+		if n <= active.countBefore(from) {
+			try(active.skip(n), own)
+		}
+		if n <= own.countBefore(from) {
+			try(active, own.skip(n))
+		}
+	}
+	return best[0], best[1]
+}
+
 // add compares one device's events. One without a counterpart counts only if it arrived between from and end.
 func (c *comparison) add(active, own stream, from, end time.Time) {
 	isDue := func(at time.Time) bool { return at.After(from) && at.Before(end) }
-	first, _ := slices.BinarySearchFunc(active.times, own.started, time.Time.Compare)
-	events, times := active.events[first:], active.times[first:]
+	events, times := active.events, active.times
 	paired := make([]bool, len(own.events))
 	for i, j := range evidence.Align(events, own.events) {
 		if j < 0 {
@@ -95,6 +136,11 @@ func (c *comparison) add(active, own stream, from, end time.Time) {
 			c.extra++
 		}
 	}
+}
+
+func (c *comparison) faults() uint64 {
+	t := c.record.Tally()
+	return t.Differed + t.Missing + c.extra
 }
 
 func (c *comparison) awaitsCopies() bool { return c.record.Tally().Missing+c.extra > 0 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/group/instant"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -138,4 +139,35 @@ func TestProbeTouchesOneDNIfANewMonitorEndsTheOlder(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestEqualEventsAtTheStartShiftNoPair(t *testing.T) {
+	began := time.Now()
+	// Each letter is an event, 0.3 s after the one before it. A space is none.
+	streamOf := func(letters string) (s stream) {
+		for i, letter := range letters {
+			if letter != ' ' {
+				s.events = append(s.events, &fsmpb.Fact{Body: &fsmpb.Fact_Other{Other: &fsmpb.OtherEvent{Name: string(letter)}}})
+				s.times = append(s.times, began.Add(time.Duration(i)*300*time.Millisecond))
+			}
+		}
+		return s
+	}
+	for _, test := range []struct {
+		active, own string
+		agree       bool
+	}{
+		{"ppppppxpppy", " pppppxpppy", true},
+		{"  ppppxpppy", "ppppppxpppy", true},
+		{"ppppppxpppy", " pppppxp py", false},
+		{"ppppppppppp", "", false},
+	} {
+		from, end := began.Add(warmUp), began.Add(time.Minute)
+		active, own := commonStart(streamOf(test.active), streamOf(test.own), from, end)
+		c := newComparison()
+		c.add(active, own, from, end)
+		if agree := c.fault() == ""; agree != test.agree {
+			t.Errorf("%q and %q: %s", test.active, test.own, c)
+		}
+	}
 }
