@@ -18,25 +18,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-const catchUpTime = 5 * time.Second
-
 func (s *Service) cluster() backup.Cluster {
 	return backup.Cluster{State: s.o.Replica.View(), NowMS: time.Now().UnixMilli(), Secrets: s.o.Secrets}
-}
-
-// catchUp waits until this node has applied all that the leader has.
-func (s *Service) catchUp(ctx context.Context) error {
-	soon, cancel := context.WithTimeout(ctx, catchUpTime)
-	defer cancel()
-	leader, err := s.Intents(soon, connect.NewRequest(&apipb.IntentsRequest{Read: &apipb.Read{Leader: true}})) // any read has its index
-	if err != nil {
-		return s.notLeader()
-	}
-	_, err = s.o.Replica.WaitFor(soon, func(v *fsm.State) bool { return v.Index() >= leader.Msg.Applied.Index })
-	if err != nil {
-		return s.notLeader()
-	}
-	return nil
 }
 
 // Backup implements the call of this name.

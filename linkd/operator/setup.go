@@ -21,6 +21,9 @@ import (
 
 // Apply implements the call of this name.
 func (s *Service) Apply(ctx context.Context, req *connect.Request[apipb.ApplyRequest]) (*connect.Response[apipb.ApplyResponse], error) {
+	if err := s.catchUpIfLed(ctx); err != nil {
+		return nil, err
+	}
 	q := req.Msg
 	v, err := s.atLevel(ctx, fsm.LevelOperators, "does not support configuration changes")
 	if err != nil {
