@@ -7,7 +7,7 @@ route:
     - receiver: page
       matchers: [severity="critical"]
       group_by: [job, alertname]
-      group_wait: 30s
+      group_wait: 5s # below the rules' interval: an alert that ends unsent would still silence HoldlineGap
 
 # A page needs no ticket for its consequences.
 inhibit_rules:

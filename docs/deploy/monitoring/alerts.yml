@@ -53,7 +53,8 @@ groups:
       - alert: HoldlineGap
         expr: |
           max by (job, object) (last_over_time(holdline_alarm{name="events_lost"}[2m])) == 1
-          unless on (job, object) last_over_time(holdline_alarm{health="unhealthy"}[5m])
+          unless on (job, object) last_over_time(holdline_alarm{health="unhealthy", name!="clients_unserved"}[5m])
+          unless on (job, object) last_over_time(ALERTS{alertname="HoldlineUnhealthy", alertstate="firing"}[5m])
           unless on (job) last_over_time(ALERTS{alertname="HoldlineNobodyLeads", alertstate="firing"}[5m])
           unless on (job) (
             (ALERTS{alertname="HoldlineSiteLost"} or last_over_time(ALERTS{alertname="HoldlineSiteLost", alertstate="firing"}[5m]))

@@ -204,3 +204,14 @@ tests:
       - expr: *pages
         eval_time: 20m
         exp_samples: [{labels: '{alertname="HoldlineUnhealthy"}', value: 1}]
+
+  - name: a client's excused absence hides no gap
+    interval: 15s
+    input_series:
+      - {series: 'process_start_time_seconds{job="holdline"}', values: 1x4 2x76}
+      - {series: 'holdline_alarm{job="holdline", name="clients_unserved", object="pbx", health="unhealthy"}', values: _x6 1x4 stale}
+      - {series: 'holdline_alarm{job="holdline", name="events_lost", object="pbx", health="degraded"}', values: _x6 1x3 stale}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="HoldlineGap"}', value: 1}]
