@@ -112,5 +112,9 @@ func (c *Conn) purge(application string, unused func() bool) bool {
 // ofThisSwitch lists an application's subscriptions in the channel sets of this cluster and switch.
 func (c *Conn) ofThisSwitch(ctx context.Context, application string) ([]xsi.Subscription, error) {
 	all, err := c.subscriptionsOf(ctx, application)
-	return slices.DeleteFunc(all, func(x xsi.Subscription) bool { return !strings.HasPrefix(x.ChannelSetID+":", c.shared.SetID+":") }), err
+	return slices.DeleteFunc(all, func(x xsi.Subscription) bool { return !c.isOfThisSwitch(x) }), err
+}
+
+func (c *Conn) isOfThisSwitch(x xsi.Subscription) bool {
+	return strings.HasPrefix(x.ChannelSetID+":", c.shared.SetID+":")
 }

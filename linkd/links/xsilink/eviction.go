@@ -16,8 +16,11 @@ import (
 // At the server's limit on subscriptions, the active link's come first. It deletes those of other nodes
 // itself, because they may be dead.
 //
-// No error code tells that limit from a user who lacks a service. So the link first tries a subscription that
-// only a limit can prevent, and harms no standby if that succeeds.
+// A limit can apply to the login, or to each user and package. Another node's subscription to the same user and
+// package, a rival, makes room under either, and shows that the user has the service.
+//
+// No error code tells a limit from a missing service. So without a rival, the link first tries a subscription
+// that only a limit can prevent, and harms no standby if that succeeds.
 
 const (
 	// victimsFor is how long a list of other nodes' subscriptions is used.
@@ -52,7 +55,8 @@ func (e *evictor) subscribe(ctx context.Context, user string, p xsi.Package) (*x
 		return nil, err
 	}
 	made, err := e.server.Subscribe(ctx, user, p)
-	needsRoom := refused(err) && !errors.Is(err, xsi.ErrNotFound) && e.mayEvictFor(extra{user, p}) && e.isAtLimit(ctx)
+	mayEvict := refused(err) && !errors.Is(err, xsi.ErrNotFound) && e.mayEvictFor(extra{user, p})
+	needsRoom := mayEvict && (e.findRival(ctx, user, p) != "" || e.isAtLimit(ctx))
 	e.access.Release(1)
 	if !needsRoom {
 		return made, err
@@ -77,14 +81,12 @@ func (e *evictor) evictAndSubscribe(ctx context.Context, user string, p xsi.Pack
 		return nil, err
 	}
 	defer e.access.Release(math.MaxInt32)
-	e.listVictims(ctx)
-	if len(e.victims) == 0 || !e.c.channels.commits() { // a deposed leader would evict its successor
-		return e.server.Subscribe(ctx, user, p)
+	victim := e.findRival(ctx, user, p)
+	if victim == "" {
+		victim = e.nextVictim(ctx)
 	}
-	victim := e.victims[0].SubscriptionID
-	e.victims = e.victims[1:]
-	if len(e.victims) == 0 {
-		e.listedAt = time.Time{} // the next application may have more
+	if victim == "" || !e.c.channels.commits() { // a deposed leader would evict its successor
+		return e.server.Subscribe(ctx, user, p)
 	}
 	evictErr := e.server.Unsubscribe(ctx, victim)
 	made, err := e.server.Subscribe(ctx, user, p)
@@ -95,12 +97,9 @@ func (e *evictor) evictAndSubscribe(ctx context.Context, user string, p xsi.Pack
 	return made, err
 }
 
-// listVictims finds the first other application that has subscriptions: the shared one, that of a silent node,
-// or that of the last node. Its users lose their cover one after the other.
-func (e *evictor) listVictims(ctx context.Context) {
-	if time.Since(e.listedAt) < victimsFor {
-		return
-	}
+// otherApplications lists the cluster's other applications in the order of their eviction: the shared one, those
+// of silent nodes, and then the nodes' from the last on.
+func (e *evictor) otherApplications() []string {
 	state := e.c.o.state()
 	nodes := state.Host().Nodes()
 	slices.Reverse(nodes)
@@ -110,7 +109,43 @@ func (e *evictor) listVictims(ctx context.Context) {
 			applications = append(applications, e.c.shared.ofNode(node).ApplicationID)
 		}
 	}
-	for _, application := range applications {
+	return applications
+}
+
+// findRival returns the ID of another application's subscription to a user and package, or "".
+func (e *evictor) findRival(ctx context.Context, user string, p xsi.Package) string {
+	listed, _ := e.c.client.Subscriptions(ctx, xsi.SubscriptionQuery{TargetID: user}) // after an error there is none
+	for _, application := range e.otherApplications() {
+		for _, x := range listed {
+			hasPackage := x.Event == p || slices.Contains(x.Packages, p)
+			if hasPackage && x.ApplicationID == application && e.c.isOfThisSwitch(x) {
+				return x.SubscriptionID
+			}
+		}
+	}
+	return ""
+}
+
+// nextVictim returns the ID of any other application's subscription, or "".
+func (e *evictor) nextVictim(ctx context.Context) string {
+	e.listVictims(ctx)
+	if len(e.victims) == 0 {
+		return ""
+	}
+	victim := e.victims[0].SubscriptionID
+	e.victims = e.victims[1:]
+	if len(e.victims) == 0 {
+		e.listedAt = time.Time{} // the next application may have more
+	}
+	return victim
+}
+
+// listVictims finds the first other application that has subscriptions. Its users lose their cover one after the other.
+func (e *evictor) listVictims(ctx context.Context) {
+	if time.Since(e.listedAt) < victimsFor {
+		return
+	}
+	for _, application := range e.otherApplications() {
 		e.victims, _ = e.c.ofThisSwitch(ctx, application) // after an error, the audit tries the subscription again
 		if len(e.victims) > 0 {
 			break

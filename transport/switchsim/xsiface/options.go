@@ -40,6 +40,8 @@ type Options struct {
 	MaxChannels int
 	// MaxSubscriptions limits the subscriptions of one user. Default 200000.
 	MaxSubscriptions int
+	// MaxPerPackage limits the subscriptions to one target and package, as an Xsi policy profile does. 0 means no limit.
+	MaxPerPackage int
 	// Rate limits the requests per second, heartbeats and responses apart; those above it are answered with 503. 0 means no
 	// limit.
 	Rate float64

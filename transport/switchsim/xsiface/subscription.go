@@ -102,7 +102,7 @@ func (x *subscriptions) add(s *subscription) error {
 			x.remove(other)
 		}
 	}
-	if len(x.byID) >= x.f.opt.MaxSubscriptions {
+	if len(x.byID) >= x.f.opt.MaxSubscriptions || slices.ContainsFunc(s.packages, x.isFullFor(s.user)) {
 		return forbidden("Too many subscriptions.")
 	}
 	s.id, s.owner = x.f.uuid(), x.f.opt.User
@@ -114,6 +114,19 @@ func (x *subscriptions) add(s *subscription) error {
 	x.f.counts.Subscribed++
 	x.grant(s)
 	return nil
+}
+
+// isFullFor returns whether a user has as many subscriptions to a package as Options.MaxPerPackage allows.
+func (x *subscriptions) isFullFor(u *user) func(p string) bool {
+	return func(p string) bool {
+		n := 0
+		for _, s := range x.about[u] {
+			if slices.Contains(s.packages, p) {
+				n++
+			}
+		}
+		return x.f.opt.MaxPerPackage > 0 && n >= x.f.opt.MaxPerPackage
+	}
 }
 
 // replaces reports whether a new subscription ends an earlier one.
