@@ -120,9 +120,9 @@ func settingsOf(drivers driver.Protocols, sw *fsm.Switch, l *fsm.Link) (Settings
 }
 
 // leadersOptions are those that only a switch's leader goes by: no connection is opened anew
-// for them.
+// for them. hot_standby is among them because each connection follows it by itself.
 var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all", "relay", "public_numbers", "site",
-	"trial", "trial_associations", "trial_monitors"}
+	"trial", "trial_associations", "trial_monitors", "hot_standby"}
 
 // tlsOptions are those that an active link does not keep when they change.
 var tlsOptions = []string{"csta_tls", "ami_tls", "ami_ca_file", "tls", "tls_server_name", driver.TLSApplied}

@@ -89,4 +89,5 @@ var (
 	ProtectionLost       = define(Kind{Name: "protection_lost", Cause: "lossOfRedundancy", Scope: Promises, Grace: 90 * time.Second})
 	EventsLost           = define(Kind{Name: "events_lost", Cause: "informationMissing", Scope: Promises, Incident: true})
 	ClientEncoding       = define(Kind{Name: "client_encoding", Cause: misconfigured, Scope: Clients})
+	ControllerRefused    = define(Kind{Name: "controller_refused", Cause: misconfigured, Problem: true})
 )

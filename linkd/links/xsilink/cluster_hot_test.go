@@ -1,6 +1,7 @@
 package xsilink_test
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -197,6 +198,53 @@ func TestLeadersSubscriptionsComeFirstAtALimit(t *testing.T) {
 		if got := r.subscriptions(); got["holdline-b"] != needed {
 			t.Errorf("the server has the subscriptions %v, and the new leader needs %d", got, needed)
 		}
+	})
+}
+
+func TestLeaderEvictsItsRivalsAtALimitPerPackage(t *testing.T) {
+	withHotStandby(t, hotSetup{server: func(o *switchsim.Options) { o.Xsi.MaxPerPackage = 2 }}, func(t *testing.T, r *hotRig) {
+		before := r.subscriptions()
+		poorer := "b"
+		if before["holdline-b"] > before["holdline-c"] {
+			poorer = "c"
+		}
+		r.crash("a", poorer)
+		r.play(8 * time.Second)
+		r.wantEveryLossReported()
+		got := r.subscriptions()
+		needed, total := before["holdline-a"], got["holdline-a"]+got["holdline-b"]+got["holdline-c"]
+		if got["holdline-"+poorer] != needed || total != 2*needed {
+			t.Errorf("the subscriptions were %v, and are %v with %s as the leader", before, got, poorer)
+		}
+	})
+}
+
+func TestLeaderKeepsTheSharedSetUntilItsControllerIsReady(t *testing.T) {
+	redelivers := func(o *switchsim.Options) { o.Xsi.LeastHelpful = false }
+	setup := hotSetup{server: redelivers, settings: map[string]string{"hot_standby": "false", "controller": "routing"}}
+	withHotStandby(t, setup, func(t *testing.T, r *hotRig) {
+		shared := r.subscriptions()["holdline"]
+		r.Fault(switchsim.Fault{Kind: "answer", HTTPStatus: http.StatusForbidden, Services: []string{"applicationcontroller"}})
+		r.Configure("hot_standby", "true")
+		r.play(40 * time.Second)
+		if got := r.subscriptions()["holdline"]; got != shared {
+			t.Errorf("the shared set has %d subscriptions, want %d", got, shared)
+		}
+		if found := r.findings("a"); !slices.Contains(found, "controller_refused") || !slices.Contains(found, "move_waiting") {
+			t.Errorf("the leader's findings are %v", found)
+		}
+		for _, l := range r.Nodes["a"].Links.Status() {
+			if l.Outdated {
+				t.Errorf("status advises a restart of link %s, which would cause a gap", l.Name)
+			}
+		}
+
+		r.Fault(switchsim.Fault{Kind: "clear"})
+		r.play(30 * time.Second)
+		if got := r.subscriptions()["holdline"]; got != 0 {
+			t.Errorf("the shared set still has %d subscriptions", got)
+		}
+		r.wantGaps()
 	})
 }
 

@@ -46,6 +46,8 @@ type ownChannel struct {
 	state  atomic.Int32 // a channelState
 	// read is closed when the stream has ended.
 	read chan struct{}
+	// ready is true once the server has set the application controller to ready.
+	ready atomic.Bool
 	// unready is why the server refuses to set the application controller to ready; nil: it does not.
 	unready atomic.Pointer[string]
 	// probedAt is the time of the first probe since the stream last delivered anything; nil: there was none.
@@ -180,6 +182,7 @@ func (ch *ownChannel) keepControllerReady() {
 		err := ch.client.SetApplicationController(ch.Context(), ch.o.Controller, xsi.ControllerReady)
 		if err == nil {
 			ch.unready.Store(nil)
+			ch.ready.Store(true)
 			return
 		}
 		if refused(err) {
@@ -187,6 +190,11 @@ func (ch *ownChannel) keepControllerReady() {
 			pause = ch.o.Heartbeat
 		}
 	}
+}
+
+// awaitsController reports whether route points would fail if they depended on this channel's set.
+func (ch *ownChannel) awaitsController() bool {
+	return ch.o.Controller != "" && !ch.ready.Load() && !ch.o.state().OnTrial()
 }
 
 // probe sends a heartbeat.

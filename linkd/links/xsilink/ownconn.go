@@ -90,7 +90,8 @@ func (c *Conn) leaveStandby(failure error) {
 }
 
 // followSetting has a connection of the shared set prepare its node's own subscriptions, while they are wanted.
-// It stays in use until those cover its devices, so turning the setting on loses no event.
+// It stays in use until those cover its devices and the node's controller is ready, so turning the setting on
+// loses no event and fails no route point.
 func (c *Conn) followSetting() {
 	var best int
 	var grewAt time.Time
@@ -108,10 +109,15 @@ func (c *Conn) followSetting() {
 			if cover.Covered > best {
 				best, grewAt = cover.Covered, time.Now()
 			}
-			receives := !s.set.Status().IntactSince.IsZero()
-			c.replaceable.Store(receives && (cover.Gaps == 0 || time.Since(grewAt) >= coverWait))
+			c.replaceable.Store(s.canServe() && (cover.Gaps == 0 || time.Since(grewAt) >= coverWait))
 		}
 	}
+}
+
+// canServe reports whether the node's channel receives its set's events, and can keep route points in service.
+func (s *standby) canServe() bool {
+	ch, _ := s.currentChannel()
+	return ch != nil && !ch.awaitsController() && !s.set.Status().IntactSince.IsZero()
 }
 
 // probePath is AskStatus for a connection that reads the node's own subscriptions.
@@ -129,13 +135,23 @@ func (c *Conn) probePath(passed func()) {
 	c.InTurn(passed)
 }
 
-// standbyAdvice lists what the server refuses the node's standby.
+// standbyAdvice lists a pending change to the node's standby, and what the server refuses that.
 func (c *Conn) standbyAdvice() (all []driver.Advice) {
-	ch := c.ownChannelHere()
-	if ch == nil {
+	if c.standby.Load() == nil {
 		return nil
 	}
 	node := c.o.state().Node()
+	if !c.readsOwnSet && c.leads.Load() {
+		all = append(all, driver.Advice{
+			Name:   finding.MoveWaiting.Name,
+			Text:   "keeps the shared channel set until the hot standby on " + node + " can take over",
+			Remedy: "wait, and restart no link: that would cause a gap",
+		})
+	}
+	ch := c.ownChannelHere()
+	if ch == nil {
+		return all
+	}
 	if ch.owner.set.Status().Limited {
 		all = append(all, driver.Advice{
 			Name:   finding.SubscriptionRefused.Name,
@@ -145,7 +161,7 @@ func (c *Conn) standbyAdvice() (all []driver.Advice) {
 	}
 	if reason := ch.unready.Load(); reason != nil {
 		all = append(all, driver.Advice{
-			Name:   "controller_refused",
+			Name:   finding.ControllerRefused.Name,
 			Text:   "does not set the application controller " + ch.o.Controller + " to ready (" + *reason + "), so " + node + " cannot keep route points in service",
 			Remedy: "have that controller provisioned for the channel set " + ch.o.SetID,
 		})
