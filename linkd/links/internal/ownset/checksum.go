@@ -23,7 +23,7 @@ func Sum(data xsi.EventData) uint32 {
 	switch kind := data.EventType(); {
 	case kind == xsi.SubscriptionTerminated:
 		return unpairable
-	case kind.IsSnapshot():
+	case kind.IsSnapshot(), kind == xsi.CallForwardingAlwaysSecondary: // each refresh repeats that setting, which has no facts
 		return uncounted
 	}
 	if _, unknown := data.(*xsi.UnknownEvent); unknown { // it has no facts, and may be a package's snapshot

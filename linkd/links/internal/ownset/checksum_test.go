@@ -35,3 +35,9 @@ func TestSumsOfLevel17NeverChange(t *testing.T) {
 		t.Errorf("the checksums are %#v, want %#v", got, want)
 	}
 }
+
+func TestSecondaryForwardingIsNotCounted(t *testing.T) {
+	if got := Sum(&xsi.ServiceEvent{Type: xsi.CallForwardingAlwaysSecondary}); got != uncounted {
+		t.Errorf("its sum is %#x, so each refresh would be a difference", got)
+	}
+}
