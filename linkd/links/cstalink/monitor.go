@@ -169,6 +169,10 @@ var (
 
 // answer takes the answer to MonitorStart, and then the events that were faster than it.
 func (m *monitors) answer(device string, data []byte, a csta.Message) bool {
+	if m.Watches(device) { // a request and its retry have both reached the switch
+		m.stopSurplus(a)
+		return true
+	}
 	switch a := a.(type) {
 	case *csta.MonitorStartResponse:
 		m.Put(a.MonitorCrossRefID, device)
@@ -201,15 +205,14 @@ func (m *monitors) answer(device string, data []byte, a csta.Message) bool {
 // late takes the answer to a MonitorStart that nobody waits for any more: a monitor that the
 // switch started must not be forgotten.
 func (m *monitors) late(device string, data []byte, a csta.Message) {
-	r, ok := a.(*csta.MonitorStartResponse)
-	if !ok {
-		return
-	}
-	if !m.Watches(device) {
+	if _, started := a.(*csta.MonitorStartResponse); started {
 		m.answer(device, data, a)
-		return
 	}
-	if len(m.Devices(r.MonitorCrossRefID)) == 0 {
+}
+
+// stopSurplus ends a device's second monitor, which would duplicate every event.
+func (m *monitors) stopSurplus(a csta.Message) {
+	if r, ok := a.(*csta.MonitorStartResponse); ok && len(m.Devices(r.MonitorCrossRefID)) == 0 {
 		m.stop(strings.Clone(r.MonitorCrossRefID))
 	}
 }
