@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
+	"github.com/holdline/holdline/transport/switchsim"
 )
 
 // onEachSwitch runs the cases that a protocol supports.
@@ -66,4 +67,15 @@ func TestDeadConnectionIsReplacedInItsTime(t *testing.T) {
 			t.Errorf("want one claim within %v", limit)
 		}
 	})
+}
+
+// A MonitorStart or a snapshot that times out in a pause is only late. Its retry must start no second monitor,
+// and the gap's report must follow its repair.
+func TestPauseDuringAResyncRepairsEachDeviceOnce(t *testing.T) {
+	o := Options{Seed: 1, Traits: []Trait{Warm}, Settings: "resync_rate = 4", Brief: true}
+	o.Switch = func(s *switchsim.Options) { s.Rate, s.Speed = 4, 8 }
+	for at := 900; at < 2100; at += 300 {
+		o.Episodes = append(o.Episodes, Episode{{Isolation, 0, 0, 3000, 0}, {SwitchPause, 0, at, 9000, 0}})
+	}
+	mustHold(t, o)
 }

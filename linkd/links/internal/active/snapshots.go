@@ -171,8 +171,9 @@ func (s *snapshots) take(v *fsm.State, d *fsm.Device, urgent bool) {
 	j.resync = d.Resync
 	continuous := v.Level() >= fsm.LevelContinuity && d.Compared && !d.EventsLost
 	ask := driver.Ask{Agents: person, Features: person, Again: again, Continuous: continuous, Early: urgent && s.link.monitors.underWay > 0}
+	isRetry := j.fails > 0
 	s.link.c.Conn.Snapshot(d.Id, ask, func(ok bool) {
-		if !ok && d.EventsLost && s.link.c.Conn.Err() == nil { // its clients must not wait for a repair that may never come
+		if !ok && d.EventsLost && s.isUnrepairable(isRetry) { // its clients must not wait for a repair that may never come
 			s.link.c.Sink.FactIfOpen(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{
 				Device: d.Id, Reason: "the switch returned no snapshot of device " + d.Id, Unrepaired: true,
 			}}})
@@ -184,6 +185,13 @@ func (s *snapshots) take(v *fsm.State, d *fsm.Device, urgent bool) {
 			s.link.node.Metrics.Snapshot(s.link.c.Name, ok)
 		})
 	})
+}
+
+// isUnrepairable reports whether a snapshot that has just failed ends its device's gap without a repair. A
+// lost link leaves the repair to its successor. A silent one is probably only late, so it gets a second attempt.
+func (s *snapshots) isUnrepairable(isRetry bool) bool {
+	conn := s.link.c.Conn
+	return conn.Err() == nil && (isRetry || !conn.Abilities().Silence.IsSilent())
 }
 
 // firstWait bounds the wait for monitors before the first snapshots.
