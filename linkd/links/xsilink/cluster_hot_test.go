@@ -204,10 +204,11 @@ func TestLeadersSubscriptionsComeFirstAtALimit(t *testing.T) {
 func TestLeaderEvictsItsRivalsAtALimitPerPackage(t *testing.T) {
 	withHotStandby(t, hotSetup{server: func(o *switchsim.Options) { o.Xsi.MaxPerPackage = 2 }}, func(t *testing.T, r *hotRig) {
 		before := r.subscriptions()
-		poorer := "b"
+		poorer, richer := "b", "c"
 		if before["holdline-b"] > before["holdline-c"] {
-			poorer = "c"
+			poorer, richer = richer, poorer
 		}
+		r.Nodes[richer].Kill() // leadership would move to it
 		r.crash("a", poorer)
 		r.play(8 * time.Second)
 		r.wantEveryLossReported()
