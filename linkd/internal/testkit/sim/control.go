@@ -36,6 +36,8 @@ const (
 	maxSkew = time.Second
 	// missingEventWait is how long a node without hot standby waits for BroadWorks to send a missing event again.
 	missingEventWait = 3 * time.Second
+	// queueReportWait is how long a node waits for a queue's report before it frees the agent of a vanished channel.
+	queueReportWait = 10 * time.Second
 )
 
 // control is the control node with its clients.
@@ -285,6 +287,10 @@ func (c *control) restart() {
 	// The control node may have lost an event, and holds the user's later ones back.
 	if w.o.has(LeastHelpful) || w.o.Protocol == BroadWorks && w.o.has(Restarts) {
 		time.Sleep(missingEventWait)
+	}
+	// After a restart, that wait begins when each side reconnects.
+	if w.o.Protocol == FreeSWITCH && w.o.has(Restarts) {
+		time.Sleep(queueReportWait)
 	}
 	c.awaitSilence(2 * step)
 	for _, o := range c.observed {
