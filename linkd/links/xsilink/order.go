@@ -202,10 +202,16 @@ func (i *inbox) dropFormerCount(device string, o *ordering) {
 	}
 }
 
-// reportDropped reports the loss of events outside the count, which requests a snapshot. No request
-// is sent while another is open, though, and the dropped events may include its snapshot.
+// reportDropped reports the loss of events outside the count.
 func (i *inbox) reportDropped(device string) {
-	i.Tell(driver.MissedFact(device, "events arrived too late"))
+	i.doubt(driver.MissedFact(device, "events arrived too late"))
+}
+
+// doubt tells a fact that requests a snapshot after events were dropped. No request is sent while
+// another is open, though, and the dropped events may include its snapshot.
+func (i *inbox) doubt(lost *fsmpb.Fact) {
+	device := lost.GetLost().GetDevice()
+	i.Tell(lost)
 	if len(i.subs.asked[device]) > 0 {
 		i.subs.refresh(device, func(bool) {})
 	}
@@ -409,20 +415,25 @@ func late(waiting map[uint32]arrival, now time.Time) bool {
 // came after them took effect. If a snapshot refutes that, the new count begins with it.
 func (i *inbox) giveUp(device string, o *ordering) {
 	first := i.refutingSnapshot(o, o.lower)
+	isNewLoss := false
 	for n, a := range o.lower {
 		if first == 0 || n < first {
+			isNewLoss = isNewLoss || !o.skipped[n]
 			delete(o.lower, n)
 			i.dropOutsider(o, a)
 		}
 	}
-	if first == 0 {
+	switch {
+	case first != 0:
+		snapshot := o.lower[first]
+		delete(o.lower, first)
+		i.restart(device, o, first, snapshot)
+		o.former = 0 // if the refutation was wrong, the former count goes on
+	case isNewLoss:
 		i.reportDropped(device)
-		return
+	default: // their gap has been reported, and the next snapshot shows whether the count is right
+		i.doubt(driver.LostFact(device, "a snapshot arrived after its gap"))
 	}
-	snapshot := o.lower[first]
-	delete(o.lower, first)
-	i.restart(device, o, first, snapshot)
-	o.former = 0 // if the refutation was wrong, the former count goes on
 }
 
 // event turns an event into facts, and answers it once they took effect. restarted

@@ -133,7 +133,7 @@ func (r *rig) numberedSnapshot(n int, id string) arrival {
 	return a
 }
 
-// outwaitGap lets the waiting events time out, and reports whether a snapshot was requested.
+// outwaitGap lets the waiting events time out, and reports whether a loss was reported.
 func (r *rig) outwaitGap() (missed bool) {
 	time.Sleep(2 * gapWait)
 	synctest.Wait()
@@ -465,6 +465,38 @@ func TestDroppedSnapshotIsRequestedAgain(t *testing.T) {
 		r.c.inbox.take(r.numbered(5, "next"))
 		r.wantNumbers(4, 5)
 	})
+}
+
+// BroadWorks redelivers the snapshots that it sent to a dead channel, long after their gap was repaired.
+func TestLateSnapshotOfAReportedGapIsNoNewLoss(t *testing.T) {
+	for name, c := range map[string]struct {
+		late      []int
+		isNewLoss bool
+	}{
+		"a number that was given up": {[]int{8}, false},
+		"also an earlier number":     {[]int{5, 8}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t)
+				r.places["1000"] = driver.Place{Subscription: "s1000", Sequence: 6}
+				r.c.inbox.take(r.numberedSnapshot(9, "repair"))
+				r.outwaitGap()
+				r.wantNumbers(9)
+				for _, n := range c.late {
+					r.c.inbox.take(r.numberedSnapshot(n, fmt.Sprint("late", n)))
+				}
+				if got := r.outwaitGap(); got != c.isNewLoss {
+					t.Errorf("a loss was reported: %t, want %t", got, c.isNewLoss)
+				}
+				if !slices.ContainsFunc(r.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetDevice() == "1000" }) {
+					t.Error("no snapshot was requested to check the count")
+				}
+				r.c.inbox.take(r.numberedSnapshot(10, "check"))
+				r.wantNumbers(10)
+			})
+		})
+	}
 }
 
 // A server may send a user's next event only after the last is acknowledged. Further refreshes would
