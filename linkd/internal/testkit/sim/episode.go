@@ -118,7 +118,7 @@ func (w *world) settle(want *expectation) {
 		if now := w.switchSeq(); now != seq {
 			seq, quiet = now, time.Now()
 		}
-		if why := w.incomplete(); why != "" {
+		if why := cmp.Or(w.incomplete(), w.stillRedelivers(want, began)); why != "" {
 			whole, lacks = time.Now(), why
 		}
 		if time.Since(whole) < standbyTime {
@@ -185,6 +185,20 @@ func (w *world) settle(want *expectation) {
 	if !w.failed() {
 		w.fail("not settled %s after the last repair: %s", settleLimit, lacks)
 	}
+}
+
+// stillRedelivers says why an episode's gap may not be over. BroadWorks sends the events of a lost path again
+// after its timeout, and the snapshots and reports that they cause belong to that episode.
+func (w *world) stillRedelivers(want *expectation, repaired time.Time) string {
+	if want == nil || !w.lostPathToBroadWorks(want) || time.Since(repaired) >= timedOut+missingEventWait {
+		return ""
+	}
+	for _, m := range w.machines {
+		if n := m.running(); n != nil && len(w.newGaps(n.Replica().View())) > 0 {
+			return "BroadWorks may still redeliver the events of a gap"
+		}
+	}
+	return ""
 }
 
 // incomplete says what the cluster still lacks; empty: nothing.
