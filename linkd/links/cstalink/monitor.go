@@ -176,6 +176,7 @@ func (m *monitors) answer(device string, data []byte, a csta.Message) bool {
 	switch a := a.(type) {
 	case *csta.MonitorStartResponse:
 		m.Put(a.MonitorCrossRefID, device)
+		m.stopAwaiting(device) // a retry may still be open
 		p := private{request: data}
 		if m.relays() {
 			p.response = cstamap.Pack(a.Extensions)

@@ -120,6 +120,24 @@ func TestMonitorAnswerComesLate(t *testing.T) {
 	})
 }
 
+// A slow switch responds to a MonitorStart just after its retry was sent, and to the retry 2 s later.
+func TestRetriedMonitorStartLeavesOneWorkingMonitor(t *testing.T) {
+	linked(t, func(o *Options) { o.Keepalive = 0 }, func(f *fake, c *Conn, s *sink) {
+		c.Watch("1000", func(bool) {})
+		first, _ := f.read()
+		time.Sleep(6 * time.Second)
+		s.told()
+		c.Watch("1000", func(bool) {})
+		retry, _ := f.read()
+		f.say(first, `<MonitorStartResponse NS><monitorCrossRefID>5</monitorCrossRefID></MonitorStartResponse>`)
+		time.Sleep(2 * time.Second)
+		f.say(retry, `<MonitorStartResponse NS><monitorCrossRefID>6</monitorCrossRefID></MonitorStartResponse>`)
+		f.expect(`<MonitorStop NS><monitorCrossRefID>6</monitorCrossRefID></MonitorStop>`)
+		f.event(dndEvent)
+		want(t, s.told(), `monitor:{device:"1000" up:true}`, `feature:{type:DO_NOT_DISTURB via:"1000" device:"1000" on:true}`)
+	})
+}
+
 // After a restart of the switch no monitor is outstanding.
 func TestEnabledForgetsMonitors(t *testing.T) {
 	linked(t, nil, func(f *fake, c *Conn, s *sink) {
