@@ -63,7 +63,7 @@ func (q *snapshots) abandon(r *request) {
 	if !slices.Contains(q.requests, r) {
 		return
 	}
-	if !q.hasOverdue() {
+	if !q.hasAbandoned() {
 		q.overdue = 0
 	}
 	q.overdue++
@@ -82,14 +82,14 @@ func (q *snapshots) noteLoss() {
 
 func (q *snapshots) mayBeLate() bool { return time.Since(q.givenUpAt) < lateSnapshots }
 
-// hasOverdue reports whether the next snapshot may be that of an abandoned request.
-func (q *snapshots) hasOverdue() bool {
+// hasAbandoned reports whether the next snapshot may be that of an abandoned request.
+func (q *snapshots) hasAbandoned() bool {
 	return q.overdue > 0 && time.Since(q.overdueAt) < lateSnapshots
 }
 
 // awaitsLateSnapshot reports whether a fence of the device may end too early, and so is of no use to a round.
 func (d *device) awaitsLateSnapshot() bool {
-	return slices.ContainsFunc(d.subscriptions, func(sub *subscription) bool { return sub.snapshots.hasOverdue() })
+	return slices.ContainsFunc(d.subscriptions, func(sub *subscription) bool { return sub.snapshots.hasAbandoned() })
 }
 
 // isDraining reports whether a device has open requests behind an abandoned one. Their snapshots may be lost too.
@@ -98,7 +98,7 @@ func (s *Set) isDraining(d *device) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.ContainsFunc(d.subscriptions, func(sub *subscription) bool {
-		return sub.snapshots.hasOverdue() && sub.snapshots.oldest() != nil
+		return sub.snapshots.hasAbandoned() && sub.snapshots.oldest() != nil
 	})
 }
 
@@ -127,7 +127,7 @@ func (s *Set) refresh(ctx context.Context, class driver.Class, sub *subscription
 		s.limitWait(sub, r)
 		return nil
 	}
-	if lacksResponse(err) {
+	if mayHaveSucceeded(err) {
 		sub.snapshots.abandon(r)
 	}
 	sub.snapshots.finish(r, false)
@@ -137,10 +137,13 @@ func (s *Set) refresh(ctx context.Context, class driver.Class, sub *subscription
 	return err
 }
 
-// lacksResponse reports whether a request was sent, and its response was lost or is late.
-func lacksResponse(err error) bool {
-	if failed, ok := errors.AsType[*xsi.RequestError](err); ok {
-		return failed.Sent
+// mayHaveSucceeded reports whether the server may have carried out a request that failed: the response
+// was lost, is late, or is a gateway's.
+func mayHaveSucceeded(err error) bool {
+	_, wasAttempted := errors.AsType[*xsi.RequestError](err)
+	_, hasStatus := errors.AsType[*xsi.StatusError](err)
+	if wasAttempted || hasStatus {
+		return !xsi.NotObeyed(err)
 	}
 	return errors.Is(err, ErrNoResponse)
 }

@@ -110,3 +110,24 @@ func TestLateSnapshotIsNoFence(t *testing.T) {
 		r.wantItems(feed, "fence fence")
 	})
 }
+
+// The server may have carried out a request that a proxy ends with 504.
+func TestNoFenceAfterAGatewayTimeout(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		failure := error(&xsi.StatusError{Status: 504})
+		r.failure.Store(&failure)
+		r.wantFence(feed, false)
+		r.wantFence(feed, false) // the snapshot of the first refresh may end this one
+	})
+}
+
+func TestResyncIsNotTheOverdueSnapshot(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		r.failure.Store(&ErrNoResponse)
+		r.wantFence(feed, false)
+		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscriptionResync})
+		r.wantFence(feed, false)
+	})
+}

@@ -194,7 +194,9 @@ func (s *Set) takeSnapshot(sub *subscription, e *xsi.SubscriptionEvent) {
 		return
 	}
 	// Either the server has lost updates, or an earlier fence has ended at a snapshot that was not its own.
-	sub.snapshots.overdue = max(sub.snapshots.overdue-1, 0)
+	if !isResync {
+		sub.snapshots.overdue = max(sub.snapshots.overdue-1, 0)
+	}
 	d.pairs.Break()
 	switch {
 	case !sub.fed, !isResync && sub.snapshots.mayBeLate():
