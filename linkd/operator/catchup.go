@@ -20,11 +20,14 @@ func (s *Service) catchUp(ctx context.Context) error {
 	return s.awaitIndex(ctx, index)
 }
 
-// catchUpIfLed is catchUp for a change that is compared with this node's state. A lagging node could otherwise
-// report that there is nothing to change. It succeeds without a leader, so that a dry run needs no quorum.
-func (s *Service) catchUpIfLed(ctx context.Context) error {
+// catchUpToCompare is catchUp for a change that is compared with this node's state. A lagging node could otherwise
+// report that there is nothing to change. A dry run needs no leader, and so no quorum.
+func (s *Service) catchUpToCompare(ctx context.Context, dryRun bool) error {
 	if s.o.Leading == nil || s.o.Leading() {
 		return nil
+	}
+	if !dryRun {
+		return s.catchUp(ctx)
 	}
 	index, err := s.leaderIndex(ctx, ask)
 	if err != nil {

@@ -48,6 +48,18 @@ func TestLaggingFollowerRefersChangesToTheLeader(t *testing.T) {
 	}
 }
 
+func TestFollowerWithoutALeaderConfirmsNoChange(t *testing.T) {
+	s := stuckFollower(t, &fakeRaft{self: "n2"})
+	_, applyErr := s.Apply(t.Context(), connect.NewRequest(&apipb.ApplyRequest{}))
+	_, putErr := s.PutDevices(t.Context(), connect.NewRequest(&apipb.PutDevicesRequest{Switch: "pbx"}))
+	_, deleteErr := s.DeleteDevices(t.Context(), connect.NewRequest(&apipb.DeleteDevicesRequest{Switch: "pbx"}))
+	for call, err := range map[string]error{"Apply": applyErr, "PutDevices": putErr, "DeleteDevices": deleteErr} {
+		if want := s.notLeader(); err == nil || err.Error() != want.Error() {
+			t.Errorf("%s returned %v, want %v", call, err, want)
+		}
+	}
+}
+
 func TestDryRunNeedsNoLeader(t *testing.T) {
 	s := stuckFollower(t, &fakeRaft{self: "n2"})
 	if _, err := s.DeleteDevices(t.Context(), connect.NewRequest(&apipb.DeleteDevicesRequest{Switch: "pbx", DryRun: true})); err != nil {

@@ -130,7 +130,7 @@ func setup(i *apipb.DeviceInfo) (*fsmpb.DeviceSetup, error) {
 // PutDevices implements the call of this name: all devices of a request are stored,
 // or none.
 func (s *Service) PutDevices(ctx context.Context, req *connect.Request[apipb.PutDevicesRequest]) (*connect.Response[apipb.PutDevicesResponse], error) {
-	if err := s.catchUpIfLed(ctx); err != nil {
+	if err := s.catchUpToCompare(ctx, req.Msg.DryRun); err != nil {
 		return nil, err
 	}
 	v := s.o.Replica.View()
@@ -253,7 +253,7 @@ func wouldChange(v *fsm.State, sw string, d *fsmpb.DeviceSetup) string {
 
 // DeleteDevices implements the call of this name.
 func (s *Service) DeleteDevices(ctx context.Context, req *connect.Request[apipb.DeleteDevicesRequest]) (*connect.Response[apipb.DeleteDevicesResponse], error) {
-	if err := s.catchUpIfLed(ctx); err != nil {
+	if err := s.catchUpToCompare(ctx, req.Msg.DryRun); err != nil {
 		return nil, err
 	}
 	v := s.o.Replica.View()

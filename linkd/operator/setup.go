@@ -21,7 +21,7 @@ import (
 
 // Apply implements the call of this name.
 func (s *Service) Apply(ctx context.Context, req *connect.Request[apipb.ApplyRequest]) (*connect.Response[apipb.ApplyResponse], error) {
-	if err := s.catchUpIfLed(ctx); err != nil {
+	if err := s.catchUpToCompare(ctx, req.Msg.DryRun); err != nil {
 		return nil, err
 	}
 	q := req.Msg
