@@ -204,12 +204,12 @@ func (i *inbox) dropFormerCount(device string, o *ordering) {
 
 // reportDropped reports the loss of events outside the count.
 func (i *inbox) reportDropped(device string) {
-	i.doubt(driver.MissedFact(device, "events arrived too late"))
+	i.requestSnapshot(driver.MissedFact(device, "events arrived too late"))
 }
 
-// doubt tells a fact that requests a snapshot after events were dropped. No request is sent while
+// requestSnapshot proposes the fact of dropped events, which requests a snapshot. No request is sent while
 // another is open, though, and the dropped events may include its snapshot.
-func (i *inbox) doubt(lost *fsmpb.Fact) {
+func (i *inbox) requestSnapshot(lost *fsmpb.Fact) {
 	device := lost.GetLost().GetDevice()
 	i.Tell(lost)
 	if len(i.subs.asked[device]) > 0 {
@@ -432,7 +432,7 @@ func (i *inbox) giveUp(device string, o *ordering) {
 	case isNewLoss:
 		i.reportDropped(device)
 	default: // their gap has been reported, and the next snapshot shows whether the count is right
-		i.doubt(driver.LostFact(device, "a snapshot arrived after its gap"))
+		i.requestSnapshot(driver.LostFact(device, "a snapshot arrived after its gap"))
 	}
 }
 
