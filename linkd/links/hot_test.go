@@ -113,8 +113,8 @@ func TestHotStandby_LosesNothing(t *testing.T) {
 	}
 }
 
-// A node that has just started doesn't compare the log that it reads with what the
-// switch says now: its standby is warm until it has come to its own beginning.
+// A restarted node opens no link until it has applied its own registration. The earlier state may have
+// other links, or lack a trial.
 func TestHotStandby_WaitsForTheState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := linktest.New(t, nil, "a", "b")
@@ -122,11 +122,13 @@ func TestHotStandby_WaitsForTheState(t *testing.T) {
 		r.Begin("a")
 		b := r.Nodes["b"]
 		b.Kill()
+		time.Sleep(time.Second)
+		before := len(r.Sim.Associations())
 		b.Boot = "2"
 		r.Revive("b")
 		time.Sleep(mirror.Quiet)
-		if l := b.Link("l1"); l.State != links.StandingBy || l.Monitors != 0 {
-			t.Errorf("before it knows itself: %s with %d monitors", l.State, l.Monitors)
+		if opened := len(r.Sim.Associations()) - before; opened != 0 {
+			t.Errorf("before it knows itself, it has opened %d associations", opened)
 		}
 		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "b", BootId: "2"}}}})
 		time.Sleep(mirror.Quiet)

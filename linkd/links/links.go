@@ -139,14 +139,19 @@ func provisionPause(v *fsm.State) (pause time.Duration) {
 	return min(max(pause, provisionGap), provisionGapMost)
 }
 
+// predatesBoot reports whether a state is from before this process registered. It may then have links that
+// have been removed since, or lack a trial's budget.
+func (m *Manager) predatesBoot(v *fsm.State) bool {
+	self, _ := v.Node(m.o.NodeID)
+	return m.o.Boot != "" && self.GetBootId() != m.o.Boot && m.current.Load() == nil
+}
+
 // provision makes the links what the state wants.
 func (m *Manager) provision(ctx context.Context, v *fsm.State) {
-	if self, ok := v.Node(m.o.NodeID); (m.o.Boot == "" || ok && self.BootId == m.o.Boot) && !m.catchingUp() {
-		if m.current.Load() == nil {
-			m.current.Store(new(time.Now()))
-			for _, l := range m.all() {
-				l.wake.Raise()
-			}
+	if m.current.Load() == nil && !m.predatesBoot(v) && !m.catchingUp() {
+		m.current.Store(new(time.Now()))
+		for _, l := range m.all() {
+			l.wake.Raise()
 		}
 	}
 	seen, ofSwitch := make(map[string]bool), make(map[string][]*fsm.Link)
@@ -196,7 +201,7 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 func (m *Manager) wantedUses(v *fsm.State) map[*link]use {
 	uses := make(map[*link]use)
 	for _, l := range m.all() {
-		uses[l] = l.wantedUse()
+		uses[l] = l.wantedUse(v)
 	}
 	for sw := range v.Switches() {
 		if budget.Applies(sw) {
@@ -207,14 +212,14 @@ func (m *Manager) wantedUses(v *fsm.State) map[*link]use {
 }
 
 // wantedUse returns what this node wants of a configured link.
-func (l *link) wantedUse() use {
+func (l *link) wantedUse(v *fsm.State) use {
 	c := l.config.Load()
 	switch {
 	case c.isUnused():
 		return keepClosed
 	case l.m.leads():
 		return l.leaderUse()
-	case l.cold() || l.m.requiredTunnel(c.sw) != "":
+	case l.m.predatesBoot(v) || l.cold() || l.m.requiredTunnel(c.sw) != "":
 		return keepClosed
 	case c.settings.SeparateServers:
 		return standBy

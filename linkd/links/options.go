@@ -93,8 +93,8 @@ type Options struct {
 	// Trace keeps what is said on the links; may be nil.
 	Trace *trace.Ring
 	// Boot is this process's boot ID. Until the state knows it, the state is still
-	// being read from the log, and a hot standby waits. May be empty: then it
-	// doesn't.
+	// being read from the log, and a follower opens no link. May be empty: then it
+	// doesn't wait.
 	Boot string
 	// Relay opens a tunnel to a link's switch through another node, which can reach it when
 	// this one can't. May be nil: then links are not tunnelled.
