@@ -2,8 +2,11 @@ package e2e
 
 import (
 	"context"
+	"slices"
 	"testing"
 
+	"connectrpc.com/connect"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -50,6 +53,13 @@ func (s *services) linksEndTheirSessions(t *testing.T) {
 			}
 			ready(t, n)
 		}
+	}
+	operator := s.Cluster.Operators()[s.leader.ID]
+	for _, n := range s.followers() { // a restarted node opens its links only once it is ready
+		eventually(t, "a standby on "+n.ID, func() bool {
+			r, err := operator.Status(t.Context(), connect.NewRequest(new(apipb.StatusRequest)))
+			return err == nil && slices.ContainsFunc(r.Msg.Links, func(l *apipb.LinkInfo) bool { return l.Node == n.ID && l.State == "standby" })
+		})
 	}
 	const stop = "StopApplicationSession"
 	counted := func(name string) uint64 { return s.Switch.CSTA.Exchanged()[name].Sent }
