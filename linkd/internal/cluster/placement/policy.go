@@ -17,7 +17,8 @@ const (
 	connectWait = 5 * time.Second
 
 	// An optional move needs the same successor for this long.
-	contactWait   = 2 * time.Second
+	detourWait    = 2 * time.Second
+	contactWait   = 5 * time.Second // a detour begins sooner, with every timing profile
 	directWait    = 5 * time.Second
 	proximityWait = 30 * time.Second
 	// Far is the least round trip between two nodes, and the least gain, that is worth a move.
@@ -41,6 +42,7 @@ const (
 	Cover     Reason = "the target node's hot standby has the missing events"
 	Drained   Reason = "this node is drained"
 	Contact   Reason = "the target node reaches more members"
+	Detour    Reason = "the target node reaches more members without a detour"
 	Direct    Reason = "the target node needs fewer tunnels"
 	Preferred Reason = "the target node is at the preferred site"
 	Proximity Reason = "the target node is closer to the switches"
@@ -71,6 +73,8 @@ type Member struct {
 	RTT      time.Duration // shortest recent round trip from the leader
 	// Through lists the members that reach it although the leader does not.
 	Through []string
+	// Detoured is true if it receives the Raft log through another node, and so still serves its clients.
+	Detoured bool
 }
 
 // direct reports whether the leader reaches the member.
@@ -313,8 +317,12 @@ func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 	all := slices.DeleteFunc(successors(c), func(m *Member) bool { return !m.direct() || m.slowDisk() || worthOf(m, c).compare(own) < 0 })
 	to := func(m *Member, why Reason) Move { return Move{To: m.ID, Next: m.ID, Reason: why, Optional: true} }
 	for _, m := range all {
-		if slices.ContainsFunc(c.Others, func(o Member) bool { return !o.Drained && slices.Contains(o.Through, m.ID) }) {
+		partitioned, detoured := bridgedBy(m, c)
+		if partitioned > 0 {
 			return to(m, Contact), contactWait
+		}
+		if detoured > 0 && hasHotStandbys(m, c) { // the end of a detour is not worth a gap
+			return to(m, Detour), detourWait
 		}
 	}
 	// A tunnel is one more point of failure, and is kept even after the leader's own path returns.
@@ -341,6 +349,26 @@ func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 		return to(best, Proximity), proximityWait
 	}
 	return Move{}, 0
+}
+
+// bridgedBy counts the members that m reaches directly and the leader does not.
+func bridgedBy(m *Member, c *Cluster) (partitioned, detoured int) {
+	for _, o := range c.Others {
+		switch {
+		case o.Drained, !slices.Contains(o.Through, m.ID):
+		case o.Detoured:
+			detoured++
+		default:
+			partitioned++
+		}
+	}
+	return partitioned, detoured
+}
+
+// hasHotStandbys reports whether a node has a hot standby with all monitors for each served switch.
+func hasHotStandbys(m *Member, c *Cluster) bool {
+	lacksStandby := func(sw Switch) bool { return sw.Served && m.Report[sw.Name].Standby == 0 }
+	return !limited(m, c) && !slices.ContainsFunc(c.Switches, lacksStandby)
 }
 
 // limited reports whether a node's standby lacks monitors, so that a move to it would cause a gap.

@@ -28,6 +28,13 @@ func TestDecide(t *testing.T) {
 	slowDisk := Report{"pbx": {Standby: time.Hour, RTT: ms, SlowDisk: true}}
 	tunnelled := Report{"pbx": {Tunnelled: true}}
 	far := func(c *Cluster) { c.Leader.Report, c.Others[1].Report = standby(30*ms), standby(ms) }
+	detourThrough := func(bridge Report) func(*Cluster, *Policy) {
+		return func(c *Cluster, _ *Policy) {
+			c.Others[0].Through = []string{"n3"}
+			c.Others[0].Detoured = true
+			c.Others[1].Report = bridge
+		}
+	}
 	for name, test := range map[string]struct {
 		change func(*Cluster, *Policy)
 		want   Move
@@ -137,6 +144,10 @@ func TestDecide(t *testing.T) {
 		"a follower reaches more members": {
 			change: func(c *Cluster, _ *Policy) { c.Others[0].Through = []string{"n3"} }, want: Move{"n3", "n3", Contact, true}, after: contactWait,
 		},
+		"a detour through a hot standby":     {change: detourThrough(standby(30 * ms)), want: Move{"n3", "n3", Detour, true}, after: detourWait},
+		"a detour through a limited standby": {change: detourThrough(Report{"pbx": {Standby: time.Hour, Limited: true}})},
+		"a detour through a warm standby":    {change: detourThrough(Report{"pbx": {}})},
+		"a detour through a cold standby":    {change: detourThrough(Report{})},
 		"the leader tunnels": {
 			change: func(c *Cluster, _ *Policy) { c.Leader.Report, c.Others[0].Report = tunnelled, Report{} }, want: Move{"n3", "n3", Direct, true}, after: directWait,
 		},

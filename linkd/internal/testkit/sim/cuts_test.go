@@ -86,6 +86,24 @@ func TestLeadershipPlacement(t *testing.T) {
 	}
 }
 
+// The line between the leader and a follower is cut. A detour serves that follower, so a move of leadership
+// would cause a gap for nothing.
+func TestDetourCausesNoGapWithoutHotStandby(t *testing.T) {
+	for _, trait := range short.Or([]Trait{OneMonitor}, []Trait{OneMonitor, OneAssociation, Cold}) {
+		t.Run(string(trait), func(t *testing.T) {
+			healsSoon := Episode{{Cut, 0, 0, 1800, 1}, {Nothing, 0, 0, 15000, 0}}
+			lasts := Episode{{Cut, 0, 0, 20000, 1}}
+			r := mustHold(t, Options{Seed: 1, Traits: []Trait{trait}, Episodes: []Episode{healsSoon, lasts}})
+			if r.Gaps > 0 || r.Failovers > 0 {
+				t.Errorf("the cuts caused %d gaps and %d new terms, want none", r.Gaps, r.Failovers)
+			}
+			if !strings.Contains(lastEpisode(r), "connecting through another node") {
+				t.Error("no node took a detour")
+			}
+		})
+	}
+}
+
 // The leader's path returns just after it has closed its link. Only a standby that it reaches
 // through the witness has the events.
 func TestPathReturnsAfterTheLinkIsClosed(t *testing.T) {

@@ -37,6 +37,7 @@ func (t *term) addMembers(v *fsm.State, c *placement.Cluster) {
 		}
 		from := t.sources[route{to: n.Id}]
 		m.RTT = from.rtt()
+		m.Detoured = t.o.Detoured(n.Id)
 		if !from.fresh() {
 			for other := range v.CoreNodes() {
 				if s := t.sources[route{n.Id, other.Id}]; s.fresh() {
