@@ -41,13 +41,21 @@ func (g *Graph) agentLeaves(c *Channel) {
 	g.later(wait, timer{kind: freeTimer, subject: c.ID, device: c.agent})
 }
 
+// levelWrapUpOfMembers is the feature level from which only a queue's member awaits a wrap-up time. An agent
+// can log off during its call, and the restored graph in AwaitRecovery has no members.
+const levelWrapUpOfMembers = 17
+
 // expectsWrapUp reports whether a wrap-up time is about to be reported for the agent of a leaving channel.
 func (g *Graph) expectsWrapUp(c *Channel) bool {
 	if !g.at(levelAwaitedWrapUp) || g.InWrapUpTime(c.agent) {
 		return false
 	}
+	members := g.MembersAt(c.agent)
+	if len(members) == 0 && g.at(levelWrapUpOfMembers) {
+		return false
+	}
 	mayHaveNone := func(x *Member) bool { return g.wrapUpOf(x) == 0 || !x.Release.follows(c) }
-	return !slices.ContainsFunc(g.MembersAt(c.agent), mayHaveNone)
+	return !slices.ContainsFunc(members, mayHaveNone)
 }
 
 // follows reports whether the departure of an agent's channel is such an occasion.
