@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/drill/tserver"
@@ -36,8 +37,6 @@ const (
 	maxSkew = time.Second
 	// missingEventWait is how long a node without hot standby waits for BroadWorks to send a missing event again.
 	missingEventWait = 3 * time.Second
-	// queueReportWait is how long a node waits for a queue's report before it frees the agent of a vanished channel.
-	queueReportWait = 10 * time.Second
 )
 
 // control is the control node with its clients.
@@ -158,6 +157,22 @@ func (c *control) start(ctx context.Context, running *sync.WaitGroup) error {
 		running.Go(func() { run(ctx) })
 	}
 	return nil
+}
+
+// isRecovering reports whether the control node lacks its link or its resync. A restart of the switch strikes
+// it too, and it reconnects by its own backoff.
+func (c *control) isRecovering() bool {
+	if c == nil {
+		return false
+	}
+	n := c.node.Load()
+	if n == nil {
+		return true
+	}
+	v := n.Replica().View()
+	sw, _ := v.Switch(firstSwitch)
+	isOpen := func(g *fsmpb.Outage) bool { return g.ToMs == 0 }
+	return !sw.GetLinkUp() || slices.ContainsFunc(v.Gaps(firstSwitch), isOpen)
 }
 
 // tolerance derives from the injected faults how a client may differ. The client's report of a gap
@@ -287,10 +302,6 @@ func (c *control) restart() {
 	// The control node may have lost an event, and holds the user's later ones back.
 	if w.o.has(LeastHelpful) || w.o.Protocol == BroadWorks && w.o.has(Restarts) {
 		time.Sleep(missingEventWait)
-	}
-	// After a restart, that wait begins when each side reconnects.
-	if w.o.Protocol == FreeSWITCH && w.o.has(Restarts) {
-		time.Sleep(queueReportWait)
 	}
 	c.awaitSilence(2 * step)
 	for _, o := range c.observed {

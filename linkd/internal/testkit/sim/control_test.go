@@ -124,3 +124,20 @@ func TestCiscoClientOfANodeWithStalledRaftHasNoGap(t *testing.T) {
 	episodes := slices.Repeat([]Episode{{{Pause, 0, 500, stall, whileStepping}}}, 3)
 	mustHold(t, Options{Seed: 1, Control: true, Hurried: true, Brief: true, Traits: []Trait{Regulars}, With: []ClientKind{CiscoClient, CiscoDesktop}, Episodes: episodes})
 }
+
+// The control node has its own backoff, so it can reconnect seconds after the cluster. Its resync must not
+// fall into the next episode's comparison.
+func TestComparisonResumesAfterASwitchRestart(t *testing.T) {
+	short.Skip(t)
+	restart := Episode{{SwitchRestart, 0, 0, 15000, 0}}
+	calm := Episode{{Nothing, 0, 0, 10000, 0}}
+	for _, p := range []Protocol{Asterisk, FreeSWITCH} {
+		for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
+			episodes := slices.Repeat([]Episode{restart, calm}, 3)
+			r := mustHold(t, Options{Seed: 4 + seed, Protocol: p, Traits: []Trait{Restarts}, Control: true, Hurried: true, Episodes: episodes})
+			if r.Controlled == 0 {
+				t.Errorf("%s, seed %d: nothing was compared", p, 4+seed)
+			}
+		}
+	}
+}

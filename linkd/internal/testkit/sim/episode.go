@@ -240,6 +240,9 @@ func (w *world) incomplete() string {
 			return why
 		}
 	}
+	if w.control.isRecovering() {
+		return "the control node has not resynced"
+	}
 	for _, d := range w.domains {
 		if why := d.unserved(leader); why != "" {
 			return d.name + ": " + why
