@@ -8,7 +8,7 @@ import (
 	"github.com/holdline/holdline/linkd/clock"
 )
 
-// A large Raft snapshot takes seconds of CPU time, and all nodes' fall due together. It therefore pauses while
+// A large Raft snapshot takes seconds of CPU time, which a busy host cannot spare. It therefore pauses while
 // the node applies entries late. Its pauses are bounded, so that an overloaded node still compacts its log.
 const (
 	// pacedBytes are written between two looks at the lag. They take a few milliseconds.

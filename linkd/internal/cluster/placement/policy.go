@@ -73,7 +73,7 @@ type Member struct {
 	RTT      time.Duration // shortest recent round trip from the leader
 	// Through lists the members that reach it although the leader does not.
 	Through []string
-	// Detoured is true if it receives the Raft log through another node, and so still serves its clients.
+	// Detoured is true if the leader sends it the Raft log through another node.
 	Detoured bool
 }
 
@@ -316,14 +316,8 @@ func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 	own := p.ownWorth(p.last, c)
 	all := slices.DeleteFunc(successors(c), func(m *Member) bool { return !m.direct() || m.slowDisk() || worthOf(m, c).compare(own) < 0 })
 	to := func(m *Member, why Reason) Move { return Move{To: m.ID, Next: m.ID, Reason: why, Optional: true} }
-	for _, m := range all {
-		partitioned, detoured := bridgedBy(m, c)
-		if partitioned > 0 {
-			return to(m, Contact), contactWait
-		}
-		if detoured > 0 && hasHotStandbys(m, c) { // the end of a detour is not worth a gap
-			return to(m, Detour), detourWait
-		}
+	if m, reason, wait := bridge(all, c); m != nil {
+		return to(m, reason), wait
 	}
 	// A tunnel is one more point of failure, and is kept even after the leader's own path returns.
 	ownPaths := directPaths(&c.Leader, c)
@@ -349,26 +343,6 @@ func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 		return to(best, Proximity), proximityWait
 	}
 	return Move{}, 0
-}
-
-// bridgedBy counts the members that m reaches directly and the leader does not.
-func bridgedBy(m *Member, c *Cluster) (partitioned, detoured int) {
-	for _, o := range c.Others {
-		switch {
-		case o.Drained, !slices.Contains(o.Through, m.ID):
-		case o.Detoured:
-			detoured++
-		default:
-			partitioned++
-		}
-	}
-	return partitioned, detoured
-}
-
-// hasHotStandbys reports whether a node has a hot standby with all monitors for each served switch.
-func hasHotStandbys(m *Member, c *Cluster) bool {
-	lacksStandby := func(sw Switch) bool { return sw.Served && m.Report[sw.Name].Standby == 0 }
-	return !limited(m, c) && !slices.ContainsFunc(c.Switches, lacksStandby)
 }
 
 // limited reports whether a node's standby lacks monitors, so that a move to it would cause a gap.

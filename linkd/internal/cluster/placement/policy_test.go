@@ -148,6 +148,21 @@ func TestDecide(t *testing.T) {
 		"a detour through a limited standby": {change: detourThrough(Report{"pbx": {Standby: time.Hour, Limited: true}})},
 		"a detour through a warm standby":    {change: detourThrough(Report{"pbx": {}})},
 		"a detour through a cold standby":    {change: detourThrough(Report{})},
+		"a detour may hide the only path to a second switch": {
+			change: func(c *Cluster, p *Policy) {
+				detourThrough(Report{})(c, p)
+				c.Switches = append(c.Switches, Switch{Name: "second"})
+			},
+			want: Move{"n3", "n3", Contact, true}, after: contactWait,
+		},
+		"a partitioned member comes before a detour": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Others = append(c.Others,
+					Member{ID: "n4", Voter: true, Report: Report{}, Through: []string{"n2", "n3"}, Detoured: true},
+					Member{ID: "n5", Voter: true, Report: Report{}, Through: []string{"n3"}})
+			},
+			want: Move{"n3", "n3", Contact, true}, after: contactWait,
+		},
 		"the leader tunnels": {
 			change: func(c *Cluster, _ *Policy) { c.Leader.Report, c.Others[0].Report = tunnelled, Report{} }, want: Move{"n3", "n3", Direct, true}, after: directWait,
 		},

@@ -238,8 +238,7 @@ func (t *term) hasCover(ctx context.Context, move placement.Move, c *placement.C
 	defer cancel()
 	report, err := t.placer.Request(ctx, move.To, placement.Survey{Needed: served})
 	for _, sw := range served {
-		avoidedByStaying := report[sw].Gap && move.Reason == placement.Detour
-		if report[sw].AwaitsCover || avoidedByStaying {
+		if report[sw].AwaitsCover {
 			t.awaited.Store(&coverWait{move.To, sw})
 			return false
 		}
