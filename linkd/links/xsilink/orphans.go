@@ -22,9 +22,14 @@ func standbyWeight(node string, server int) int {
 	return 1 + (hash+perServer*server)%weights
 }
 
-// deleteOrphans deletes the listed standby channels of silent nodes, in the background.
+// deleteOrphans deletes the listed standby channels of silent nodes, in the background. It probes even a node
+// that was heard a moment ago, because a leader that receives nothing can still send.
 func (c *channels) deleteOrphans(listed []xsi.Channel) {
-	for _, node := range c.o.state().UnheardNodes() {
+	host := c.o.state().Host()
+	if host == nil {
+		return
+	}
+	for _, node := range host.Nodes() {
 		for server := range c.o.Servers {
 			for _, other := range listed {
 				if other.Priority == standbyPriority && other.Weight == standbyWeight(node, server) {

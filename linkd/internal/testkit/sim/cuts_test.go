@@ -70,7 +70,7 @@ func TestLeadershipPlacement(t *testing.T) {
 	}{
 		"the leader loses its path to the switch": {Options{Episodes: []Episode{{{Cut, 0, 0, 15000, bridge}}}}, "hot standby has the missing events"},
 		"through a witness":                       {Options{Witness: true, Episodes: []Episode{{{Cut, 0, 0, 15000, bridge}}}}, "next=n3"},
-		"to the node that reaches both others":    {Options{Episodes: []Episode{{{Cut, 0, 0, 15000, 1}}}}, "reaches more members"},
+		"to the node that reaches both others":    {Options{Episodes: []Episode{{{Cut, 0, 0, 15000, 1}}}}, "reaches more members without a detour"},
 		"to the switch's site":                    {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}, {Latency, 2, 100, 45000, 0}}}}, "closer to the switches"},
 		"an island forms and heals":               {Options{Island: true, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
 		"an island serves Asterisk":               {Options{Protocol: Asterisk, Island: true, With: []ClientKind{AppClient, Router}, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
@@ -88,7 +88,7 @@ func TestLeadershipPlacement(t *testing.T) {
 
 // The line between the leader and a follower is cut. A detour serves that follower, so a move of leadership
 // would cause a gap for nothing.
-func TestDetourCausesNoGapWithoutHotStandby(t *testing.T) {
+func TestLeaderStaysIfEndingADetourCostsAGap(t *testing.T) {
 	for _, trait := range short.Or([]Trait{OneMonitor}, []Trait{OneMonitor, OneAssociation, Cold}) {
 		t.Run(string(trait), func(t *testing.T) {
 			healsSoon := Episode{{Cut, 0, 0, 1800, 1}, {Nothing, 0, 0, 15000, 0}}
@@ -184,5 +184,17 @@ func TestBroadWorksKeepsItsChannelsThroughATunnel(t *testing.T) {
 	_, tunnelled, found := strings.Cut(lastEpisode(r), "tunnelling the link through another node")
 	if failures := strings.Count(tunnelled, "event channel error"); !found || failures > 0 {
 		t.Errorf("there is a tunnel: %t; its event channels had %d errors", found, failures)
+	}
+}
+
+// The leader receives nothing from its peers, although they hear it resign. Its standby channel would hold
+// a share of the events for longer than its successor waits for their causes.
+func TestSuccessorDeletesThePartitionedLeadersStandbyChannel(t *testing.T) {
+	const terminatesChannels = 5
+	r := mustHold(t, Options{Seed: 1, Protocol: BroadWorks, Control: true, Episodes: []Episode{
+		{{OneWay, 0, 60, 3400, 0}, {ChannelFault, 0, 95, 800, terminatesChannels}},
+	}})
+	if history := lastEpisode(r); !strings.Contains(history, "deleted a silent node's event channel") {
+		t.Errorf("the channel was not deleted:\n%s", history)
 	}
 }
