@@ -81,8 +81,8 @@ func (r *request) command(next string, prepare func(channel string) error) error
 			}
 		}
 	}); c == nil {
-		// A connection that carries nothing has not seen the caller arrive, and gone ends the routing.
-		_, err := r.query(ami.NewAction("Ping"))
+		// A connection whose events are late or lost has not seen the caller arrive, and gone ends the routing.
+		err := r.awaitFence()
 		if shuttingDown(err) || err != nil && !errors.Is(err, ami.ErrRefused) {
 			return err
 		}
@@ -99,6 +99,15 @@ func (r *request) command(next string, prepare func(channel string) error) error
 		return gone // it has hung up
 	}
 	return err
+}
+
+// awaitFence returns once the picture has all events that Asterisk has produced so far.
+func (r *request) awaitFence() error {
+	passed := make(chan error, 1)
+	if err := r.fence(func(err error) { passed <- err }); err != nil {
+		return err
+	}
+	return r.Receive(passed)
 }
 
 func (r *request) claim(c *callgraph.Channel, v *callgraph.Visit, next string, data []ami.Action, gone error) error {

@@ -85,6 +85,17 @@ func TestRouteSelectOnASilentLinkIsSentAgain(t *testing.T) {
 	}})
 }
 
+// The second link responds, but has sent no events since before some callers arrived. Then the first one fails.
+func TestRouteSelectOnALinkWithoutEventsIsSentAgain(t *testing.T) {
+	short.Skip(t)
+	r := mustHold(t, Options{Seed: 1, Protocol: Asterisk, With: []ClientKind{Router}, Traits: []Trait{Sites}, Episodes: []Episode{
+		{{LinkStopsEvents, 0, 0, 12000, 1}, {LinkDrop, 0, 1900, 100, 0}},
+	}})
+	if r.Routed == 0 {
+		t.Error("no caller was routed")
+	}
+}
+
 // The leader reconnects before the loss of its link is committed, but only the standbys have overlapped it.
 func TestResetAMIConnectionLeavesNoGap(t *testing.T) {
 	short.Skip(t)
