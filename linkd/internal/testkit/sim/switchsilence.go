@@ -82,11 +82,11 @@ func (d *domain) withdrawsRequests(e Episode) bool {
 	return e.only(SwitchUnreachable) && d.o.Protocol != BroadWorks && !d.o.has(Edge)
 }
 
-// heldFor bounds how long an episode's silences delay an event, with TCP's backoff.
+// heldFor bounds how long an episode's silences and narrow lines delay an event, with TCP's backoff.
 func (e Episode) heldFor() (d time.Duration) {
 	for _, f := range e {
 		switch length := time.Duration(f.For) * time.Millisecond; f.Kind {
-		case SwitchPause:
+		case SwitchPause, Bandwidth:
 			d += length
 		case SwitchUnreachable:
 			d += 2*length + retransmit
