@@ -23,6 +23,8 @@ type Tolerance struct {
 	Unordered bool
 	// Ignored is the name of a stream that is not compared.
 	Ignored string
+	// IgnoredKind is a kind of message that is not compared.
+	IgnoredKind string
 }
 
 // Comparison compares a client of the cluster under test with one of the same kind on the control
@@ -117,11 +119,18 @@ type round struct {
 
 // expected returns the messages of one of the control's streams that the tested client must have.
 func (r *round) expected(s Stream) []receipt {
-	all := r.control.streams[s]
+	all := r.withoutIgnoredKind(r.control.streams[s])
 	if i := slices.IndexFunc(all, func(m receipt) bool { return m.at.After(r.GapFrom) }); i >= 0 && !r.GapFrom.IsZero() {
 		return all[:i]
 	}
 	return all
+}
+
+func (t Tolerance) withoutIgnoredKind(all []receipt) []receipt {
+	if t.IgnoredKind == "" {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(m receipt) bool { return m.name == t.IgnoredKind })
 }
 
 // counterparts lists the control's streams that may correspond to a tested one.
@@ -150,7 +159,7 @@ func (r *round) compareStream(s Stream) {
 	for _, o := range r.counterparts(s) {
 		want := r.expected(o)
 		for all := range withoutReplays(known, received, floor) {
-			got := all[len(known):]
+			got := r.withoutIgnoredKind(all[len(known):])
 			if restated && s.Call != "" { // the call's present state may have replaced its first
 				got, want = nil, nil
 			} else if restated {

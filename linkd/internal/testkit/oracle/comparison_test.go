@@ -32,6 +32,7 @@ func TestComparison(t *testing.T) {
 		byCall    bool
 		gapAt     time.Duration
 		unordered bool
+		ignored   string
 		equal     bool
 	}{
 		"other IDs":                     {tested: "a7 b7 a5 c7 d5", equal: true},
@@ -49,6 +50,8 @@ func TestComparison(t *testing.T) {
 		"loss in any order":             {tested: "a1 a2 b1 d2", unordered: true},
 		"swap at the start of the gap":  {tested: "a1 a2 b1 x3", gapAt: 1500 * time.Millisecond, unordered: true, equal: true},
 		"unordered loss before the gap": {tested: "a1 a2 c1 d2", gapAt: 1500 * time.Millisecond, unordered: true},
+		"loss of the ignored kind":      {tested: "a1 a2 c1 d2", ignored: "b", equal: true},
+		"loss of another kind":          {tested: "a1 b1 a2 d2", ignored: "b"},
 		"missing call":                  {tested: "a1 b1 c1", byCall: true},
 		"loss in the gap":               {tested: "a1 b1 x3", gapAt: 1500 * time.Millisecond, equal: true},
 		"loss before the gap":           {tested: "a1 a2 c1 d2", gapAt: 1500 * time.Millisecond},
@@ -57,7 +60,7 @@ func TestComparison(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var a, b Transcript
-			tolerance := Tolerance{Replay: 1500 * time.Millisecond, Unordered: test.unordered}
+			tolerance := Tolerance{Replay: 1500 * time.Millisecond, Unordered: test.unordered, IgnoredKind: test.ignored}
 			if test.gapAt > 0 {
 				tolerance.GapFrom = time.Now().Add(test.gapAt)
 			}

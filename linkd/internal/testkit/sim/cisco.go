@@ -44,6 +44,7 @@ func newApplication(w *world, name, station string, number int) *ciscoClient {
 	}
 	if station != "" {
 		o.Desktop, o.Devices = station, []string{station}
+		c.observed.desktop = true
 	}
 	c.observed.name, c.observed.lossy = name, c.away.Load
 	if w.control != nil && w.lag == 0 { // its events are the model's

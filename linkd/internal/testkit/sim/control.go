@@ -64,6 +64,8 @@ type observed struct {
 	lossy func() bool
 	// stall is how long it may have been behind when a connection ended.
 	stall time.Duration
+	// desktop is true for a Cisco client of one station.
+	desktop bool
 
 	streams.Transcript
 	comparison *streams.Comparison
@@ -192,6 +194,10 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	}
 	if o.HasGap() && !covered || c.reordersForSeconds(want) || c.mayLoseEvents(want) {
 		t.GapFrom = w.promise(want).GapFrom
+	}
+	// A desktop whose station was covered receives no report. Its call can still keep a party that left in the gap.
+	if !covered && !o.HasGap() && w.observed.HasGap() && o.desktop {
+		t.IgnoredKind = "CALL_CLEARED_EVENT"
 	}
 	if o.HasGap() && o.lossy != nil && o.lossy() {
 		t.GapFrom = w.began
