@@ -69,7 +69,7 @@ func New(o Options) *Manager {
 	})
 	m.active = &active.Node{
 		Replica: o.Replica, Propose: m.propose, HandOn: m.handOn, Secrets: o.Secrets, Clock: o.Clock,
-		Overloaded: m.placer.Overloaded, Release: m.releaseMonitors,
+		Overloaded: m.placer.Overloaded, LastEvent: m.placer.LastEvent, Release: m.releaseMonitors,
 		Tasks: &m.wg, Logger: m.log, Metrics: m.metrics, Mark: o.Mark, SkipResync: o.SkipResync,
 	}
 	if o.Metrics != nil {

@@ -24,6 +24,8 @@ type Node struct {
 	Clock   interface{ Boottime() time.Duration }
 	// Overloaded reports whether events or returning clients wait on any node.
 	Overloaded func() bool
+	// LastEvent returns when any node's link last received an event of a switch; zero: unknown.
+	LastEvent func(sw string) time.Time
 	// Release has the hot standbys of all nodes stop some monitors. It does not wait for that.
 	Release func(context.Context, *placement.Release)
 

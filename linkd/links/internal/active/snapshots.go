@@ -65,6 +65,10 @@ func (s *snapshots) step(v *fsm.State) {
 			list.next()
 			continue
 		}
+		if list == &s.waiting && l.missedEvents.postponesRecheck(v, d) {
+			list.next()
+			continue
+		}
 		urgent := list == &first || len(d.Calls) > 0
 		if s.underWay >= s.places(most, urgent) {
 			return

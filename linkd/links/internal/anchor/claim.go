@@ -36,6 +36,7 @@ func (b *Buffer) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, mo
 		b.discard(s, 0, len(s.logged))
 	}
 	b.markUnobserved(differ)
+	b.dropSuperseded(differ)
 	events = b.takeBacklog()
 	h = new(fsmpb.Inheritance)
 	if len(b.streams) == 0 {

@@ -44,6 +44,9 @@ type stream struct {
 	dueSince time.Time // when the oldest copy became due that has not arrived; zero: none is due
 	awaited  bool      // it is in delivery.awaiting
 	overdue  bool      // a copy is overdue, so the stream stays empty and unanchored
+
+	snapshotAt time.Time // when the device's last snapshot was committed
+	superseded uint64    // the seq up to which a snapshot may have given the state the effects of own events
 }
 
 // search is the evidence about a stream's offset, by which own[i] is a copy of logged[i+offset].

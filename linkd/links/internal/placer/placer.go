@@ -113,6 +113,17 @@ func (p *Placer) AwaitedCover(sw string) (node string) {
 	return ""
 }
 
+// LastEvent returns when any member last received an event of a switch, by the last survey; zero: unknown.
+func (p *Placer) LastEvent(sw string) time.Time {
+	t := p.term.Load()
+	if t == nil {
+		return time.Time{}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.lastEvents[sw]
+}
+
 // HasRoom reports whether the switch last allowed enough other nodes a hot standby with all monitors.
 // This node's link then takes nothing that another leader needs.
 func (p *Placer) HasRoom(sw string) bool {

@@ -50,6 +50,8 @@ type term struct {
 	mu      sync.Mutex
 	sources map[route]*source
 	lost    bool // a member has stopped responding since the last survey
+	// lastEvents has the result of Placer.LastEvent, by switch.
+	lastEvents map[string]time.Time
 }
 
 // abandonment names an epoch whose node commits no more events, even if it responds.
@@ -86,7 +88,7 @@ func (s *source) rtt() time.Duration {
 func newTerm(ctx context.Context, p *Placer, number uint64) *term {
 	return &term{
 		placer: p, o: &p.o, number: number, leading: ctx, asks: make(chan chan<- verdict),
-		retried: make(map[string]bool), sources: make(map[route]*source),
+		retried: make(map[string]bool), sources: make(map[route]*source), lastEvents: make(map[string]time.Time),
 		planner: planner{background: p.o.Tasks}, tried: attempts{warned: make(map[string]bool)},
 	}
 }
@@ -119,6 +121,7 @@ func (t *term) survey(ctx context.Context, c *placement.Cluster, links Links) {
 	s := t.request(c, links)
 	t.o.Local.Apply(s)
 	t.placer.noteRoom(c)
+	t.noteEvents(s)
 	type awaited struct {
 		*source
 		done chan struct{}
@@ -159,6 +162,15 @@ func (t *term) survey(ctx context.Context, c *placement.Cluster, links Links) {
 			a.silent, t.lost = true, true
 		}
 		t.mu.Unlock()
+	}
+}
+
+func (t *term) noteEvents(s placement.Survey) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	clear(t.lastEvents)
+	for sw, activity := range s.Switches {
+		t.lastEvents[sw] = time.Now().Add(-activity.Event)
 	}
 }
 

@@ -1,0 +1,42 @@
+package anchor_test
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/anchor"
+)
+
+func TestConfirmedSnapshotSupersedesItsDevicesBacklog(t *testing.T) {
+	all := []string{"1000 HELD 1", "1001 HELD 2", "1000 RETRIEVED 1"}
+	for name, c := range map[string]struct {
+		pauses                []time.Duration // before each snapshot of 1000
+		late                  []string        // the active link's events after them
+		wantBacklog, wantGaps []string
+	}{
+		"one snapshot":        {pauses: []time.Duration{anchor.MaxLag}, wantBacklog: all},
+		"two quick snapshots": {pauses: []time.Duration{0, time.Second}, wantBacklog: all},
+		"confirmed":           {pauses: []time.Duration{0, anchor.MaxLag}, wantBacklog: all[1:], wantGaps: []string{"1000"}},
+		"only late":           {pauses: []time.Duration{0, anchor.MaxLag}, late: all[:1], wantBacklog: all[1:]},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newStandby(t, "b")
+			s.rounds(2 * anchor.MaxLag)
+			s.own(all[:2]...)
+			for _, pause := range c.pauses {
+				time.Sleep(pause)
+				s.Commit(committed(driver.SnapshotFact(&fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true})))
+			}
+			s.own(all[2])
+			s.log(c.late...)
+			backlog, gaps := s.claim()
+			if !slices.Equal(backlog, c.wantBacklog) || !slices.Equal(gaps, c.wantGaps) {
+				t.Errorf("%s: backlog %q with gaps %q, want %q with %q", name, backlog, gaps, c.wantBacklog, c.wantGaps)
+			}
+		})
+	}
+}
