@@ -28,6 +28,9 @@ func (l *link) hold(ctx context.Context, c *connection) error {
 		if c.via != "" {
 			leadership = l.m.change()
 		}
+		if c.superfluous() { // before Refresh, or the leader would take it for a spare and open it again
+			return nil
+		}
 		if s := l.config.Load().settings; s.Standby == Hot && c.wantsHotStandby() {
 			c.startHotStandby(ctx, s)
 		}
@@ -35,8 +38,6 @@ func (l *link) hold(ctx context.Context, c *connection) error {
 			l.m.wake()
 		}
 		switch {
-		case c.superfluous():
-			return nil
 		case !c.outdated():
 			reopen = nil
 		case reopen == nil:

@@ -2,7 +2,9 @@ package sim
 
 import (
 	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
@@ -18,5 +20,20 @@ func TestCrashOnTheSecondLink(t *testing.T) {
 				t.Errorf("%d episodes had messagesLost, after %d failovers and %d events", r.Resynced+r.Needless, r.Failovers, r.Events)
 			}
 		})
+	}
+}
+
+// The dropped link returns just after the other was selected, when it is no longer wanted. Its release takes
+// a round trip, in which it must not count as a working spare that is worth opening again.
+func TestUnwantedLinkIsNotReopenedInALoop(t *testing.T) {
+	short.Skip(t)
+	episodes := []Episode{{{Transfer, 1, 0, 100, 0}}} // away from the switch
+	for link := range 6 {
+		episodes = append(episodes, Episode{{LinkDrop, 0, 15000, 100, link % 2}})
+	}
+	r := mustHold(t, Options{Seed: 1, Protocol: BER, Traits: []Trait{TwoLinks, FewMonitors}, Delay: 5 * time.Millisecond, Episodes: episodes})
+	const perEpisode = 10
+	if n := strings.Count(strings.Join(r.History, "\n"), "link associated"); n > perEpisode*len(episodes) {
+		t.Errorf("%d episodes caused %d associations", len(episodes), n)
 	}
 }
