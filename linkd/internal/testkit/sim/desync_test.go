@@ -137,3 +137,16 @@ func TestActiveLinkHasPriorityForMonitors(t *testing.T) {
 	mustHold(t, Options{Seed: 1, Traits: []Trait{FewMonitors}, Episodes: []Episode{{{LinkReset, 0, 0, 100, 0}}}})
 	mustHold(t, Options{Seed: 1, Traits: []Trait{OneMonitor}, Episodes: []Episode{{{SwitchRestart, 0, 0, 1000, 0}}}})
 }
+
+// The leader gives up its term while the snapshots of a gap are under way.
+func TestSuccessorRepairsTheGapOfAHaltedResync(t *testing.T) {
+	short.Skip(t)
+	for at := 400; at < 1600; at += 300 {
+		r := mustHold(t, Options{Seed: 1, Traits: []Trait{Warm, Relayed}, Trace: true, Episodes: []Episode{
+			{{Bandwidth, 0, 0, 8000, 1}, {LinkReset, 0, 10, 100, 0}, {Transfer, 1, at, 100, 0}},
+		}})
+		if logged(r, "the switch returned no snapshot") > 0 {
+			t.Errorf("after a switchover at %d ms, a gap ended without its repair", at)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 
 // TakeBackRequests stops the connection's requests. The unwritten ones go to the switch's next link.
 func (l *Link) TakeBackRequests() {
+	l.halted.Store(true)
 	l.c.Conn.Halt()
 	l.c.Mailbox.Run()
 	for _, d := range l.term.deliveries {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -75,6 +76,8 @@ type Link struct {
 	offset int64
 	// alarm is when step is due although nothing has changed; zero: never.
 	alarm time.Time
+	// halted is true from TakeBackRequests on. The connection's callbacks read it.
+	halted atomic.Bool
 
 	missedEvents missedEvents
 	requests     requests

@@ -192,10 +192,13 @@ func (s *snapshots) take(v *fsm.State, d *fsm.Device, urgent bool) {
 }
 
 // isUnrepairable reports whether a snapshot that has just failed ends its device's gap without a repair. A
-// lost link leaves the repair to its successor. A silent one is probably only late, so it gets a second attempt.
+// lost or halted link leaves the repair to its successor. A silent one is probably only late, so it gets a second attempt.
 func (s *snapshots) isUnrepairable(isRetry bool) bool {
 	conn := s.link.c.Conn
-	return conn.Err() == nil && (isRetry || !conn.Abilities().Silence.IsSilent())
+	if conn.Err() != nil || s.link.halted.Load() {
+		return false
+	}
+	return isRetry || !conn.Abilities().Silence.IsSilent()
 }
 
 // firstWait bounds the wait for monitors before the first snapshots.
