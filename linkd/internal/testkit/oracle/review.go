@@ -179,8 +179,8 @@ func (j *Judge) follow(r *review, fresh []receipt, p Promise) {
 		if sent == nil {
 			repaired = e.at
 		}
-		if j.fidelity != Relayed && e.name == "ConnectionCleared" && e.notices < len(j.notices) {
-			sent = nil // a repair clears calls in any order, and only the IDs differ
+		if j.fidelity != Relayed && (e.name == "ConnectionCleared" || e.name == "Queued") && e.notices < len(j.notices) {
+			sent = nil // a repair clears and queues calls in any order, and their summaries are equal
 		}
 		if problem := j.identities.identify(r.paired, e.message, sent); problem != "" {
 			r.fail(e.at, "%s, in %s at %s", problem, e.message, j.clock(e.at))

@@ -57,6 +57,8 @@ type desk struct {
 	stepped *time.Time             // world.settled at the last step
 	// uncertain says that a request of this consultation may still reach the switch.
 	uncertain bool
+	// alternatedWith has the parameters of this consultation's last successful AlternateCall.
+	alternatedWith string
 }
 
 func newDesk(w *world) attachment { return &desk{w: w, rnd: rand.New(rand.NewPCG(w.o.Seed, 7))} }
@@ -83,7 +85,7 @@ func (k *desk) run(ctx context.Context) {
 		k.w.awaitPace(callsAt(deskAgent))
 		k.awaitTraffic(ctx)
 		k.w.do(model.Move{Action: "answer", Device: deskAgent})
-		k.uncertain = false
+		k.uncertain, k.alternatedWith = false, ""
 		before := talking
 		for _, s := range consultations[(i+int(k.w.o.Seed%4))%len(consultations)] {
 			if k.pause(ctx); !k.take(ctx, before, s) {
@@ -168,12 +170,18 @@ func (k *desk) ask(ctx context.Context, service string) error {
 	case "ReconnectCall":
 		parameters = connection("activeCall", "connected") + connection("heldCall", "hold")
 	}
-	if strings.Contains(parameters, "<callID></callID>") {
+	// Without the last alternation's events, the client would request a state that the switch already has.
+	isStale := service == "AlternateCall" && parameters == k.alternatedWith
+	if isStale || strings.Contains(parameters, "<callID></callID>") {
 		return fmt.Errorf("the client does not know the calls for %s, only %v: %w", service, calls, tserver.Refusal{})
 	}
 	ctx, cancel := context.WithTimeout(ctx, responseLimit/2)
 	defer cancel()
-	return k.w.client.Ask(ctx, service, parameters)
+	err := k.w.client.Ask(ctx, service, parameters)
+	if err == nil && service == "AlternateCall" {
+		k.alternatedWith = parameters
+	}
+	return err
 }
 
 func (k *desk) shape() shape {

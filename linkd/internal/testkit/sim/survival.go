@@ -69,6 +69,9 @@ func (w *world) promisesToSurvive(e Episode, target func(node int) *machine) boo
 	if !e.oneFailure() || kinds[e[0].Kind].shared {
 		return false
 	}
+	if e.has(Comeback) && w.o.limited() { // it forces leadership on a node whose standby the switch may refuse
+		return false
+	}
 	promised, _ := w.promises(w.losses(e[0], target(e[0].Node), target(0)))
 	return promised
 }
