@@ -23,7 +23,7 @@ func standbyWeight(node string, server int) int {
 }
 
 // deleteOrphans deletes the listed standby channels of silent nodes, in the background. It probes even a node
-// that was heard a moment ago, because a leader that receives nothing can still send.
+// that has just sent something, because a leader that receives nothing can still send.
 func (c *channels) deleteOrphans(listed []xsi.Channel) {
 	host := c.o.state().Host()
 	if host == nil {

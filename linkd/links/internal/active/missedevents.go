@@ -20,8 +20,6 @@ const (
 	// copiesWait is how long after its claim a link may deliver the copies of the previous link's events. A gap
 	// removes the standbys' anchors, so their report must have time to come first.
 	copiesWait = 2 * MissedAfter
-	// copyLag is how much later than the active link a standby may receive the same event.
-	copyLag = time.Second
 )
 
 // ErrMissesEvents ends an active link that has confirmed the report.
@@ -54,24 +52,6 @@ func (m *missedEvents) step(ctx context.Context, v *fsm.State) error {
 		m.report(ctx, &fsmpb.LinkReport{Link: l.c.Name, Epoch: l.epoch, Up: true})
 	}
 	return nil
-}
-
-// postponesRecheck reports whether the snapshot that would confirm a device's difference must wait, because
-// standbys receive events that this link lacks. Their backlog explains the difference without a gap.
-func (m *missedEvents) postponesRecheck(v *fsm.State, d *fsm.Device) bool {
-	l := m.link
-	if len(d.Doubts) == 0 || d.EventsLost || fsm.Awaited(v, d) {
-		return false
-	}
-	if l.c.Sink.Quiet()-copyLag < time.Since(l.node.LastEvent(l.sw)) {
-		return false
-	}
-	nowMS := l.offset + l.node.Clock.Boottime().Milliseconds()
-	left := copiesWait - time.Duration(nowMS-d.Doubts[0].SinceMs)*time.Millisecond
-	if left > 0 {
-		l.wakeAt(time.Now().Add(left))
-	}
-	return left > 0
 }
 
 // clearMark commits that a link which was the last resort delivers events again.

@@ -65,7 +65,7 @@ func (s *snapshots) step(v *fsm.State) {
 			list.next()
 			continue
 		}
-		if list == &s.waiting && l.missedEvents.postponesRecheck(v, d) {
+		if list == &s.waiting && l.postponesRecheck(v, d) {
 			list.next()
 			continue
 		}

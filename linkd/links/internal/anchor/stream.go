@@ -45,7 +45,7 @@ type stream struct {
 	awaited  bool      // it is in delivery.awaiting
 	overdue  bool      // a copy is overdue, so the stream stays empty and unanchored
 
-	snapshotAt time.Time // when the device's last snapshot was committed
+	snapshotAt time.Time // of the first snapshot that may show the backlog's effects, or else of the last
 	superseded uint64    // the seq up to which a snapshot may have given the state the effects of own events
 }
 

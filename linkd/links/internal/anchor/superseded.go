@@ -5,8 +5,7 @@ import "time"
 // An active link that has stopped its events still returns device snapshots. The state machine repairs a
 // difference that a second snapshot confirms, so the state is then ahead of that device's backlog.
 
-// confirmedAfter is the least age of an event whose effect two snapshots have shown. They are MaxLag apart,
-// and the event may have reached this connection late.
+// confirmedAfter is the least time between those snapshots, less a margin for a node that applied the first late.
 const confirmedAfter = MaxLag - undeclaredLag
 
 // noteSnapshot takes a committed snapshot of a device.
@@ -15,13 +14,13 @@ func (b *Buffer) noteSnapshot(device string) {
 	if s == nil {
 		return
 	}
-	isSecond := s.snapshotAt.After(b.lastLogged)
-	s.snapshotAt = time.Now()
-	if !isSecond {
-		return
-	}
 	missedAt := b.uncommittedSince(s)
-	if !missedAt.IsZero() && time.Since(missedAt) >= confirmedAfter {
+	switch {
+	case missedAt.IsZero(), s.snapshotAt.Before(missedAt.Add(-undeclaredLag)): // no earlier one can have shown it
+		s.snapshotAt = time.Now()
+	case b.lastLogged.After(s.snapshotAt): // the active link has events, so this node only lags
+		s.snapshotAt = time.Now()
+	case time.Since(s.snapshotAt) >= confirmedAfter:
 		s.superseded = b.seq
 	}
 }

@@ -15,21 +15,30 @@ func TestConfirmedSnapshotSupersedesItsDevicesBacklog(t *testing.T) {
 	all := []string{"1000 HELD 1", "1001 HELD 2", "1000 RETRIEVED 1"}
 	for name, c := range map[string]struct {
 		pauses                []time.Duration // before each snapshot of 1000
+		between               []string        // the active link's events after the first snapshot
 		late                  []string        // the active link's events after them
 		wantBacklog, wantGaps []string
 	}{
 		"one snapshot":        {pauses: []time.Duration{anchor.MaxLag}, wantBacklog: all},
-		"two quick snapshots": {pauses: []time.Duration{0, time.Second}, wantBacklog: all},
+		"two quick snapshots": {pauses: []time.Duration{anchor.MaxLag, time.Second}, wantBacklog: all},
 		"confirmed":           {pauses: []time.Duration{0, anchor.MaxLag}, wantBacklog: all[1:], wantGaps: []string{"1000"}},
+		"this node lags":      {pauses: []time.Duration{0, anchor.MaxLag}, between: all[1:2], wantBacklog: []string{all[0], all[2]}},
 		"only late":           {pauses: []time.Duration{0, anchor.MaxLag}, late: all[:1], wantBacklog: all[1:]},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newStandby(t, "b")
+			snapshot := func() {
+				s.Commit(committed(driver.SnapshotFact(&fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true})))
+			}
+			snapshot() // it predates the events, and so does not count
 			s.rounds(2 * anchor.MaxLag)
 			s.own(all[:2]...)
-			for _, pause := range c.pauses {
+			for i, pause := range c.pauses {
 				time.Sleep(pause)
-				s.Commit(committed(driver.SnapshotFact(&fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true})))
+				if i == 1 {
+					s.log(c.between...)
+				}
+				snapshot()
 			}
 			s.own(all[2])
 			s.log(c.late...)

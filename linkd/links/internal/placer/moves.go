@@ -223,7 +223,7 @@ func (t *term) reachesAll(ctx context.Context, node string, c *placement.Cluster
 type coverWait struct{ node, sw string }
 
 // hasCover asks the target of an optional move whether the move would cause an avoidable gap. A move for
-// contact restores a member's service, so it does not wait.
+// contact restores the service of a member or a switch, so it does not wait.
 func (t *term) hasCover(ctx context.Context, move placement.Move, c *placement.Cluster) bool {
 	if move.Reason == placement.Contact {
 		return true
