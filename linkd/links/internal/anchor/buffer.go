@@ -166,7 +166,7 @@ func (b *Buffer) Commit(f *fsmpb.Fact) {
 	case *fsmpb.Fact_Probe:
 		b.probed(body.Probe.Round)
 	case *fsmpb.Fact_DeviceSnapshot:
-		b.noteSnapshot(body.DeviceSnapshot.Device)
+		b.noteSnapshot(body.DeviceSnapshot)
 	case *fsmpb.Fact_Monitor:
 		if m := body.Monitor; !m.Unanswered && (!m.Stood || m.Incomplete) {
 			b.restart(m.Device)

@@ -1,6 +1,10 @@
 package anchor
 
-import "time"
+import (
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
 
 // An active link that has stopped its events still returns device snapshots. The state machine repairs a
 // difference that a second snapshot confirms, so the state is then ahead of that device's backlog.
@@ -9,20 +13,26 @@ import "time"
 const confirmedAfter = MaxLag - undeclaredLag
 
 // noteSnapshot takes a committed snapshot of a device.
-func (b *Buffer) noteSnapshot(device string) {
-	s := b.streams[device]
-	if s == nil {
+func (b *Buffer) noteSnapshot(of *fsmpb.DeviceSnapshot) {
+	s := b.streams[of.Device]
+	if s == nil || isEmpty(of) {
 		return
 	}
 	missedAt := b.uncommittedSince(s)
 	switch {
-	case missedAt.IsZero(), s.snapshotAt.Before(missedAt.Add(-undeclaredLag)): // no earlier one can have shown it
+	case missedAt.IsZero(), s.snapshotAt.Before(missedAt.Add(-b.lag - undeclaredLag)): // no earlier one can have shown it
 		s.snapshotAt = time.Now()
 	case b.lastLogged.After(s.snapshotAt): // the active link has events, so this node only lags
 		s.snapshotAt = time.Now()
 	case time.Since(s.snapshotAt) >= confirmedAfter:
 		s.superseded = b.seq
 	}
+}
+
+// isEmpty reports whether the switch has refused all of a snapshot, which then repairs nothing.
+func isEmpty(s *fsmpb.DeviceSnapshot) bool {
+	hasFeatures := s.AgentsKnown || s.DndKnown || s.ForwardingKnown
+	return !s.CallsKnown && !s.UnknownDevice && !hasFeatures
 }
 
 // dropSuperseded discards the backlog that snapshots have superseded. It gives those devices a gap, and adds

@@ -27,10 +27,8 @@ func TestConfirmedSnapshotSupersedesItsDevicesBacklog(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newStandby(t, "b")
-			snapshot := func() {
-				s.Commit(committed(driver.SnapshotFact(&fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true})))
-			}
-			snapshot() // it predates the events, and so does not count
+			calls := &fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true}
+			s.snapshot(calls) // it predates the events, and so does not count
 			s.rounds(2 * anchor.MaxLag)
 			s.own(all[:2]...)
 			for i, pause := range c.pauses {
@@ -38,7 +36,7 @@ func TestConfirmedSnapshotSupersedesItsDevicesBacklog(t *testing.T) {
 				if i == 1 {
 					s.log(c.between...)
 				}
-				snapshot()
+				s.snapshot(calls)
 			}
 			s.own(all[2])
 			s.log(c.late...)
@@ -48,4 +46,42 @@ func TestConfirmedSnapshotSupersedesItsDevicesBacklog(t *testing.T) {
 			}
 		})
 	}
+}
+
+func (s *standby) snapshot(of *fsmpb.DeviceSnapshot) { s.Commit(committed(driver.SnapshotFact(of))) }
+
+// The first snapshot shows an event's effect before the standby's late monitor delivers that event.
+func TestConfirmedSnapshotSupersedesALateMonitorsBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const lag, late = 3 * time.Second, 2 * time.Second
+		s := newStandby(t, "b")
+		s.Buffer = anchor.New(s.sw, "b", 100, lag)
+		s.Add(monitorUp("1000"))
+		s.Add(monitorUp("1001"))
+		s.rounds(2 * anchor.MaxLag)
+		s.snapshot(&fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true})
+		time.Sleep(late)
+		s.own("1000 HELD 1")
+		time.Sleep(anchor.MaxLag - late)
+		s.snapshot(&fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true})
+		if backlog, gaps := s.claim(); len(backlog) > 0 || !slices.Equal(gaps, []string{"1000"}) {
+			t.Errorf("backlog %q with gaps %q, want only a gap of 1000", backlog, gaps)
+		}
+	})
+}
+
+// A snapshot without calls neither raises nor confirms a doubt about them.
+func TestFailedSnapshotsKeepTheBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "b")
+		s.rounds(2 * anchor.MaxLag)
+		s.own("1000 HELD 1")
+		for range 2 {
+			s.snapshot(&fsmpb.DeviceSnapshot{Device: "1000", Error: "resourceBusy"})
+			time.Sleep(anchor.MaxLag)
+		}
+		if backlog, gaps := s.claim(); len(backlog) != 1 || len(gaps) > 0 {
+			t.Errorf("backlog %q with gaps %q, want the event and no gap", backlog, gaps)
+		}
+	})
 }
