@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/internal/health"
 )
 
 // cluster returns what is known now, as the input of placement.Policy, and this node's links.
@@ -65,7 +66,7 @@ func (t *term) addSwitches(v *fsm.State, c *placement.Cluster, links Links) {
 		}
 		claimed, ok := v.Link(sw.Link)
 		s := placement.Switch{Name: sw.Name, Island: sw.Island != "", Inherited: ok && claimed.Term != t.number}
-		t.excludeFormerLeader(c, sw, claimed)
+		t.excludeFormerLeader(c, sw, claimed, links)
 		s.Served = sw.LinkUp && t.isRead(c, sw, claimed, links)
 		if !s.Served && !s.Inherited {
 			s.Failed = sw.Link
@@ -95,9 +96,13 @@ func (t *term) abandonmentOf(sw *fsm.Switch) (abandonment, bool) {
 	return a, ok && a.epoch == sw.Epoch
 }
 
-// excludeFormerLeader keeps a planned switchover from returning to the node that began it.
-func (t *term) excludeFormerLeader(c *placement.Cluster, sw *fsm.Switch, claimed *fsm.Link) {
+// excludeFormerLeader keeps a planned switchover from returning to the node that began it, while this node
+// has a link to claim. Otherwise that node may have the only path, or the switch's last association.
+func (t *term) excludeFormerLeader(c *placement.Cluster, sw *fsm.Switch, claimed *fsm.Link, links Links) {
 	if a, ok := t.abandonmentOf(sw); !ok || !a.planned {
+		return
+	}
+	if !links.any(sw.Name, func(l Link) bool { return l.Stage == health.Working }) {
 		return
 	}
 	for _, m := range c.Others {

@@ -57,7 +57,7 @@ type term struct {
 // abandonment names an epoch whose node commits no more events, even if it responds.
 type abandonment struct {
 	epoch   uint64
-	planned bool // that node has given up leadership, so it must not get it back
+	planned bool // that node has given up leadership: see excludeFormerLeader
 }
 
 // route is a way to a member: direct, or through another.
