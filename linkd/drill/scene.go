@@ -82,6 +82,9 @@ func (o SceneOptions) edges() int {
 
 func (o SceneOptions) tServers() int { return o.TServers + o.edges() }
 
+// sharesName reports whether the nodes know several T-Servers by one name.
+func (o SceneOptions) sharesName() bool { return !o.Named && o.tServers() > 1 }
+
 // Scene is a cluster, the switch that it watches and the clients that it serves.
 type Scene struct {
 	o        SceneOptions
@@ -250,6 +253,12 @@ func clientAddress(i int) string { return fmt.Sprintf("127.0.0.%d", 11+i) }
 func (s *Scene) Start(ctx context.Context) error {
 	run, stop := context.WithCancel(context.Background())
 	s.stop = stop
+	if s.o.sharesName() {
+		// A replay to these T-Servers can start at the earlier one's MonitorStart. The other
+		// would report an event from before its own as out of order, so there must be none.
+		s.Switch.Locked(s.Switch.Model.Pause)
+		defer s.Switch.Locked(s.Switch.Model.Resume)
+	}
 	s.running.Go(func() { _ = s.Switch.Run(run) })
 	if err := s.Cluster.Start(ctx); err != nil {
 		return err
