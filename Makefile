@@ -39,8 +39,8 @@ RACE_FLAGS := -race -cpu 1
 # costs a minute at the first build, which go run and the tests do without.
 PGO := cmd/linkd/linkd.pgo
 
-# The commit of the last release, 0.16, whose nodes must work together with this tree's.
-RELEASE := 7b9f7cc9
+# The commit of the last release, 0.17, whose nodes must work together with this tree's.
+RELEASE := 2de24d34
 
 # How long each fuzz test runs, and how often the soak repeats its tests.
 FUZZTIME ?= 20s
