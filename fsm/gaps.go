@@ -25,6 +25,6 @@ func (s *State) Gaps(sw string) []*fsmpb.Outage {
 	return dataOf(s).Journals.At(sw).GetOutages()
 }
 
-// LocalGaps returns the periods in which a switch's last stuck calls lost their ends. They have caused no
-// messagesLost, are no outages, and can overlap any gap. The caller must not change them.
+// LocalGaps returns the periods of a switch's last stuck calls and harmless restarts of monitors. They have
+// caused no messagesLost, are no outages, and can overlap any gap. The caller must not change them.
 func (s *State) LocalGaps(sw string) []*fsmpb.Outage { return dataOf(s).GapLists.At(sw).GetLocal() }

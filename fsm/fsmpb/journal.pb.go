@@ -1355,7 +1355,7 @@ type GapList struct {
 	// had a snapshot.
 	Audited       *Outage       `protobuf:"bytes,7,opt,name=audited,proto3" json:"audited,omitempty"`
 	Trust         GapList_Trust `protobuf:"varint,8,opt,name=trust,proto3,enum=holdline.fsm.v1.GapList_Trust" json:"trust,omitempty"`
-	Local         []*Outage     `protobuf:"bytes,9,rep,name=local,proto3" json:"local,omitempty"` // level 17: the last stuck calls, in the order of their repair; they are no outages
+	Local         []*Outage     `protobuf:"bytes,9,rep,name=local,proto3" json:"local,omitempty"` // level 17: the last stuck calls and restarted monitors, in the order of their repair; they are no outages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -531,6 +531,55 @@ func (Service) EnumDescriptor() ([]byte, []int) {
 	return file_state_proto_rawDescGZIP(), []int{6}
 }
 
+type MonitorRestart_Stage int32
+
+const (
+	MonitorRestart_REQUESTED MonitorRestart_Stage = 0
+	MonitorRestart_OVERDUE   MonitorRestart_Stage = 1 // the switch has left one MonitorStart unanswered
+	MonitorRestart_STARTED   MonitorRestart_Stage = 2 // the new monitor runs, and the device awaits its snapshot
+)
+
+// Enum value maps for MonitorRestart_Stage.
+var (
+	MonitorRestart_Stage_name = map[int32]string{
+		0: "REQUESTED",
+		1: "OVERDUE",
+		2: "STARTED",
+	}
+	MonitorRestart_Stage_value = map[string]int32{
+		"REQUESTED": 0,
+		"OVERDUE":   1,
+		"STARTED":   2,
+	}
+)
+
+func (x MonitorRestart_Stage) Enum() *MonitorRestart_Stage {
+	p := new(MonitorRestart_Stage)
+	*p = x
+	return p
+}
+
+func (x MonitorRestart_Stage) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MonitorRestart_Stage) Descriptor() protoreflect.EnumDescriptor {
+	return file_state_proto_enumTypes[7].Descriptor()
+}
+
+func (MonitorRestart_Stage) Type() protoreflect.EnumType {
+	return &file_state_proto_enumTypes[7]
+}
+
+func (x MonitorRestart_Stage) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MonitorRestart_Stage.Descriptor instead.
+func (MonitorRestart_Stage) EnumDescriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{17, 0}
+}
+
 type SessionChange_Kind int32
 
 const (
@@ -564,11 +613,11 @@ func (x SessionChange_Kind) String() string {
 }
 
 func (SessionChange_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_state_proto_enumTypes[7].Descriptor()
+	return file_state_proto_enumTypes[8].Descriptor()
 }
 
 func (SessionChange_Kind) Type() protoreflect.EnumType {
-	return &file_state_proto_enumTypes[7]
+	return &file_state_proto_enumTypes[8]
 }
 
 func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
@@ -577,7 +626,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{68, 0}
+	return file_state_proto_rawDescGZIP(), []int{69, 0}
 }
 
 // Position is a place in the feed.
@@ -2369,27 +2418,29 @@ type Device struct {
 	Silent          uint32       `protobuf:"varint,52,opt,name=silent,proto3" json:"silent,omitempty"`     // level 4: monitors that the switch didn't answer for, in a row, up to 2: then clients were told that it is out of service
 	Compared        bool         `protobuf:"varint,53,opt,name=compared,proto3" json:"compared,omitempty"` // level 4: with the switch, since its events are heard
 	// Level 11, on a relayed switch.
-	Gap             bool           `protobuf:"varint,54,opt,name=gap,proto3" json:"gap,omitempty"`                                                  // the next snapshot repairs its stream at once, other parties and owed agent events included
-	HeldEvents      []*Fact        `protobuf:"bytes,55,rep,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"`                   // wait for a snapshot that identifies their calls, or without the relay for a merger; oldest first
-	MonitorData     []byte         `protobuf:"bytes,56,opt,name=monitor_data,json=monitorData,proto3" json:"monitor_data,omitempty"`                // private data that its clients gave in MonitorStart
-	MonitorPrivate  []byte         `protobuf:"bytes,57,opt,name=monitor_private,json=monitorPrivate,proto3" json:"monitor_private,omitempty"`       // private data of the switch's response
-	Owed            []*AgentChange `protobuf:"bytes,58,rep,name=owed,proto3" json:"owed,omitempty"`                                                 // agent events that only another monitor has carried so far
-	EventsLost      bool           `protobuf:"varint,70,opt,name=events_lost,json=eventsLost,proto3" json:"events_lost,omitempty"`                  // level 12: its events have a gap that is neither repaired nor reported yet
-	Doubts          []*Doubt       `protobuf:"bytes,71,rep,name=doubts,proto3" json:"doubts,omitempty"`                                             // level 12: how its last snapshot differed although its events had no gap
-	WasOut          bool           `protobuf:"varint,72,opt,name=was_out,json=wasOut,proto3" json:"was_out,omitempty"`                              // level 12: it was out of service before a gap, which may hide its return
-	JournalStart    uint64         `protobuf:"varint,73,opt,name=journal_start,json=journalStart,proto3" json:"journal_start,omitempty"`            // level 12: the next number of the journal when its monitor began; only if it is not provisioned
-	Spellings       []string       `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                       // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
-	Returned        *ServiceReturn `protobuf:"bytes,74,opt,name=returned,proto3" json:"returned,omitempty"`                                         // level 15: its last return to service
-	MonitorDataAdds bool           `protobuf:"varint,81,opt,name=monitor_data_adds,json=monitorDataAdds,proto3" json:"monitor_data_adds,omitempty"` // level 12: monitor_data only adds events, so clients without private data share the monitor
-	Queues          []*Membership  `protobuf:"bytes,90,rep,name=queues,proto3" json:"queues,omitempty"`                                             // level 13: of its agent, sorted by queue
-	Members         []*QueueMember `protobuf:"bytes,82,rep,name=members,proto3" json:"members,omitempty"`                                           // level 14: of a queue, sorted by name
-	Views           []*ServerView  `protobuf:"bytes,110,rep,name=views,proto3" json:"views,omitempty"`                                              // level 14: sorted by server
-	AgentRequests   []*Request     `protobuf:"bytes,111,rep,name=agent_requests,json=agentRequests,proto3" json:"agent_requests,omitempty"`         // level 14, with separate servers: those still in force, oldest first
-	PauseDiffersMs  int64          `protobuf:"varint,112,opt,name=pause_differs_ms,json=pauseDiffersMs,proto3" json:"pause_differs_ms,omitempty"`   // level 14: since when reachable servers disagree about a pause; 0: they agree
-	JournalAgents   []*Agent       `protobuf:"bytes,91,rep,name=journal_agents,json=journalAgents,proto3" json:"journal_agents,omitempty"`          // level 13: its agents as applications see them, sorted like agents
-	CountedGap      uint64         `protobuf:"varint,160,opt,name=counted_gap,json=countedGap,proto3" json:"counted_gap,omitempty"`                 // level 16: GapList.opened of the last gap that counts it
-	UnmonitoredMs   int64          `protobuf:"varint,161,opt,name=unmonitored_ms,json=unmonitoredMs,proto3" json:"unmonitored_ms,omitempty"`        // level 16: the wall time since which its clients lack its monitor; else 0
-	MonitorDenied   bool           `protobuf:"varint,162,opt,name=monitor_denied,json=monitorDenied,proto3" json:"monitor_denied,omitempty"`        // level 17: since then, the switch has refused or ignored the monitor without calling the device unknown
+	Gap             bool            `protobuf:"varint,54,opt,name=gap,proto3" json:"gap,omitempty"`                                                  // the next snapshot repairs its stream at once, other parties and owed agent events included
+	HeldEvents      []*Fact         `protobuf:"bytes,55,rep,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"`                   // wait for a snapshot that identifies their calls, or without the relay for a merger; oldest first
+	MonitorData     []byte          `protobuf:"bytes,56,opt,name=monitor_data,json=monitorData,proto3" json:"monitor_data,omitempty"`                // private data that its clients gave in MonitorStart
+	MonitorPrivate  []byte          `protobuf:"bytes,57,opt,name=monitor_private,json=monitorPrivate,proto3" json:"monitor_private,omitempty"`       // private data of the switch's response
+	Owed            []*AgentChange  `protobuf:"bytes,58,rep,name=owed,proto3" json:"owed,omitempty"`                                                 // agent events that only another monitor has carried so far
+	EventsLost      bool            `protobuf:"varint,70,opt,name=events_lost,json=eventsLost,proto3" json:"events_lost,omitempty"`                  // level 12: its events have a gap that is neither repaired nor reported yet
+	Doubts          []*Doubt        `protobuf:"bytes,71,rep,name=doubts,proto3" json:"doubts,omitempty"`                                             // level 12: how its last snapshot differed although its events had no gap
+	WasOut          bool            `protobuf:"varint,72,opt,name=was_out,json=wasOut,proto3" json:"was_out,omitempty"`                              // level 12: it was out of service before a gap, which may hide its return
+	JournalStart    uint64          `protobuf:"varint,73,opt,name=journal_start,json=journalStart,proto3" json:"journal_start,omitempty"`            // level 12: the next number of the journal when its monitor began; only if it is not provisioned
+	Spellings       []string        `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                       // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
+	Returned        *ServiceReturn  `protobuf:"bytes,74,opt,name=returned,proto3" json:"returned,omitempty"`                                         // level 15: its last return to service
+	MonitorDataAdds bool            `protobuf:"varint,81,opt,name=monitor_data_adds,json=monitorDataAdds,proto3" json:"monitor_data_adds,omitempty"` // level 12: monitor_data only adds events, so clients without private data share the monitor
+	Queues          []*Membership   `protobuf:"bytes,90,rep,name=queues,proto3" json:"queues,omitempty"`                                             // level 13: of its agent, sorted by queue
+	Members         []*QueueMember  `protobuf:"bytes,82,rep,name=members,proto3" json:"members,omitempty"`                                           // level 14: of a queue, sorted by name
+	Views           []*ServerView   `protobuf:"bytes,110,rep,name=views,proto3" json:"views,omitempty"`                                              // level 14: sorted by server
+	AgentRequests   []*Request      `protobuf:"bytes,111,rep,name=agent_requests,json=agentRequests,proto3" json:"agent_requests,omitempty"`         // level 14, with separate servers: those still in force, oldest first
+	PauseDiffersMs  int64           `protobuf:"varint,112,opt,name=pause_differs_ms,json=pauseDiffersMs,proto3" json:"pause_differs_ms,omitempty"`   // level 14: since when reachable servers disagree about a pause; 0: they agree
+	JournalAgents   []*Agent        `protobuf:"bytes,91,rep,name=journal_agents,json=journalAgents,proto3" json:"journal_agents,omitempty"`          // level 13: its agents as applications see them, sorted like agents
+	CountedGap      uint64          `protobuf:"varint,160,opt,name=counted_gap,json=countedGap,proto3" json:"counted_gap,omitempty"`                 // level 16: GapList.opened of the last gap that counts it
+	UnmonitoredMs   int64           `protobuf:"varint,161,opt,name=unmonitored_ms,json=unmonitoredMs,proto3" json:"unmonitored_ms,omitempty"`        // level 16: the wall time since which its clients lack its monitor; else 0
+	MonitorDenied   bool            `protobuf:"varint,162,opt,name=monitor_denied,json=monitorDenied,proto3" json:"monitor_denied,omitempty"`        // level 17: since then, the switch has refused or ignored the monitor without calling the device unknown
+	Unknown         bool            `protobuf:"varint,163,opt,name=unknown,proto3" json:"unknown,omitempty"`                                         // level 18: the switch's last response to a MonitorStart has called it unknown
+	Restart         *MonitorRestart `protobuf:"bytes,164,opt,name=restart,proto3" json:"restart,omitempty"`                                          // level 18: the restart of its monitor for a client's private data, until that is listed
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2851,6 +2902,81 @@ func (x *Device) GetMonitorDenied() bool {
 	return false
 }
 
+func (x *Device) GetUnknown() bool {
+	if x != nil {
+		return x.Unknown
+	}
+	return false
+}
+
+func (x *Device) GetRestart() *MonitorRestart {
+	if x != nil {
+		return x.Restart
+	}
+	return nil
+}
+
+// MonitorRestart is the replacement of a running monitor by one with other private data.
+type MonitorRestart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SinceMs       int64                  `protobuf:"varint,1,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // the wall time at which a client requested the data
+	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`                    // of the switch at that time
+	Stage         MonitorRestart_Stage   `protobuf:"varint,3,opt,name=stage,proto3,enum=holdline.fsm.v1.MonitorRestart_Stage" json:"stage,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MonitorRestart) Reset() {
+	*x = MonitorRestart{}
+	mi := &file_state_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MonitorRestart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MonitorRestart) ProtoMessage() {}
+
+func (x *MonitorRestart) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MonitorRestart.ProtoReflect.Descriptor instead.
+func (*MonitorRestart) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *MonitorRestart) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *MonitorRestart) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *MonitorRestart) GetStage() MonitorRestart_Stage {
+	if x != nil {
+		return x.Stage
+	}
+	return MonitorRestart_REQUESTED
+}
+
 // Doubt is a difference between a snapshot and events that had no gap.
 type Doubt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2862,7 +2988,7 @@ type Doubt struct {
 
 func (x *Doubt) Reset() {
 	*x = Doubt{}
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +3000,7 @@ func (x *Doubt) String() string {
 func (*Doubt) ProtoMessage() {}
 
 func (x *Doubt) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +3013,7 @@ func (x *Doubt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Doubt.ProtoReflect.Descriptor instead.
 func (*Doubt) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{17}
+	return file_state_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Doubt) GetObject() string {
@@ -2916,7 +3042,7 @@ type ServiceReturn struct {
 
 func (x *ServiceReturn) Reset() {
 	*x = ServiceReturn{}
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2928,7 +3054,7 @@ func (x *ServiceReturn) String() string {
 func (*ServiceReturn) ProtoMessage() {}
 
 func (x *ServiceReturn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2941,7 +3067,7 @@ func (x *ServiceReturn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceReturn.ProtoReflect.Descriptor instead.
 func (*ServiceReturn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{18}
+	return file_state_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ServiceReturn) GetEpoch() uint64 {
@@ -2985,7 +3111,7 @@ type SignOn struct {
 
 func (x *SignOn) Reset() {
 	*x = SignOn{}
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2997,7 +3123,7 @@ func (x *SignOn) String() string {
 func (*SignOn) ProtoMessage() {}
 
 func (x *SignOn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3010,7 +3136,7 @@ func (x *SignOn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOn.ProtoReflect.Descriptor instead.
 func (*SignOn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{19}
+	return file_state_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SignOn) GetSwitch() string {
@@ -3094,7 +3220,7 @@ type Typical struct {
 
 func (x *Typical) Reset() {
 	*x = Typical{}
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3106,7 +3232,7 @@ func (x *Typical) String() string {
 func (*Typical) ProtoMessage() {}
 
 func (x *Typical) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3119,7 +3245,7 @@ func (x *Typical) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typical.ProtoReflect.Descriptor instead.
 func (*Typical) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{20}
+	return file_state_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Typical) GetMs() int64 {
@@ -3178,7 +3304,7 @@ type Call struct {
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3190,7 +3316,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3203,7 +3329,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Call) GetId() uint64 {
@@ -3457,7 +3583,7 @@ type CallOrigin struct {
 
 func (x *CallOrigin) Reset() {
 	*x = CallOrigin{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3469,7 +3595,7 @@ func (x *CallOrigin) String() string {
 func (*CallOrigin) ProtoMessage() {}
 
 func (x *CallOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3482,7 +3608,7 @@ func (x *CallOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrigin.ProtoReflect.Descriptor instead.
 func (*CallOrigin) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CallOrigin) GetCalling() *Party {
@@ -3528,7 +3654,7 @@ type RelayedCall struct {
 
 func (x *RelayedCall) Reset() {
 	*x = RelayedCall{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3666,7 @@ func (x *RelayedCall) String() string {
 func (*RelayedCall) ProtoMessage() {}
 
 func (x *RelayedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3679,7 @@ func (x *RelayedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedCall.ProtoReflect.Descriptor instead.
 func (*RelayedCall) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RelayedCall) GetId() uint64 {
@@ -3665,7 +3791,7 @@ type RelayedPart struct {
 
 func (x *RelayedPart) Reset() {
 	*x = RelayedPart{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3677,7 +3803,7 @@ func (x *RelayedPart) String() string {
 func (*RelayedPart) ProtoMessage() {}
 
 func (x *RelayedPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3690,7 +3816,7 @@ func (x *RelayedPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPart.ProtoReflect.Descriptor instead.
 func (*RelayedPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RelayedPart) GetDevice() string {
@@ -3801,7 +3927,7 @@ type WaitingFact struct {
 
 func (x *WaitingFact) Reset() {
 	*x = WaitingFact{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3813,7 +3939,7 @@ func (x *WaitingFact) String() string {
 func (*WaitingFact) ProtoMessage() {}
 
 func (x *WaitingFact) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3826,7 +3952,7 @@ func (x *WaitingFact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingFact.ProtoReflect.Descriptor instead.
 func (*WaitingFact) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WaitingFact) GetSwitch() string {
@@ -3893,7 +4019,7 @@ type ClientCallID struct {
 
 func (x *ClientCallID) Reset() {
 	*x = ClientCallID{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3905,7 +4031,7 @@ func (x *ClientCallID) String() string {
 func (*ClientCallID) ProtoMessage() {}
 
 func (x *ClientCallID) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3918,7 +4044,7 @@ func (x *ClientCallID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCallID.ProtoReflect.Descriptor instead.
 func (*ClientCallID) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ClientCallID) GetCall() uint64 {
@@ -3975,7 +4101,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3987,7 +4113,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4000,7 +4126,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CallName) GetLink() string {
@@ -4053,7 +4179,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4065,7 +4191,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4078,7 +4204,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Connection) GetDevice() string {
@@ -4187,7 +4313,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4199,7 +4325,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4212,7 +4338,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Transition) GetType() EventType {
@@ -4280,7 +4406,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4292,7 +4418,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4305,7 +4431,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -4424,7 +4550,7 @@ type Departure struct {
 
 func (x *Departure) Reset() {
 	*x = Departure{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4436,7 +4562,7 @@ func (x *Departure) String() string {
 func (*Departure) ProtoMessage() {}
 
 func (x *Departure) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4449,7 +4575,7 @@ func (x *Departure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Departure.ProtoReflect.Descriptor instead.
 func (*Departure) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Departure) GetDestination() string {
@@ -4548,7 +4674,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4560,7 +4686,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4573,7 +4699,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Session) GetId() uint64 {
@@ -4809,7 +4935,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4821,7 +4947,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4834,7 +4960,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -4957,7 +5083,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4969,7 +5095,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4982,7 +5108,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -5038,7 +5164,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5050,7 +5176,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5063,7 +5189,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -5108,7 +5234,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5120,7 +5246,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5133,7 +5259,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Request) GetService() Service {
@@ -5280,7 +5406,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5292,7 +5418,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5305,7 +5431,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Relay) GetName() string {
@@ -5394,7 +5520,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5406,7 +5532,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5419,7 +5545,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -5592,7 +5718,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5604,7 +5730,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5617,7 +5743,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -5709,7 +5835,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5721,7 +5847,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5734,7 +5860,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Route) GetId() uint64 {
@@ -5913,7 +6039,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5925,7 +6051,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5938,7 +6064,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -5987,7 +6113,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5999,7 +6125,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6012,7 +6138,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -6058,7 +6184,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6070,7 +6196,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6083,7 +6209,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -6194,7 +6320,7 @@ type Failover struct {
 
 func (x *Failover) Reset() {
 	*x = Failover{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6206,7 +6332,7 @@ func (x *Failover) String() string {
 func (*Failover) ProtoMessage() {}
 
 func (x *Failover) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6219,7 +6345,7 @@ func (x *Failover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failover.ProtoReflect.Descriptor instead.
 func (*Failover) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Failover) GetNode() string {
@@ -6324,7 +6450,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6336,7 +6462,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6349,7 +6475,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -6640,7 +6766,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6652,7 +6778,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6665,7 +6791,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -6819,7 +6945,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6831,7 +6957,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6844,7 +6970,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -6874,7 +7000,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6886,7 +7012,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6899,7 +7025,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -6935,7 +7061,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6947,7 +7073,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6960,7 +7086,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -7026,7 +7152,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7038,7 +7164,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7051,7 +7177,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -7631,7 +7757,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7643,7 +7769,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7656,7 +7782,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -7710,7 +7836,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7722,7 +7848,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7735,7 +7861,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -8084,7 +8210,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8096,7 +8222,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8109,7 +8235,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -8173,7 +8299,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8185,7 +8311,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8198,7 +8324,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -8274,7 +8400,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8286,7 +8412,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8299,7 +8425,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -8609,7 +8735,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8621,7 +8747,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8634,7 +8760,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -8679,7 +8805,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8691,7 +8817,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8704,7 +8830,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -8767,7 +8893,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8779,7 +8905,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8792,7 +8918,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -8881,7 +9007,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8893,7 +9019,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8906,7 +9032,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -8980,7 +9106,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8992,7 +9118,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9005,7 +9131,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -9065,7 +9191,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9077,7 +9203,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9090,7 +9216,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -9157,7 +9283,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9169,7 +9295,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9182,7 +9308,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -9316,7 +9442,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9328,7 +9454,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9341,7 +9467,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -9425,7 +9551,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9437,7 +9563,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9450,7 +9576,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -9490,7 +9616,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9502,7 +9628,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9515,7 +9641,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -9583,7 +9709,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9595,7 +9721,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9608,7 +9734,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -9630,7 +9756,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9642,7 +9768,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9655,7 +9781,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67}
+	return file_state_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -9700,7 +9826,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9712,7 +9838,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9725,7 +9851,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{68}
+	return file_state_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -9780,7 +9906,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9792,7 +9918,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9805,7 +9931,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{69}
+	return file_state_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -9840,7 +9966,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9852,7 +9978,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9865,7 +9991,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{70}
+	return file_state_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -9954,7 +10080,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9966,7 +10092,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9979,7 +10105,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{71}
+	return file_state_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -10044,7 +10170,7 @@ type UnseenMerger struct {
 
 func (x *UnseenMerger) Reset() {
 	*x = UnseenMerger{}
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10056,7 +10182,7 @@ func (x *UnseenMerger) String() string {
 func (*UnseenMerger) ProtoMessage() {}
 
 func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10069,7 +10195,7 @@ func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
 func (*UnseenMerger) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{72}
+	return file_state_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *UnseenMerger) GetCall() uint64 {
@@ -10112,7 +10238,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[73]
+	mi := &file_state_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10124,7 +10250,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[73]
+	mi := &file_state_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10137,7 +10263,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{73}
+	return file_state_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -10186,7 +10312,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_state_proto_msgTypes[74]
+	mi := &file_state_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10198,7 +10324,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[74]
+	mi := &file_state_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10211,7 +10337,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{74}
+	return file_state_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Server) GetLink() string {
@@ -10291,7 +10417,7 @@ type ServerView struct {
 
 func (x *ServerView) Reset() {
 	*x = ServerView{}
-	mi := &file_state_proto_msgTypes[75]
+	mi := &file_state_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10303,7 +10429,7 @@ func (x *ServerView) String() string {
 func (*ServerView) ProtoMessage() {}
 
 func (x *ServerView) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[75]
+	mi := &file_state_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10316,7 +10442,7 @@ func (x *ServerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerView.ProtoReflect.Descriptor instead.
 func (*ServerView) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{75}
+	return file_state_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ServerView) GetServer() string {
@@ -10370,7 +10496,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_state_proto_msgTypes[76]
+	mi := &file_state_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10382,7 +10508,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[76]
+	mi := &file_state_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10395,7 +10521,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{76}
+	return file_state_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Trial) GetStated() uint32 {
@@ -10457,7 +10583,7 @@ type Failover_Gap struct {
 
 func (x *Failover_Gap) Reset() {
 	*x = Failover_Gap{}
-	mi := &file_state_proto_msgTypes[77]
+	mi := &file_state_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10469,7 +10595,7 @@ func (x *Failover_Gap) String() string {
 func (*Failover_Gap) ProtoMessage() {}
 
 func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[77]
+	mi := &file_state_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10482,7 +10608,7 @@ func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failover_Gap.ProtoReflect.Descriptor instead.
 func (*Failover_Gap) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44, 0}
+	return file_state_proto_rawDescGZIP(), []int{45, 0}
 }
 
 func (x *Failover_Gap) GetSwitch() string {
@@ -10688,7 +10814,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
 	" \x03(\tR\bswitches\x12\x1a\n" +
-	"\boptional\x18\v \x01(\bR\boptional\"\xb5\x12\n" +
+	"\boptional\x18\v \x01(\bR\boptional\"\x8c\x13\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -10759,7 +10885,17 @@ const file_state_proto_rawDesc = "" +
 	"\vcounted_gap\x18\xa0\x01 \x01(\x04R\n" +
 	"countedGap\x12&\n" +
 	"\x0eunmonitored_ms\x18\xa1\x01 \x01(\x03R\runmonitoredMs\x12&\n" +
-	"\x0emonitor_denied\x18\xa2\x01 \x01(\bR\rmonitorDenied\":\n" +
+	"\x0emonitor_denied\x18\xa2\x01 \x01(\bR\rmonitorDenied\x12\x19\n" +
+	"\aunknown\x18\xa3\x01 \x01(\bR\aunknown\x12:\n" +
+	"\arestart\x18\xa4\x01 \x01(\v2\x1f.holdline.fsm.v1.MonitorRestartR\arestart\"\xb0\x01\n" +
+	"\x0eMonitorRestart\x12\x19\n" +
+	"\bsince_ms\x18\x01 \x01(\x03R\asinceMs\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12;\n" +
+	"\x05stage\x18\x03 \x01(\x0e2%.holdline.fsm.v1.MonitorRestart.StageR\x05stage\"0\n" +
+	"\x05Stage\x12\r\n" +
+	"\tREQUESTED\x10\x00\x12\v\n" +
+	"\aOVERDUE\x10\x01\x12\v\n" +
+	"\aSTARTED\x10\x02\":\n" +
 	"\x05Doubt\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"^\n" +
@@ -11640,8 +11776,8 @@ func file_state_proto_rawDescGZIP() []byte {
 	return file_state_proto_rawDescData
 }
 
-var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
+var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -11650,326 +11786,330 @@ var file_state_proto_goTypes = []any{
 	(DeadlineKind)(0),         // 4: holdline.fsm.v1.DeadlineKind
 	(Role)(0),                 // 5: holdline.fsm.v1.Role
 	(Service)(0),              // 6: holdline.fsm.v1.Service
-	(SessionChange_Kind)(0),   // 7: holdline.fsm.v1.SessionChange.Kind
-	(*Position)(nil),          // 8: holdline.fsm.v1.Position
-	(*Settings)(nil),          // 9: holdline.fsm.v1.Settings
-	(*Token)(nil),             // 10: holdline.fsm.v1.Token
-	(*SigningKey)(nil),        // 11: holdline.fsm.v1.SigningKey
-	(*Action)(nil),            // 12: holdline.fsm.v1.Action
-	(*Plan)(nil),              // 13: holdline.fsm.v1.Plan
-	(*Step)(nil),              // 14: holdline.fsm.v1.Step
-	(*Switch)(nil),            // 15: holdline.fsm.v1.Switch
-	(*Option)(nil),            // 16: holdline.fsm.v1.Option
-	(*Link)(nil),              // 17: holdline.fsm.v1.Link
-	(*FactPosition)(nil),      // 18: holdline.fsm.v1.FactPosition
-	(*Node)(nil),              // 19: holdline.fsm.v1.Node
-	(*Island)(nil),            // 20: holdline.fsm.v1.Island
-	(*IslandPart)(nil),        // 21: holdline.fsm.v1.IslandPart
-	(*IslandRecord)(nil),      // 22: holdline.fsm.v1.IslandRecord
-	(*Client)(nil),            // 23: holdline.fsm.v1.Client
-	(*Device)(nil),            // 24: holdline.fsm.v1.Device
-	(*Doubt)(nil),             // 25: holdline.fsm.v1.Doubt
-	(*ServiceReturn)(nil),     // 26: holdline.fsm.v1.ServiceReturn
-	(*SignOn)(nil),            // 27: holdline.fsm.v1.SignOn
-	(*Typical)(nil),           // 28: holdline.fsm.v1.Typical
-	(*Call)(nil),              // 29: holdline.fsm.v1.Call
-	(*CallOrigin)(nil),        // 30: holdline.fsm.v1.CallOrigin
-	(*RelayedCall)(nil),       // 31: holdline.fsm.v1.RelayedCall
-	(*RelayedPart)(nil),       // 32: holdline.fsm.v1.RelayedPart
-	(*WaitingFact)(nil),       // 33: holdline.fsm.v1.WaitingFact
-	(*ClientCallID)(nil),      // 34: holdline.fsm.v1.ClientCallID
-	(*CallName)(nil),          // 35: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 36: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 37: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 38: holdline.fsm.v1.Tombstone
-	(*Departure)(nil),         // 39: holdline.fsm.v1.Departure
-	(*Session)(nil),           // 40: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 41: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 42: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 43: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 44: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 45: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 46: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 47: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 48: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 49: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 50: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 51: holdline.fsm.v1.Alarm
-	(*Failover)(nil),          // 52: holdline.fsm.v1.Failover
-	(*Counters)(nil),          // 53: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 54: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 55: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 56: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 57: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 58: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 59: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 60: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 61: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 62: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 63: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 64: holdline.fsm.v1.CallContext
-	(*NewConnection)(nil),     // 65: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 66: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 67: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 68: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 69: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 70: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 71: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 72: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 73: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 74: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 75: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 76: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 77: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 78: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 79: holdline.fsm.v1.Unsynced
-	(*UnseenMerger)(nil),      // 80: holdline.fsm.v1.UnseenMerger
-	(*CallsRenamed)(nil),      // 81: holdline.fsm.v1.CallsRenamed
-	(*Server)(nil),            // 82: holdline.fsm.v1.Server
-	(*ServerView)(nil),        // 83: holdline.fsm.v1.ServerView
-	(*Trial)(nil),             // 84: holdline.fsm.v1.Trial
-	(*Failover_Gap)(nil),      // 85: holdline.fsm.v1.Failover.Gap
-	(*KeyedOutcome)(nil),      // 86: holdline.fsm.v1.KeyedOutcome
-	(*Note)(nil),              // 87: holdline.fsm.v1.Note
-	(*CallRecord)(nil),        // 88: holdline.fsm.v1.CallRecord
-	(*Agent)(nil),             // 89: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 90: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 91: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 92: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),       // 93: holdline.fsm.v1.QueueMember
-	(*Party)(nil),             // 94: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 95: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 96: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 97: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 98: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 99: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 100: holdline.fsm.v1.Verbatim
-	(*JoinedCall)(nil),        // 101: holdline.fsm.v1.JoinedCall
-	(*GapList)(nil),           // 102: holdline.fsm.v1.GapList
-	(*Subscriptions)(nil),     // 103: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 104: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 105: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 106: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 107: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 108: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 109: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 110: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 111: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 112: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 113: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 114: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 115: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 116: holdline.fsm.v1.OutcomeResult
+	(MonitorRestart_Stage)(0), // 7: holdline.fsm.v1.MonitorRestart.Stage
+	(SessionChange_Kind)(0),   // 8: holdline.fsm.v1.SessionChange.Kind
+	(*Position)(nil),          // 9: holdline.fsm.v1.Position
+	(*Settings)(nil),          // 10: holdline.fsm.v1.Settings
+	(*Token)(nil),             // 11: holdline.fsm.v1.Token
+	(*SigningKey)(nil),        // 12: holdline.fsm.v1.SigningKey
+	(*Action)(nil),            // 13: holdline.fsm.v1.Action
+	(*Plan)(nil),              // 14: holdline.fsm.v1.Plan
+	(*Step)(nil),              // 15: holdline.fsm.v1.Step
+	(*Switch)(nil),            // 16: holdline.fsm.v1.Switch
+	(*Option)(nil),            // 17: holdline.fsm.v1.Option
+	(*Link)(nil),              // 18: holdline.fsm.v1.Link
+	(*FactPosition)(nil),      // 19: holdline.fsm.v1.FactPosition
+	(*Node)(nil),              // 20: holdline.fsm.v1.Node
+	(*Island)(nil),            // 21: holdline.fsm.v1.Island
+	(*IslandPart)(nil),        // 22: holdline.fsm.v1.IslandPart
+	(*IslandRecord)(nil),      // 23: holdline.fsm.v1.IslandRecord
+	(*Client)(nil),            // 24: holdline.fsm.v1.Client
+	(*Device)(nil),            // 25: holdline.fsm.v1.Device
+	(*MonitorRestart)(nil),    // 26: holdline.fsm.v1.MonitorRestart
+	(*Doubt)(nil),             // 27: holdline.fsm.v1.Doubt
+	(*ServiceReturn)(nil),     // 28: holdline.fsm.v1.ServiceReturn
+	(*SignOn)(nil),            // 29: holdline.fsm.v1.SignOn
+	(*Typical)(nil),           // 30: holdline.fsm.v1.Typical
+	(*Call)(nil),              // 31: holdline.fsm.v1.Call
+	(*CallOrigin)(nil),        // 32: holdline.fsm.v1.CallOrigin
+	(*RelayedCall)(nil),       // 33: holdline.fsm.v1.RelayedCall
+	(*RelayedPart)(nil),       // 34: holdline.fsm.v1.RelayedPart
+	(*WaitingFact)(nil),       // 35: holdline.fsm.v1.WaitingFact
+	(*ClientCallID)(nil),      // 36: holdline.fsm.v1.ClientCallID
+	(*CallName)(nil),          // 37: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 38: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 39: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 40: holdline.fsm.v1.Tombstone
+	(*Departure)(nil),         // 41: holdline.fsm.v1.Departure
+	(*Session)(nil),           // 42: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 43: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 44: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 45: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 46: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 47: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 48: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 49: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 50: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 51: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 52: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 53: holdline.fsm.v1.Alarm
+	(*Failover)(nil),          // 54: holdline.fsm.v1.Failover
+	(*Counters)(nil),          // 55: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 56: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 57: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 58: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 59: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 60: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 61: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 62: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 63: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 64: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 65: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 66: holdline.fsm.v1.CallContext
+	(*NewConnection)(nil),     // 67: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 68: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 69: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 70: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 71: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 72: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 73: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 74: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 75: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 76: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 77: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 78: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 79: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 80: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 81: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 82: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 83: holdline.fsm.v1.CallsRenamed
+	(*Server)(nil),            // 84: holdline.fsm.v1.Server
+	(*ServerView)(nil),        // 85: holdline.fsm.v1.ServerView
+	(*Trial)(nil),             // 86: holdline.fsm.v1.Trial
+	(*Failover_Gap)(nil),      // 87: holdline.fsm.v1.Failover.Gap
+	(*KeyedOutcome)(nil),      // 88: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 89: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 90: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 91: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 92: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 93: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 94: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),       // 95: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 96: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 97: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 98: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 99: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 100: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 101: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 102: holdline.fsm.v1.Verbatim
+	(*JoinedCall)(nil),        // 103: holdline.fsm.v1.JoinedCall
+	(*GapList)(nil),           // 104: holdline.fsm.v1.GapList
+	(*Subscriptions)(nil),     // 105: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 106: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 107: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 108: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 109: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 110: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 111: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 112: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 113: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 114: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 115: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 116: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 117: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 118: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
-	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
-	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	84,  // 3: holdline.fsm.v1.Switch.trial:type_name -> holdline.fsm.v1.Trial
-	82,  // 4: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
-	16,  // 5: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
-	18,  // 6: holdline.fsm.v1.Link.eventless:type_name -> holdline.fsm.v1.FactPosition
-	29,  // 7: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
-	27,  // 8: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
-	27,  // 9: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	42,  // 10: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
-	24,  // 11: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	86,  // 12: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	34,  // 13: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	87,  // 14: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
-	22,  // 15: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
-	88,  // 16: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	12,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
+	17,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
+	86,  // 3: holdline.fsm.v1.Switch.trial:type_name -> holdline.fsm.v1.Trial
+	84,  // 4: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
+	17,  // 5: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
+	19,  // 6: holdline.fsm.v1.Link.eventless:type_name -> holdline.fsm.v1.FactPosition
+	31,  // 7: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
+	29,  // 8: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
+	29,  // 9: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
+	44,  // 10: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	25,  // 11: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
+	88,  // 12: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	36,  // 13: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	89,  // 14: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	23,  // 15: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
+	90,  // 16: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
 	0,   // 17: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 18: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 19: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	89,  // 20: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	90,  // 21: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	28,  // 22: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	28,  // 23: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	28,  // 24: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	28,  // 25: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	91,  // 26: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	66,  // 27: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	25,  // 28: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	26,  // 29: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
-	92,  // 30: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	93,  // 31: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
-	83,  // 32: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
-	44,  // 33: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
-	89,  // 34: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
-	35,  // 35: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	36,  // 36: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	94,  // 37: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	94,  // 38: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	94,  // 39: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	95,  // 40: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	37,  // 41: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	36,  // 42: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	63,  // 43: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	96,  // 44: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	30,  // 45: holdline.fsm.v1.Call.origin:type_name -> holdline.fsm.v1.CallOrigin
-	94,  // 46: holdline.fsm.v1.CallOrigin.calling:type_name -> holdline.fsm.v1.Party
-	94,  // 47: holdline.fsm.v1.CallOrigin.called:type_name -> holdline.fsm.v1.Party
-	35,  // 48: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	32,  // 49: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	63,  // 50: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	97,  // 51: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	98,  // 52: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	97,  // 53: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	99,  // 54: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	91,  // 55: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	98,  // 56: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	99,  // 57: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	35,  // 58: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	36,  // 59: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	95,  // 60: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	39,  // 61: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
-	35,  // 62: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
-	95,  // 63: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
-	8,   // 64: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 65: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 66: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 67: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 68: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 69: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 70: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 71: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	43,  // 72: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	43,  // 73: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	95,  // 74: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	45,  // 75: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	44,  // 76: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	94,  // 77: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	94,  // 78: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	95,  // 79: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	100, // 80: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	44,  // 81: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 82: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	52,  // 83: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
-	85,  // 84: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
-	9,   // 85: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	53,  // 86: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 87: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	55,  // 88: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	20,  // 89: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	57,  // 90: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	56,  // 91: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 92: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 93: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	19,  // 94: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	24,  // 95: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	29,  // 96: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	38,  // 97: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	40,  // 98: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	41,  // 99: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	46,  // 100: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	47,  // 101: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	48,  // 102: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	50,  // 103: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	60,  // 104: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	59,  // 105: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	49,  // 106: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 107: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 108: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 109: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 110: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	23,  // 111: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	51,  // 112: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	27,  // 113: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	21,  // 114: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	31,  // 115: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	42,  // 116: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	87,  // 117: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	34,  // 118: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	33,  // 119: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	101, // 120: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
-	102, // 121: holdline.fsm.v1.Item.gap_list:type_name -> holdline.fsm.v1.GapList
-	103, // 122: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	104, // 123: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	105, // 124: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	88,  // 125: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	106, // 126: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	107, // 127: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	86,  // 128: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 129: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	63,  // 130: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	66,  // 131: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	67,  // 132: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	108, // 133: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	68,  // 134: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	70,  // 135: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	75,  // 136: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	76,  // 137: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	77,  // 138: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	78,  // 139: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	79,  // 140: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	81,  // 141: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	69,  // 142: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	61,  // 143: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	62,  // 144: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	109, // 145: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	63,  // 146: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	80,  // 147: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	99,  // 148: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	100, // 149: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	63,  // 150: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	66,  // 151: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	110, // 152: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	100, // 153: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	99,  // 154: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	98,  // 155: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	97,  // 156: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	94,  // 157: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	94,  // 158: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	94,  // 159: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	94,  // 160: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	94,  // 161: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	94,  // 162: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	65,  // 163: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	95,  // 164: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	94,  // 165: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	94,  // 166: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	94,  // 167: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	111, // 168: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	35,  // 169: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	112, // 170: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	113, // 171: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	64,  // 172: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	114, // 173: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	94,  // 174: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	94,  // 175: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	94,  // 176: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	98,  // 177: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	99,  // 178: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	115, // 179: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	99,  // 180: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	90,  // 181: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	71,  // 182: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	73,  // 183: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	74,  // 184: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	72,  // 185: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 186: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	41,  // 187: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	44,  // 188: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	116, // 189: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	43,  // 190: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	65,  // 191: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	100, // 192: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 193: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	48,  // 194: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	94,  // 195: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	100, // 196: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	98,  // 197: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	98,  // 198: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	2,   // 199: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
-	89,  // 200: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
-	92,  // 201: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
-	93,  // 202: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
-	203, // [203:203] is the sub-list for method output_type
-	203, // [203:203] is the sub-list for method input_type
-	203, // [203:203] is the sub-list for extension type_name
-	203, // [203:203] is the sub-list for extension extendee
-	0,   // [0:203] is the sub-list for field type_name
+	91,  // 20: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	92,  // 21: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	30,  // 22: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	30,  // 23: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	30,  // 24: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	30,  // 25: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	93,  // 26: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	68,  // 27: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	27,  // 28: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	28,  // 29: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
+	94,  // 30: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	95,  // 31: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	85,  // 32: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
+	46,  // 33: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
+	91,  // 34: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	26,  // 35: holdline.fsm.v1.Device.restart:type_name -> holdline.fsm.v1.MonitorRestart
+	7,   // 36: holdline.fsm.v1.MonitorRestart.stage:type_name -> holdline.fsm.v1.MonitorRestart.Stage
+	37,  // 37: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	38,  // 38: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	96,  // 39: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	96,  // 40: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	96,  // 41: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	97,  // 42: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	39,  // 43: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	38,  // 44: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	65,  // 45: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	98,  // 46: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	32,  // 47: holdline.fsm.v1.Call.origin:type_name -> holdline.fsm.v1.CallOrigin
+	96,  // 48: holdline.fsm.v1.CallOrigin.calling:type_name -> holdline.fsm.v1.Party
+	96,  // 49: holdline.fsm.v1.CallOrigin.called:type_name -> holdline.fsm.v1.Party
+	37,  // 50: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	34,  // 51: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	65,  // 52: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	99,  // 53: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	100, // 54: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	99,  // 55: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	101, // 56: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	93,  // 57: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	100, // 58: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	101, // 59: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	37,  // 60: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	38,  // 61: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	97,  // 62: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	41,  // 63: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
+	37,  // 64: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
+	97,  // 65: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
+	9,   // 66: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	9,   // 67: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	9,   // 68: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	9,   // 69: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 70: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	9,   // 71: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	9,   // 72: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 73: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	45,  // 74: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	45,  // 75: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	97,  // 76: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	47,  // 77: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	46,  // 78: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	96,  // 79: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	96,  // 80: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	97,  // 81: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	102, // 82: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	46,  // 83: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 84: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	54,  // 85: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
+	87,  // 86: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
+	10,  // 87: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	55,  // 88: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	9,   // 89: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	57,  // 90: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	21,  // 91: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	59,  // 92: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	58,  // 93: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	16,  // 94: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	18,  // 95: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	20,  // 96: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	25,  // 97: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	31,  // 98: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	40,  // 99: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	42,  // 100: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	43,  // 101: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	48,  // 102: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	49,  // 103: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	50,  // 104: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	52,  // 105: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	62,  // 106: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	61,  // 107: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	51,  // 108: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	11,  // 109: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	13,  // 110: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	14,  // 111: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	15,  // 112: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	24,  // 113: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	53,  // 114: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	29,  // 115: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	22,  // 116: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	33,  // 117: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	44,  // 118: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	89,  // 119: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	36,  // 120: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	35,  // 121: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	103, // 122: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
+	104, // 123: holdline.fsm.v1.Item.gap_list:type_name -> holdline.fsm.v1.GapList
+	105, // 124: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	106, // 125: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	107, // 126: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	90,  // 127: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	108, // 128: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	109, // 129: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	88,  // 130: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	9,   // 131: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	65,  // 132: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	68,  // 133: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	69,  // 134: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	110, // 135: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	70,  // 136: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	72,  // 137: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	77,  // 138: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	78,  // 139: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	79,  // 140: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	80,  // 141: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	81,  // 142: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	83,  // 143: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	71,  // 144: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	63,  // 145: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	64,  // 146: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	111, // 147: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	65,  // 148: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	82,  // 149: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	101, // 150: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	102, // 151: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	65,  // 152: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	68,  // 153: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	112, // 154: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	102, // 155: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	101, // 156: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	100, // 157: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	99,  // 158: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	96,  // 159: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	96,  // 160: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	96,  // 161: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	96,  // 162: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	96,  // 163: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	96,  // 164: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	67,  // 165: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	97,  // 166: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	96,  // 167: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	96,  // 168: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	96,  // 169: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	113, // 170: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	37,  // 171: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	114, // 172: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	115, // 173: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	66,  // 174: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	116, // 175: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	96,  // 176: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	96,  // 177: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	96,  // 178: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	100, // 179: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	101, // 180: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	117, // 181: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	101, // 182: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	92,  // 183: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	73,  // 184: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	75,  // 185: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	76,  // 186: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	74,  // 187: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	9,   // 188: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	43,  // 189: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	46,  // 190: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	118, // 191: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	45,  // 192: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	67,  // 193: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	102, // 194: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	8,   // 195: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	50,  // 196: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	96,  // 197: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	102, // 198: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	100, // 199: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	100, // 200: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 201: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	91,  // 202: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	94,  // 203: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	95,  // 204: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	205, // [205:205] is the sub-list for method output_type
+	205, // [205:205] is the sub-list for method input_type
+	205, // [205:205] is the sub-list for extension type_name
+	205, // [205:205] is the sub-list for extension extendee
+	0,   // [0:205] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -11979,7 +12119,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[50].OneofWrappers = []any{
+	file_state_proto_msgTypes[51].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -12018,7 +12158,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[52].OneofWrappers = []any{
+	file_state_proto_msgTypes[53].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -12038,8 +12178,8 @@ func file_state_proto_init() {
 		(*Record_Unmonitored)(nil),
 		(*Record_UnseenMerger)(nil),
 	}
-	file_state_proto_msgTypes[55].OneofWrappers = []any{}
-	file_state_proto_msgTypes[62].OneofWrappers = []any{
+	file_state_proto_msgTypes[56].OneofWrappers = []any{}
+	file_state_proto_msgTypes[63].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -12050,8 +12190,8 @@ func file_state_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
-			NumEnums:      8,
-			NumMessages:   78,
+			NumEnums:      9,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

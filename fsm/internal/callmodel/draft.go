@@ -226,6 +226,7 @@ const (
 // emitUnsynced emits log record 37205 for one party.
 func (d *draft) emitUnsynced(device string, held, reported fsmpb.ConnectionState, absent bool) {
 	d.Counters.Unsynced++
+	d.noteCorrection(d.via)
 	if absent && d.stuckAt != "" {
 		d.calls.notify.Gaps.StuckCall(d.c.Switch, d.stuckAt, state.ConnOf(d.c, device).SinceMs)
 	} else {

@@ -27,9 +27,17 @@ func (src *Source) TracksGaps() bool {
 
 // HasClients reports whether a client has been receiving a device's events.
 func (src *Source) HasClients(d *fsmpb.Device) bool {
-	confirmed := func(m *fsmpb.Monitor) bool { return !m.Pending }
-	monitored := d.Compared || d.MonitoredEpoch != 0 || d.EventsLost || d.RefusedEpoch != 0
-	return state.Any(src.MonitorsOn(d.Switch, d.Id), confirmed) || monitored && (src.HasJournal(d.Switch) || state.Any(src.MonitorsOn(d.Switch, ""), confirmed))
+	return src.hasConfirmedMonitor(d.Id) || WasMonitored(d) && (src.HasJournal(d.Switch) || src.hasConfirmedMonitor(""))
+}
+
+// hasConfirmedMonitor reports whether a client monitors a device, or with "" a call or the whole switch.
+func (src *Source) hasConfirmedMonitor(device string) bool {
+	return state.Any(src.MonitorsOn(src.Switch, device), func(m *fsmpb.Monitor) bool { return !m.Pending })
+}
+
+// WasMonitored reports whether a device has had a monitor at the switch, or has been refused one.
+func WasMonitored(d *fsmpb.Device) bool {
+	return d.Compared || d.MonitoredEpoch != 0 || d.EventsLost || d.RefusedEpoch != 0
 }
 
 // NeedsRepair reports whether a gap in a device's events matters: to its clients, or because one of its
@@ -53,7 +61,7 @@ func (src *Source) ListGap(device string) { src.calls.notify.Gaps.Lost(src.Switc
 
 // ListGapIfWatched is ListGap for a device whose events have been received, and are still wanted.
 func (src *Source) ListGapIfWatched(d *fsmpb.Device) {
-	if src.Wanted(d) && (d.Compared || src.HasClients(d)) {
+	if src.Wanted(d) && !d.Unknown && (d.Compared || src.HasClients(d)) {
 		src.ListGap(d.Id)
 	}
 }
@@ -72,6 +80,11 @@ func (src *Source) MissEvents(device string) {
 		return
 	}
 	src.ListGapIfWatched(d)
+	src.AwaitRepair(d)
+}
+
+// AwaitRepair is MissEvents without the listing.
+func (src *Source) AwaitRepair(d *fsmpb.Device) {
 	if !src.NeedsRepair(d) {
 		return
 	}

@@ -74,6 +74,10 @@ type Observers struct {
 		LossReported(sw, device string)
 		// StuckCall reports that a device's snapshot has cleared a connection that was unchanged since a log time.
 		StuckCall(sw, device string, sinceMS int64)
+		// HarmlessRestart reports that a monitor which was restarted at a wall time has missed nothing.
+		HarmlessRestart(sw string, sinceMS int64)
+		// HasLoss reports whether the present command has called Lost or LossReported for a device.
+		HasLoss(sw, device string) bool
 		// Distrust reports a lasting difference between the model and a snapshot.
 		Distrust(sw string)
 	}

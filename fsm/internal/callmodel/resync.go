@@ -53,6 +53,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 		d = r.current()
 	}
 	featuresOnly := src.Level >= state.LevelFeatureSnapshots && !s.CallsKnown && !s.UnknownDevice && s.Error == ""
+	before := src.Feed.Last()
 	switch {
 	case featuresOnly:
 	case s.UnknownDevice:
@@ -68,6 +69,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 		}
 		r.compare(s.Calls)
 	}
+	r.noteCorrectionsSince(before)
 	believed := r.believesFeatures(s) // before the repair ends a gap
 	if !featuresOnly && src.Relayed(src.Switch) {
 		c := Comparison{Device: r.device, Snapshot: s, Conflict: r.conflict, Ambiguous: r.ambiguous, Outdated: r.outdated}
@@ -89,6 +91,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 
 // features applies a snapshot's agents and features.
 func (r *resync) features(s *fsmpb.DeviceSnapshot) {
+	before := r.Feed.Last()
 	if s.AgentsKnown {
 		r.agents(s.Agents)
 	}
@@ -100,6 +103,7 @@ func (r *resync) features(s *fsmpb.DeviceSnapshot) {
 	if s.ForwardingKnown {
 		r.forwarding(s.Forwarding)
 	}
+	r.noteCorrectionsSince(before)
 	if !r.conflict {
 		r.calls.notify.Intents.FeaturesReported(r.current(), FeatureReport{Agents: s.AgentsKnown, DND: s.DndKnown, AllForwarding: s.ForwardingKnown})
 	}
@@ -359,6 +363,7 @@ func (r *resync) conclude() {
 			d = state.CopyDevice(r.current())
 		}
 	}
+	r.concludeRestart(d)
 	r.report(d)
 	d.EventsLost = r.current().EventsLost
 	d.Tries = 0

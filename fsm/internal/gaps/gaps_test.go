@@ -63,6 +63,24 @@ func (r site) monitor(m *fsmpb.UpstreamMonitor) {
 	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: m}})
 }
 
+// addDevice provisions a device that has no monitor yet.
+func (r site) addDevice(id string) {
+	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "pbx", Devices: []*fsmpb.DeviceSetup{{Id: id}}}}})
+}
+
+// startMonitor has a new client request a monitor.
+func (r site) startMonitor(c *fsmpb.StartMonitor) {
+	r.Helper()
+	open := &fsmpb.OpenSession{Switch: "pbx", Identity: fmt.Sprint("client", r.M.View().Index())}
+	id := r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_OpenSession{OpenSession: open}})[0].ID
+	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_AttachSession{AttachSession: &fsmpb.AttachSession{Session: id, Node: "n1", Nonce: "n"}}})
+	s, _ := r.M.View().Session(id)
+	start := &fsmpb.ClientCommand{Session: id, Attachment: s.Attachment, Ordinal: 1, Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: c}}
+	if res := r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_Client{Client: start}})[0]; res.Err != nil || res.ID == 0 {
+		r.Fatalf("start %v: %+v", c, res)
+	}
+}
+
 // want compares each gap's seconds after start, cause, devices and terms. The local gaps follow.
 func (r site) want(want string) {
 	r.Helper()

@@ -15,16 +15,17 @@ func (t *Lists) StuckCall(sw, device string, sinceMS int64) {
 		FromMs: min(t.WallMS(sinceMS), t.nowMS()-1), ToMs: t.nowMS(),
 		Cause: causeEvents, Detail: truncate("stuck call at device " + device), Devices: 1,
 	}
-	t.edit(sw, func(l list) { l.addLocal(g) })
+	t.edit(sw, func(l list) {
+		if n := len(l.Local) - 1; n >= 0 && l.Local[n].Detail == g.Detail && l.Local[n].ToMs == g.ToMs { // of the same snapshot
+			g.FromMs = min(g.FromMs, l.Local[n].FromMs)
+			l.Local = l.Local[:n]
+		}
+		l.addLocal(g)
+	})
 }
 
-// addLocal keeps one gap for each snapshot, and drops the oldest beyond maxGaps.
+// addLocal appends a gap, and drops the oldest beyond maxGaps.
 func (l list) addLocal(g *fsmpb.Outage) {
-	kept := l.Local
-	if n := len(kept) - 1; n >= 0 && kept[n].Detail == g.Detail && kept[n].ToMs == g.ToMs {
-		g.FromMs = min(g.FromMs, kept[n].FromMs)
-		kept = kept[:n]
-	}
-	kept = kept[max(0, len(kept)+1-maxGaps):]
+	kept := l.Local[max(0, len(l.Local)+1-maxGaps):]
 	l.Local = append(slices.Clone(kept), g)
 }

@@ -62,7 +62,10 @@ func (t *Lists) ListLosses(f *fsmpb.Fact) {
 func (t *Lists) faultOf(first loss, f *fsmpb.Fact) *fsmpb.Outage {
 	sw, now := first.sw, t.Now()
 	g := &fsmpb.Outage{Detail: truncate(f.GetLost().GetReason()), SeenUntilMs: now.WallMS - now.SteppedMS}
-	switch {
+	switch restart := t.restartBehind(first, f); {
+	case restart != nil:
+		g.Cause, g.Detail, g.FromMs = causeMonitor, restartedMonitor, restart.SinceMs
+		g.SeenUntilMs = min(g.SeenUntilMs, restart.SinceMs-now.SteppedMS)
 	case f.GetServerReport() != nil:
 		g.Cause, g.Detail = causeServer, truncate("server "+f.Server)
 		g.SeenUntilMs = cmp.Or(state.ServerNamed(first.noted, f.Server).GetLostMs(), g.SeenUntilMs)
@@ -116,7 +119,7 @@ func (t *Lists) continues(g, fault *fsmpb.Outage) bool {
 	switch {
 	case g == nil, g.FromMs > t.nowMS(), g.Cause == causeRestore:
 		return false
-	case g.Cause == causeMonitor && fault.Cause == causeMonitor:
+	case g.Cause == causeMonitor && fault.Cause == causeMonitor && fault.Detail != restartedMonitor:
 		return fault.FromMs <= g.ToMs
 	}
 	return t.nowMS()-g.ToMs <= sameIncidentMS
@@ -150,6 +153,10 @@ func (t *Lists) count(l list, id string) {
 	}
 	if d.UnmonitoredMs != 0 && t.Reported(d) {
 		t.fillSince(l, d.UnmonitoredMs, &fsmpb.Outage{Cause: causeMonitor, Devices: 1})
+	}
+	if d.Restart != nil {
+		t.fillSince(l, d.Restart.SinceMs, &fsmpb.Outage{Cause: causeMonitor, Detail: restartedMonitor, Devices: 1})
+		d = t.devices.Edit(d, func(d *fsmpb.Device) { d.Restart = nil })
 	}
 	var unmonitoredMS int64
 	if !t.Reported(d) {

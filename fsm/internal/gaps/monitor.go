@@ -2,11 +2,13 @@ package gaps
 
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 // A returning monitor lists the time since Device.UnmonitoredMs. A device that the switch does not know has
-// no events to lose, so each such refusal moves that time. The leader retries at least once a minute.
+// no events to lose, so each retry moves that time until the switch gives another response. The leader retries
+// at least once a minute.
 
 // followMonitor follows the switch's response for a device that lacks its monitor.
 func (t *Lists) followMonitor(sw string, m *fsmpb.UpstreamMonitor) {
@@ -16,7 +18,7 @@ func (t *Lists) followMonitor(sw string, m *fsmpb.UpstreamMonitor) {
 	case t.Reported(d):
 		t.devices.Edit(d, func(d *fsmpb.Device) { d.UnmonitoredMs, d.MonitorDenied = 0, false })
 	case t.Level < state.LevelUnknownDevices:
-	case isUnknownDevice(m):
+	case d.Unknown, links.CallsUnknown(m):
 		t.listDenial(d)
 		t.devices.Edit(d, func(d *fsmpb.Device) { d.UnmonitoredMs, d.MonitorDenied = t.nowMS(), false })
 	case m.Category != "", m.Unanswered:
@@ -32,13 +34,4 @@ func (t *Lists) listDenial(d *fsmpb.Device) {
 	t.edit(d.Switch, func(l list) {
 		l.fill(&fsmpb.Outage{FromMs: d.UnmonitoredMs, ToMs: t.nowMS(), Cause: causeMonitor, Devices: 1})
 	})
-}
-
-// isUnknownDevice reports whether a refusal means that the switch has no such device.
-func isUnknownDevice(m *fsmpb.UpstreamMonitor) bool {
-	switch m.Value {
-	case "invalidDeviceID", "invalidMonitorObject", "objectNotKnown":
-		return m.Category == "operation"
-	}
-	return false
 }

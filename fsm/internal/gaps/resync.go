@@ -23,6 +23,7 @@ func (t *Lists) followResync(f *fsmpb.Fact) {
 	case *fsmpb.Fact_Monitor:
 		sw := t.Links.At(f.Link).GetSwitch()
 		t.followMonitor(sw, k.Monitor)
+		t.followRestart(sw, k.Monitor)
 		t.checkResync(sw)
 	case *fsmpb.Fact_DeviceSnapshot, *fsmpb.Fact_ServerReport:
 		t.checkResync(t.Links.At(f.Link).GetSwitch())

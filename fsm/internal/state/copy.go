@@ -36,7 +36,7 @@ func CopyDevice(d *fsmpb.Device) *fsmpb.Device {
 		EventsLost: d.EventsLost, Doubts: d.Doubts, WasOut: d.WasOut, Spellings: d.Spellings, MonitorDataAdds: d.MonitorDataAdds,
 		JournalStart: d.JournalStart, Queues: d.Queues, Members: d.Members, JournalAgents: d.JournalAgents,
 		Views: d.Views, AgentRequests: d.AgentRequests, PauseDiffersMs: d.PauseDiffersMs, Returned: d.Returned,
-		CountedGap: d.CountedGap, UnmonitoredMs: d.UnmonitoredMs, MonitorDenied: d.MonitorDenied,
+		CountedGap: d.CountedGap, UnmonitoredMs: d.UnmonitoredMs, MonitorDenied: d.MonitorDenied, Unknown: d.Unknown, Restart: d.Restart,
 	}
 }
 

@@ -408,6 +408,13 @@ const (
 
 	// LevelBacklogGaps: if a link ends with the backlog of a silence, its gap starts with that silence.
 	LevelBacklogGaps = 17
+
+	// LevelUnknownRetries: a device that the switch last called unknown has no gap, however its retries go.
+	LevelUnknownRetries = 18
+
+	// LevelMonitorRestarts: the gap of a monitor that is restarted for a client's private data begins at the
+	// restart, and can be local.
+	LevelMonitorRestarts = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

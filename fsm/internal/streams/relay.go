@@ -273,6 +273,7 @@ func (t *Relay) SetMonitorData(d *fsmpb.Device, c *fsmpb.StartMonitor) *fsmpb.De
 	}
 	return t.devices.Edit(d, func(d *fsmpb.Device) {
 		if d.MonitorDataAdds = adds; !same {
+			t.devices.BeginRestart(d)
 			d.MonitorData, d.MonitorPrivate, d.MonitoredEpoch, d.VerifiedEpoch = c.Data, nil, 0, 0
 		}
 	})

@@ -2697,7 +2697,7 @@ type GapInfo struct {
 	Cause         string                 `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`            // empty: unknown
 	Detail        string                 `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
 	Devices       uint64                 `protobuf:"varint,6,opt,name=devices,proto3" json:"devices,omitempty"`
-	Local         bool                   `protobuf:"varint,7,opt,name=local,proto3" json:"local,omitempty"` // a stuck call: it caused no messagesLost, and is no outage for reports
+	Local         bool                   `protobuf:"varint,7,opt,name=local,proto3" json:"local,omitempty"` // a stuck call or a restarted monitor: it caused no messagesLost, and is no outage for reports
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
