@@ -21,12 +21,13 @@ func (s *Service) catchUp(ctx context.Context) error {
 }
 
 // catchUpToCompare is catchUp for a change that is compared with this node's state. A lagging node could otherwise
-// report that there is nothing to change. A dry run needs no leader, and so no quorum.
+// report that there is nothing to change. A dry run needs no leader, and so no quorum, once a new cluster has its
+// configuration.
 func (s *Service) catchUpToCompare(ctx context.Context, dryRun bool) error {
 	if s.o.Leading == nil || s.o.Leading() {
 		return nil
 	}
-	if !dryRun {
+	if !dryRun || s.o.Replica.View().Seeding() {
 		return s.catchUp(ctx)
 	}
 	index, err := s.leaderIndex(ctx, ask)

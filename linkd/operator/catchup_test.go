@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
@@ -64,5 +65,19 @@ func TestDryRunNeedsNoLeader(t *testing.T) {
 	s := stuckFollower(t, &fakeRaft{self: "n2"})
 	if _, err := s.DeleteDevices(t.Context(), connect.NewRequest(&apipb.DeleteDevicesRequest{Switch: "pbx", DryRun: true})); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestLeaderThatLoadsTheFirstConfigurationHasCommandsWait(t *testing.T) {
+	m, apply := newMachine(t, 1)
+	apply(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: fsm.MaxLevel, Seeding: true}}})
+	s := New(Options{NodeID: "n1", Replica: stuck{fixed{m}}, Raft: with(&fakeRaft{self: "n1", leader: "n1"}), Leading: func() bool { return false }})
+	_, readErr := s.Devices(t.Context(), connect.NewRequest(&apipb.DevicesRequest{Read: &apipb.Read{Leader: true}}))
+	_, putErr := s.PutDevices(t.Context(), connect.NewRequest(&apipb.PutDevicesRequest{Switch: "pbx"}))
+	_, dryErr := s.PutDevices(t.Context(), connect.NewRequest(&apipb.PutDevicesRequest{Switch: "pbx", DryRun: true}))
+	for call, err := range map[string]error{"Devices": readErr, "PutDevices": putErr, "dry run": dryErr} {
+		if want := api.LeaderNotReady("n1"); err == nil || err.Error() != want.Error() {
+			t.Errorf("%s returned %v, want %v", call, err, want)
+		}
 	}
 }

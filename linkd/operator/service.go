@@ -202,9 +202,13 @@ func read[Q, R any, P reading[Q]](ctx context.Context, s *Service, req *connect.
 	return connect.NewResponse(r), nil
 }
 
-// notLeader sends the asker on to the leader.
+// notLeader refers the caller to the leader. An elected node serves only once it has applied the earlier
+// terms and a new cluster's configuration, so it has the caller wait.
 func (s *Service) notLeader() error {
 	_, id := s.o.Raft().LeaderWithID()
+	if string(id) == s.o.NodeID {
+		return api.LeaderNotReady(s.o.NodeID)
+	}
 	n, _ := s.o.Replica.View().Node(string(id))
 	return api.NotLeader(string(id), n.GetApiAddress())
 }

@@ -67,7 +67,8 @@ func (c *Client) ask(ctx context.Context, r request) error {
 // round asks each endpoint once. done says that the request is settled, one way
 // or the other.
 func (c *Client) round(ctx, limit context.Context, r request, f *Error) (done bool, err error) {
-	queue := c.order()
+	own := c.order()
+	queue := slices.Clone(own)
 	share := c.timeout / time.Duration(len(queue))
 	for asked := []endpoint(nil); len(queue) > 0; {
 		e := queue[0]
@@ -86,6 +87,9 @@ func (c *Client) round(ctx, limit context.Context, r request, f *Error) (done bo
 			return true, ctx.Err()
 		}
 		if !e.secure && !e.socket() && sent && !connect.IsWireError(err) && !errors.Is(err, context.DeadlineExceeded) && c.wantsTLS(limit, e) {
+			if !slices.Contains(own, e) { // a socket has named the leader: its own node can serve the request later
+				continue
+			}
 			f.Kind, f.Attempts = ErrDenied, append(f.Attempts, Attempt{Endpoint: e.addr, Err: errNoToken})
 			return true, f // whoever speaks TLS has understood nothing
 		}

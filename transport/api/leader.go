@@ -17,8 +17,19 @@ func NotLeader(leader, address string) error {
 	if leader != "" {
 		text = fmt.Sprintf("this node is not the leader; the leader is %s", leader)
 	}
+	return needsLeader(text, &apipb.NotLeader{Leader: leader, LeaderAddress: address})
+}
+
+// LeaderNotReady is the error of a leader that cannot serve a request yet: nothing was done. It names no
+// address, so a client waits as it does for an election.
+func LeaderNotReady(leader string) error {
+	text := fmt.Sprintf("node %s is the leader, but is still starting or has not reached a quorum", leader)
+	return needsLeader(text, &apipb.NotLeader{Leader: leader})
+}
+
+func needsLeader(text string, detail *apipb.NotLeader) error {
 	err := connect.NewError(connect.CodeUnavailable, errors.New(text))
-	if d, derr := connect.NewErrorDetail(&apipb.NotLeader{Leader: leader, LeaderAddress: address}); derr == nil {
+	if d, derr := connect.NewErrorDetail(detail); derr == nil {
 		err.AddDetail(d)
 	}
 	return err
@@ -30,7 +41,7 @@ func Refused(format string, args ...any) error {
 	return connect.NewError(connect.CodeFailedPrecondition, fmt.Errorf(format, args...))
 }
 
-// leaderOf reads the detail that NotLeader put into an error; ok is false for
+// leaderOf reads the detail that needsLeader put into an error; ok is false for
 // every other error.
 func leaderOf(err error) (n *apipb.NotLeader, ok bool) {
 	var ce *connect.Error
