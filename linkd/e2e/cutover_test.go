@@ -59,6 +59,29 @@ func TestTrialForetellsRejectedAndAlteredRequests(t *testing.T) {
 	}
 }
 
+func TestTrialListsTheSwitchsRefusals(t *testing.T) {
+	testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
+		const settings = "relay = true\ntrial = true\ntrial_associations = 3\ntrial_monitors = 3\n"
+		r := start(t, bed, drill.SceneOptions{Settings: settings, Extra: spareClient})
+		c := r.open(t, r.leader.CSTA["tserver1"], "127.0.0.2", 4)
+		const device = "<device>1900</device>"
+		for _, test := range []struct{ service, parameters, refusal, want string }{
+			{"GetAgentState", device, "operation/privilegeViolationSpecifiedDevice", "1 rejected with privilegeViolationSpecifiedDevice"},
+			{"GetForwarding", device, "operation/generic", "1 rejected with generic"},
+			{"MonitorStart", "<monitorObject><deviceObject>1903</deviceObject></monitorObject>", "operation/generic", "1 rejected with generic"},
+		} {
+			if err := r.Switch.Break(switchsim.Fault{Kind: "deny", Services: []string{test.service}, Error: test.refusal}); err != nil {
+				t.Fatal(err)
+			}
+			response := c.ask(t, test.service, test.parameters)
+			report := strings.Join(strings.Fields(r.operate(t, 0, "AFTER-THE-TRIAL", "trial")), " ")
+			if want := test.service + " 1 " + test.want; !strings.Contains(report, want) {
+				t.Errorf("after the response %v, %q is missing in %s", response, want, report)
+			}
+		}
+	})
+}
+
 func TestStatusNamesAClientWithAnotherEncoding(t *testing.T) {
 	testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
 		r := start(t, bed, drill.SceneOptions{BER: true, Extra: spareClient})

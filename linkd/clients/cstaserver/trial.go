@@ -1,6 +1,7 @@
 package cstaserver
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/holdline/holdline/fsm"
@@ -46,20 +47,35 @@ func (c *conn) pathOf(in inbound) forecast.Path {
 	return p
 }
 
-// noteTrialReply replaces the trial's own rejection with the one that would follow the trial, if any.
+// noteTrialReply records the switch's refusal of a request. It replaces the trial's own rejection with the one
+// that would follow the trial, if any.
 func (c *conn) noteTrialReply(invoke uint16, k *fsmpb.Reply) {
 	service, recorded := c.onTrial[invoke]
-	if recorded && k.Value == fsm.RefusedOnTrial {
+	switch {
+	case !recorded || k.Category == "":
+	case k.GetDone().GetVerbatim() != nil:
+		c.noteTrialRefusal(invoke, cmp.Or(k.Value, k.Category))
+	case k.Value == fsm.RefusedOnTrial:
 		c.noteTrialError(invoke, forecast.Rejection(c.View(), c.o.Switch, service, k.GetDone().GetRequest()))
+	case service == (*csta.MonitorStart)(nil).Name(): // it has no unknown outcome, so generic is the switch's
+		c.noteTrialRefusal(invoke, cmp.Or(k.Value, k.Category))
 	}
 }
 
-// noteTrialError records a request's error, unless there is none or it would pass with an outage or overload.
+// noteTrialError is noteTrialRefusal for Holdline's own errors, among which generic stands for a passing fault.
 func (c *conn) noteTrialError(invoke uint16, value string) {
+	if value == string(csta.OpGeneric) {
+		value = ""
+	}
+	c.noteTrialRefusal(invoke, value)
+}
+
+// noteTrialRefusal records a request's error, unless there is none or it would pass with an outage or overload.
+func (c *conn) noteTrialRefusal(invoke uint16, value string) {
 	service, recorded := c.onTrial[invoke]
 	delete(c.onTrial, invoke)
 	switch value {
-	case "", "generic", "networkOutOfService", "resourceBusy":
+	case "", "networkOutOfService", "resourceBusy":
 		return
 	}
 	if recorded {
