@@ -15,22 +15,31 @@ import (
 func dnSyncCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "sync",
-		Usage: "add the new phones and queues of an Asterisk or a FreeSWITCH",
-		Description: "It only adds DNs and aliases, so it can run from a timer. A device that may be a trunk or another\n" +
-			"tenant's is skipped with a warning, which does not change the exit status.\n\n" +
-			examples("linkctl dn sync --dry-run", "linkctl dn sync --switch pbx"),
-		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "name of the switch (default: the cluster's only one)"}, dryRunFlag()},
+		Usage: "add the new phones, queues and aliases of an Asterisk or a FreeSWITCH",
+		Description: "It also changes existing DNs: a user's further device becomes an alias, unless you specify --only-new.\n" +
+			"It deletes nothing, so it can run from a timer. A device that may be a trunk or another tenant's is\n" +
+			"skipped with a warning, which does not change the exit status.\n\n" +
+			examples("linkctl dn sync --dry-run", "linkctl dn sync --switch pbx", "linkctl dn sync --only-new"),
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "switch", Usage: "name of the switch (default: the cluster's only one)"},
+			&cli.BoolFlag{Name: "only-new", Usage: "only add new DNs, and change no existing one"},
+			dryRunFlag(),
+		},
 		Action: do(dnSync),
 	}
 }
 
 func dnSync(ctx context.Context, c *cmd) error {
-	r, err := c.api.Discover(ctx, &apipb.DiscoverRequest{Read: c.read(), Switch: c.String("switch"), OnlyNew: true})
+	q := &apipb.DiscoverRequest{Read: c.read(), Switch: c.String("switch"), OnlyNew: true, WithoutNewAliases: c.Bool("only-new")}
+	r, err := c.api.Discover(ctx, q)
 	if err != nil {
 		return err
 	}
 	if !r.OnlyNew {
 		return errors.New("nothing was changed, because dn sync needs version 0.16 on the nodes: until the upgrade, use linkctl dn add")
+	}
+	if q.WithoutNewAliases { // a node before 0.18 ignores that
+		r.NewAliases = nil
 	}
 	var rows []row
 	for i, d := range r.Devices {

@@ -53,7 +53,9 @@ func (s *Service) Discover(ctx context.Context, req *connect.Request[apipb.Disco
 		r := &apipb.DiscoverResponse{Switch: sw, OnlyNew: q.OnlyNew}
 		if q.OnlyNew {
 			present := s.o.Replica.View() // v is as old as the login
-			r.NewAliases, r.Warnings = newAliases(present, sw, found)
+			if !q.WithoutNewAliases {
+				r.NewAliases, r.Warnings = newAliases(present, sw, found)
+			}
 			found = newDevices(present, sw, found)
 		}
 		r.Warnings = validTexts(append(found.Warnings, r.Warnings...)...)

@@ -10194,13 +10194,14 @@ func (x *ReloadResponse) GetIneffective() []string {
 }
 
 type DiscoverRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Read          *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`                       // chooses the node that logs in
-	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`                   // empty: the only one
-	Contexts      []string               `protobuf:"bytes,3,rep,name=contexts,proto3" json:"contexts,omitempty"`               // of an Asterisk's hints; empty: the switch's own
-	OnlyNew       bool                   `protobuf:"varint,4,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"` // only the devices that are no DNs yet, and need no review; the response repeats it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Read              *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`                                                       // chooses the node that logs in
+	Switch            string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`                                                   // empty: the only one
+	Contexts          []string               `protobuf:"bytes,3,rep,name=contexts,proto3" json:"contexts,omitempty"`                                               // of an Asterisk's hints; empty: the switch's own
+	OnlyNew           bool                   `protobuf:"varint,4,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"`                                 // only the devices that are no DNs yet, and need no review; the response repeats it
+	WithoutNewAliases bool                   `protobuf:"varint,5,opt,name=without_new_aliases,json=withoutNewAliases,proto3" json:"without_new_aliases,omitempty"` // with only_new: no new_aliases, and no warnings about them
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *DiscoverRequest) Reset() {
@@ -10257,6 +10258,13 @@ func (x *DiscoverRequest) GetContexts() []string {
 func (x *DiscoverRequest) GetOnlyNew() bool {
 	if x != nil {
 		return x.OnlyNew
+	}
+	return false
+}
+
+func (x *DiscoverRequest) GetWithoutNewAliases() bool {
+	if x != nil {
+		return x.WithoutNewAliases
 	}
 	return false
 }
@@ -11381,12 +11389,13 @@ const file_api_proto_rawDesc = "" +
 	"\x06errors\x18\x01 \x03(\tR\x06errors\x12\x18\n" +
 	"\achanges\x18\x02 \x03(\tR\achanges\x12\x1a\n" +
 	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12 \n" +
-	"\vineffective\x18\x04 \x03(\tR\vineffective\"\x8b\x01\n" +
+	"\vineffective\x18\x04 \x03(\tR\vineffective\"\xbb\x01\n" +
 	"\x0fDiscoverRequest\x12)\n" +
 	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
 	"\bcontexts\x18\x03 \x03(\tR\bcontexts\x12\x19\n" +
-	"\bonly_new\x18\x04 \x01(\bR\aonlyNew\"\xe2\x01\n" +
+	"\bonly_new\x18\x04 \x01(\bR\aonlyNew\x12.\n" +
+	"\x13without_new_aliases\x18\x05 \x01(\bR\x11withoutNewAliases\"\xe2\x01\n" +
 	"\x10DiscoverResponse\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12;\n" +
 	"\adevices\x18\x02 \x03(\v2!.holdline.api.v1.DiscoveredDeviceR\adevices\x12\x1a\n" +
