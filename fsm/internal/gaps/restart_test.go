@@ -169,8 +169,8 @@ func TestRestartsOfABurstShareALocalGap(t *testing.T) {
 	r.Pass(11_000)
 	r.restartIdle("B")
 	r.want("0..116 stuck call at device A, 100..175" + restarted + ", 186..187" + restarted)
-	if g := r.M.View().LocalGaps("pbx")[1]; g.Devices != 70 || g.Cause != "monitor_lost" {
-		t.Errorf("want 70 lost monitors in %v", g)
+	if all := r.M.View().LocalGaps("pbx"); len(all) < 2 || all[1].Devices != 70 || all[1].Cause != "monitor_lost" {
+		t.Errorf("want 70 lost monitors in the second of %v", all)
 	}
 }
 
