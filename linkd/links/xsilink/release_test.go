@@ -78,7 +78,9 @@ func (r *rig) receive(e *xsi.SubscriptionEvent) {
 		i.take(arrival{event: e, at: time.Now()})
 		return
 	}
-	i.Hear(func() { i.enterItem(ownset.Item{Kind: ownset.Event, Device: device, User: e.Target(), Event: e, At: time.Now()}) })
+	i.Hear(func() {
+		i.enterItem(ownset.Item{Kind: ownset.Event, Device: device, User: e.Target(), Event: e, At: time.Now()})
+	})
 	i.InTurn(func() { i.setFeedTime(time.Time{}) })
 }
 
