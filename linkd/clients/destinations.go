@@ -12,25 +12,41 @@ import (
 )
 
 // NumberToDial returns a destination without its formatting. It must replace the destination before any check,
-// so that the switch receives what was checked. Devices and exact entries of destinations stay as they are. So
-// does any permitted destination whose punctuation may have a meaning for the switch.
+// so that the switch receives what was checked. Devices and exact entries of destinations keep their punctuation.
+// So does any permitted destination whose punctuation may have a meaning for the switch.
 func (c Client) NumberToDial(v *fsm.State, sw, destination string) string {
-	_, isDevice := v.Device(sw, destination)
+	typed := dialling.AsTyped(destination)
 	switch {
-	case isDevice, c.isDN(v, sw, destination), listsExactly(c.Setup.GetDestinations(), destination):
+	case c.isName(v, sw, destination):
 		return destination
-	case c.delegated != nil && listsExactly(c.delegated.Destinations, destination):
-		return destination
-	case readsPunctuation(v, sw, destination) && c.mayReach(v, sw, destination) == nil:
-		return destination
+	case c.isName(v, sw, typed):
+		return typed
+	case readsPunctuation(v, sw, destination) && c.mayReach(v, sw, typed) == nil:
+		return typed
 	}
 	return dialling.PlainNumber(destination)
 }
 
-// readsPunctuation is true for a CSTA switch, and for BroadWorks if a URI has parameters such as ext.
+// isName reports whether a destination is a device, or an exact entry of the client's destinations.
+func (c Client) isName(v *fsm.State, sw, destination string) bool {
+	if _, isDevice := v.Device(sw, destination); isDevice || c.isDN(v, sw, destination) {
+		return true
+	}
+	if c.delegated != nil && listsExactly(c.delegated.Destinations, destination) {
+		return true
+	}
+	return listsExactly(c.Setup.GetDestinations(), destination)
+}
+
+// readsPunctuation is true for a CSTA switch, unless the number was pasted with its typography. For that switch
+// and BroadWorks, it is also true if a URI has parameters such as ext.
 func readsPunctuation(v *fsm.State, name, destination string) bool {
+	hasParameters := strings.Contains(destination, ";")
+	if !v.Emulates(name) {
+		return hasParameters || dialling.AsTyped(destination) == destination
+	}
 	sw, _ := v.Switch(name)
-	return !v.Emulates(name) || sw.GetProtocol() == "broadworks" && strings.Contains(destination, ";")
+	return hasParameters && sw.GetProtocol() == "broadworks"
 }
 
 // unformat applies NumberToDial to a command.

@@ -57,6 +57,15 @@ func TestFormattedNumberIsCheckedAsItIsDialled(t *testing.T) {
 		{limited, "broadworks", "+44 (0)20 1", "+44201", false},
 		{limited, "broadworks", "+1900 #0049", "+1900#0049", false},
 		{limited, "broadworks", "+1900-1@elsewhere", "+1900-1@elsewhere", false},
+		{free, "csta", "\u202a+1 (900) 555\u20110123\u202c", "+19005550123", true},
+		{free, "csta", "\u202atel:+1900;ext=12\u202c", "tel:+1900;ext=12", true},
+		{free, "broadworks", "\u202a1\u201101\u202c", "1-01", true},
+		{limited, "broadworks", "555\u20110123", "555-0123", true},
+		{limited, "broadworks", "+1\u202f900\u2013555", "+1900555", true},
+		{limited, "broadworks", "\u200e+44 (0)20 1", "+44201", false},
+		{limited, "csta", "\u200e+1\u2011901", "+1901", false},
+		{limited, "csta", "\u200etel:+1900;postd=0049", "+1900", true},
+		{limited, "broadworks", "+1900\u2028901", "+1900\u2028901", false},
 		{limited, "broadworks", "( )", "( )", false},
 	} {
 		got := x.client.NumberToDial(s.View(), x.sw, x.written)

@@ -12,3 +12,26 @@ func TestPlainNumber(t *testing.T) {
 		}
 	}
 }
+
+func TestPastedNumberIsTheTypedOne(t *testing.T) {
+	for _, x := range []struct{ pasted, typed, plain string }{
+		{"+1\u2011900\u2010555\u20130123", "+1-900-555-0123", "+19005550123"},
+		{"030\u2012123\u22124\u20145\uff0d6", "030-123-4-5-6", "030123456"},
+		{"+33\u202f1\u200923\u00a045\u300067", "+33 1 23 45 67", "+331234567"},
+		{"\u202a+44 (0)20 7946\u202c", "+44 (0)20 7946", "+44207946"},
+		{"\u200e (+44) (\u200b0) 20\u00ad7946\r\n", "(+44) (0) 207946", "+44207946"},
+		{"\ufeff\u2066tel:+1\u20115;ext=2\u2069", "tel:+1-5;ext=2", "+15"},
+	} {
+		if typed, plain := AsTyped(x.pasted), PlainNumber(x.pasted); typed != x.typed || plain != x.plain {
+			t.Errorf("%+q is typed as %+q and dialled as %+q, want %q and %q", x.pasted, typed, plain, x.typed, x.plain)
+		}
+	}
+}
+
+func TestTextThatIsNoNumberKeepsItsTypography(t *testing.T) {
+	for _, s := range []string{"sales\u20111", "1001\n1002", "1001\t1002", "1001\u20281002", "\u202a\u202c", "\u0661\u0662", "1\u00b2", "1\xff2", "+1\u2011900@elsewhere"} {
+		if typed, plain := AsTyped(s), PlainNumber(s); typed != s || plain != s {
+			t.Errorf("%+q is typed as %+q and dialled as %+q", s, typed, plain)
+		}
+	}
+}
