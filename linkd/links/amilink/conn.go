@@ -136,6 +136,7 @@ func (c *Conn) event(m *ami.Message) {
 	if c.Sink != nil {
 		c.guardTapsAfter(m)
 		c.guardTransfers(m)
+		c.omitRingingRows(m)
 		c.Tasks.Watch()
 	}
 }

@@ -12,6 +12,8 @@ import (
 
 const (
 	callContext = "holdline-call"
+	// withoutRows keeps a channel out of the CDR.
+	withoutRows = "CDR_PROP(disable)"
 	// answerAtOnce is the Call-Info header with which most desk phones can be set to answer.
 	answerAtOnce = "<sip:holdline.invalid>;answer-after=0"
 )
@@ -51,11 +53,27 @@ func (r *request) makeCall() error {
 	}
 	if phones != "" {
 		return r.originate("Local/s@"+callContext+"/n", context, exten, append(variables,
-			ami.Header{Key: "CDR_PROP(disable)", Value: "1"}, // the phone that answers has the call's row
+			ami.Header{Key: withoutRows, Value: "1"}, // the phone that answers has the call's row
 			ami.Header{Key: to, Value: exten}, ami.Header{Key: "HOLDLINE_IN", Value: context},
 			ami.Header{Key: "HOLDLINE_PHONES", Value: phones}, ami.Header{Key: "HOLDLINE_ANSWER", Value: header}))
 	}
 	return r.ring(r.Request.Device, exten, context, exten, append(variables, ami.Header{Key: "PJSIP_HEADER(add,Call-Info)", Value: header}))
+}
+
+// omitRingingRows keeps the Local channel that rings a DN's contacts out of the CDR, where its rows would be missed
+// calls from the destination. Originate sets variables only on the pair's first half, and an earlier holdline.conf
+// does not do this itself. It must be called in turn, on the active link.
+func (c *Conn) omitRingingRows(m *ami.Message) {
+	if m.Event() != "LocalBridge" || m.Get("Context") != callContext {
+		return
+	}
+	x := c.Picture.Channels[m.Get("LocalTwoUniqueid")]
+	if x == nil {
+		return
+	}
+	c.enforce(func(err error) {
+		c.log.Warn("cannot keep a MakeCall's ringing out of the CDR; load func_cdr", "channel", x.ID, "error", err)
+	}, setvar(x.ID, withoutRows, "1"))
 }
 
 // contacts lists a DN's PJSIP endpoints for a context, separated by &, if they have several contacts and the

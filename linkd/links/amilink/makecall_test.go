@@ -3,6 +3,7 @@ package amilink
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -35,4 +36,19 @@ func TestMissingPermissions(t *testing.T) {
 			t.Errorf("with %q: %q, want %q", commands, got, want)
 		}
 	}
+}
+
+func TestOnlyTheChannelThatRingsContactsLeavesTheCDR(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newConsole(t)
+		for context, want := range map[string][]string{callContext: {"Setvar holdline-call;2 CDR_PROP(disable) 1"}, "from-queue": nil} {
+			name := "Local/s@" + context + "-01"
+			for _, half := range []string{";1", ";2"} {
+				k.send("Event: Newchannel", "Channel: "+name+half, "Uniqueid: "+context+half, "ChannelStateDesc: Down", "Context: "+context)
+			}
+			k.send("Event: LocalBridge", "LocalOneChannel: "+name+";1", "LocalOneUniqueid: "+context+";1",
+				"LocalTwoChannel: "+name+";2", "LocalTwoUniqueid: "+context+";2", "Context: "+context, "Exten: s")
+			k.expect(context, want...)
+		}
+	})
 }
