@@ -32,6 +32,10 @@ type console struct {
 	facts     []*fsmpb.Fact
 	values    map[string]string // of Getvar, by channel and name
 	forbidden []string          // devices that no client may overhear
+
+	numbers         []string // that the dialplan has; nil if Asterisk lacks func_dialplan
+	matches         []string // the rows of ShowDialPlan, as CONTEXT/EXTENSION
+	unknownFunction string   // that Setvar refuses
 }
 
 func newConsole(t *testing.T) *console { return newConsoleOf(t, recordedState{}) }
@@ -83,7 +87,7 @@ func (k *console) obey(m *ami.Message) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	action, channel := m.Get("Action"), m.Get("Channel")
-	k.out <- fmt.Sprintf("Response: Success\r\nActionID: %s\r\nValue: %s\r\n\r\n", m.Get("ActionID"), k.values[channel+" "+m.Get("Variable")])
+	k.out <- k.response(m)
 	switch action {
 	case "Login":
 		k.out <- "Event: FullyBooted\r\nTimestamp: 1.000000\r\n\r\n"
@@ -99,6 +103,28 @@ func (k *console) obey(m *ami.Message) {
 		}
 		k.actions = append(k.actions, strings.Join(words, " "))
 	}
+}
+
+func (k *console) response(m *ami.Message) string {
+	id, name := "ActionID: "+m.Get("ActionID")+"\r\n", m.Get("Variable")
+	value := k.values[m.Get("Channel")+" "+name]
+	switch {
+	case m.Get("Action") == "ShowDialPlan":
+		text := "Response: Success\r\n" + id + "EventList: start\r\n\r\n"
+		for _, match := range k.matches {
+			context, extension, _ := strings.Cut(match, "/")
+			text += fmt.Sprintf("Event: ListDialplan\r\n%sContext: %s\r\nExtension: %s\r\nPriority: 1\r\n\r\n", id, context, extension)
+		}
+		return text + "Event: ShowDialPlanComplete\r\n" + id + "EventList: Complete\r\n\r\n"
+	case name != "" && name == k.unknownFunction:
+		return "Response: Error\r\n" + id + "Message: Variable not set\r\n\r\n"
+	case k.numbers != nil && strings.HasPrefix(name, "DIALPLAN_EXISTS("):
+		value = "0"
+		if slices.Contains(k.numbers, strings.Split(name, ",")[1]) {
+			value = "1"
+		}
+	}
+	return "Response: Success\r\n" + id + "Value: " + value + "\r\n\r\n"
 }
 
 // play sends events, and lets the link act on each.

@@ -51,7 +51,7 @@ func (r *request) consult() error {
 		r.log.Warn("consultation refused: the channel may not transfer; give the phone's endpoint set_var = CHANNEL(dtmf_features)=T", "intent", r.Intent)
 		return errNoFeature
 	}
-	keys, err := r.check.keys(r.get)
+	keys, err := r.prepareKeys(*r.check)
 	if err != nil {
 		return err
 	}

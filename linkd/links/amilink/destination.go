@@ -74,35 +74,6 @@ func (t transferCheck) run(get getter) error {
 	return nil
 }
 
-// keys returns the digits that Atxfer enters. Asterisk waits for more while a longer number could match, and a #
-// ends that wait. Dialling in the transfer context would too, but would skip the rules that bar a phone.
-//
-// A pattern that ends with ! matches longer numbers without a wait. The # is then left over, and must not start a
-// blind transfer. So it is sent only if it is not that feature's code, or if only a catch-all matches.
-func (t transferCheck) keys(get getter) (string, error) {
-	longer := t.exten + "0"
-	exists, err := get.exists(t.channel, t.context, longer)
-	if err != nil || exists != "1" {
-		return t.exten, err
-	}
-	blindCode, err := get(t.channel, "FEATUREMAP(blindxfer)")
-	if err != nil {
-		return "", err
-	}
-	if blindCode != "" && blindCode != "#" {
-		return t.exten + "#", nil
-	}
-	stricter, err := t.transferContext(get)
-	if err != nil || stricter == "" {
-		return t.exten, err
-	}
-	isCatchAll, err := get.lacks(t.channel, stricter, longer)
-	if !isCatchAll {
-		return t.exten, err
-	}
-	return t.exten + "#", err
-}
-
 // transferContext returns the channel's own or inherited TRANSFER_CONTEXT; empty if it adds no restriction.
 // Atxfer and restrictTransfers overwrite that variable. The global one then applies, unless it lacks even the
 // device, and so belongs to other phones.

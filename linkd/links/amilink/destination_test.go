@@ -39,22 +39,3 @@ func TestTransferNeedsItsNumberInTheTransferContext(t *testing.T) {
 		}
 	}
 }
-
-func TestConsultationEndsItsNumberOnlyIfAsteriskWaits(t *testing.T) {
-	for name, x := range map[string]struct{ longer, longerInTransfers, blindCode, want string }{
-		"no longer number":             {"0", "0", "##", "1002"},
-		"no func_dialplan":             {"", "", "##", "1002"},
-		"a catch-all":                  {"1", "0", "#", "1002#"},
-		"an open pattern":              {"1", "1", "##", "1002#"},
-		"a left-over # would transfer": {"1", "1", "#", "1002"},
-	} {
-		values := map[string]string{
-			"DIALPLAN_EXISTS(phones,10020,1)": x.longer, "DIALPLAN_EXISTS(xfer,10020,1)": x.longerInTransfers,
-			"FEATUREMAP(blindxfer)": x.blindCode, transferVariable: "xfer",
-		}
-		got, err := transferCheck{context: "phones", exten: "1002"}.keys(func(_, name string) (string, error) { return values[name], nil })
-		if got != x.want || err != nil {
-			t.Errorf("%s: %q and %v, want %q", name, got, err, x.want)
-		}
-	}
-}

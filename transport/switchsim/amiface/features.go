@@ -3,6 +3,7 @@ package amiface
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
@@ -20,12 +21,24 @@ type consultation struct {
 func (b *book) atxfer(q map[string]string) error {
 	return b.on(q, func(c *model.Call, x *channel) error {
 		x.consults = &consultation{first: b.calls[c.ID], bridges: map[*call]string{b.calls[c.ID]: x.bridge}}
-		_, err := b.m.Phones.Consult(c, x.device, q["Exten"], model.Data{})
+		_, err := b.m.Phones.Consult(c, x.device, x.collect(q["Exten"]), model.Data{})
 		if err != nil {
 			x.consults = nil
 		}
 		return err
 	})
+}
+
+// transferPrompt is the channel's function for the sound that precedes a transfer's digits.
+const transferPrompt = "FEATURE(transferannouncesound)"
+
+// collect returns the number that Asterisk makes of a transfer's keys. Its prompt discards a +, and a # ends it.
+func (c *channel) collect(keys string) string {
+	if prompt, isSet := c.variables[transferPrompt]; !isSet || prompt != "" {
+		keys = strings.TrimLeft(keys, "+")
+	}
+	number, _, _ := strings.Cut(keys, "#")
+	return number
 }
 
 // consulter finds a device's channel that is in an attended transfer; nil if it has none.

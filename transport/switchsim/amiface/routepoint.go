@@ -33,7 +33,9 @@ func (b *book) set(x *channel, name, value string) {
 		x.variables = make(map[string]string)
 	}
 	x.variables[strings.TrimLeft(name, "_")] = value
-	b.f.tell("VarSet", "", x, "Variable", name, "Value", value)
+	if !strings.HasSuffix(name, ")") { // a function has no event
+		b.f.tell("VarSet", "", x, "Variable", name, "Value", value)
+	}
 }
 
 // context is where a channel runs the dialplan.

@@ -1,0 +1,63 @@
+package amilink
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// The expected keys are those with which Asterisk 22 dialled the whole number at once, and passed no key on.
+func TestConsultationEntersExactlyItsNumber(t *testing.T) {
+	const silence = "Setvar " + agentChannel + " FEATURE(transferannouncesound)"
+	for name, x := range map[string]struct {
+		to       string
+		matches  []string // as CONTEXT/EXTENSION, in the order of ShowDialPlan
+		longer   string   // another number that exists
+		isOld    bool     // Asterisk lacks transferannouncesound
+		silences bool
+		keys     string // empty: the request is refused
+	}{
+		"no longer number":             {to: "1002", matches: []string{"local/_10XX"}, keys: "1002"},
+		"a catch-all":                  {to: "1002", matches: []string{"local/_10XX", "wrong/_X."}, keys: "1002#"},
+		"a route for longer numbers":   {to: "1002", matches: []string{"local/_10XX"}, longer: "10022222222", keys: "1002#"},
+		"an extension with a 0 more":   {to: "1002", longer: "10020", keys: "1002#"},
+		"a plus":                       {to: "+47 2255 0123", matches: []string{"out/_+X."}, silences: true, keys: "+4722550123#"},
+		"a plus on an old Asterisk":    {to: "+4722550123", isOld: true, silences: true},
+		"no plus on an old Asterisk":   {to: "1002", isOld: true, keys: "1002"},
+		"an early match":               {to: "004722550123", matches: []string{"out/_00X!"}},
+		"an early match with a set":    {to: "0047", matches: []string{"out/_0-0[1-9]!"}},
+		"an early match of all keys":   {to: "004", matches: []string{"out/_00X!", "out/_0X."}, longer: "0040", keys: "004"},
+		"an early match hides a route": {to: "004722550123", matches: []string{"out/_00X!", "out/_0X."}},
+		"and the includes":             {to: "1002", matches: []string{"from-internal/_X!", "local/_10XX"}},
+		"but no other context":         {to: "004722550123", matches: []string{"out/_00X!", "wrong/_X."}, keys: "004722550123#"},
+		"and no better route":          {to: "004722550123", matches: []string{"out/_0047X.", "out/_00X!"}, keys: "004722550123#"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			k, _ := answeredCall(t)
+			k.values[agentChannel+" CHANNEL(dtmf_features)"] = "T"
+			k.numbers, k.matches = []string{strings.ReplaceAll(x.to, " ", ""), x.longer}, x.matches
+			if x.isOld {
+				k.unknownFunction = transferPrompt
+			}
+			k.request(fsmpb.Service_CONSULTATION_CALL, customer, "1001", x.to)
+			var want []string
+			if x.silences {
+				want = append(want, silence)
+			}
+			if x.keys != "" {
+				want = append(want, restrictCustomer, "Atxfer "+agentChannel+" "+x.keys+" from-internal")
+			}
+			k.expect(name, want...)
+			var isRefused bool
+			k.conn.InTurn(func() {
+				isRefused = slices.ContainsFunc(k.facts, func(f *fsmpb.Fact) bool { return f.GetOutcome().GetValue() == "invalidDestination" })
+			})
+			if isRefused != (x.keys == "") {
+				t.Errorf("%s: refused is %v", name, isRefused)
+			}
+		})
+	}
+}
