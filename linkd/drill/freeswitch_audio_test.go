@@ -2,7 +2,9 @@ package drill
 
 import (
 	"fmt"
+	"regexp"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/linkd/drill/asterisk"
 )
@@ -20,13 +22,28 @@ func TestRealFreeSWITCHAudio(t *testing.T) {
 		_, err := x.pbx.API("global_setvar " + assignment)
 		must(t, err)
 	}
+	onChannels := func(t *testing.T, format string) {
+		list, err := x.pbx.API("show channels")
+		must(t, err)
+		for _, id := range regexp.MustCompile(`(?m)^[0-9a-f-]{36}`).FindAllString(list, -1) {
+			_, err = x.pbx.API(fmt.Sprintf(format, id))
+			must(t, err)
+		}
+	}
 	setGlobal(t, fmt.Sprintf("us-ring=%%(5000,0,%d)", ringbackTone))
 	hold := func(t *testing.T, music ...float64) (call string, far, own *asterisk.Leg) {
 		call, far, own = x.talk()
+		onChannels(t, "uuid_audio %s start write level 1") // a media bug, as of a recording, makes the hold mute the phone
+		onChannels(t, "uuid_setvar_multi %s playback_delimiter=!;playback_timeout_sec=2")
 		d.do("HoldCall", connection("callToBeHeld", call, "1020"))
 		d.next("<HeldEvent", connection("heldConnection", call, "1020"))
 		hearsOnly(t, caller, music...)
 		hearsOnly(t, agent)
+		time.Sleep(2 * time.Second) // beyond the timeout
+		if len(agent.Heard()) == 0 {
+			t.Error("the holder's phone receives no RTP")
+		}
+		hearsOnly(t, caller, music...)
 		return call, far, own
 	}
 	retrieved := func(t *testing.T) {
@@ -52,6 +69,24 @@ func TestRealFreeSWITCHAudio(t *testing.T) {
 		own.Hold(false)
 		retrieved(t)
 	})
+	x.run(t, "another program ends a hold", func(t *testing.T) {
+		hold(t, asterisk.MusicTone)
+		onChannels(t, "uuid_break %s all")
+		retrieved(t)
+	})
+	x.run(t, "both parties hold", func(t *testing.T) {
+		agent.Call("1021")
+		third.Rings().Take()
+		call := first(d.next("<EstablishedEvent", "<answeringDevice>1021"), "callID")
+		d.do("HoldCall", connection("callToBeHeld", call, "1020"))
+		d.do("HoldCall", connection("callToBeHeld", call, "1021"))
+		d.do("RetrieveCall", connection("callToBeRetrieved", call, "1020"))
+		hearsOnly(t, agent, asterisk.MusicTone)
+		hearsOnly(t, third)
+		d.do("RetrieveCall", connection("callToBeRetrieved", call, "1021"))
+		hearsOnly(t, agent, thirdTone)
+		hearsOnly(t, third, agentTone)
+	})
 	x.run(t, "the holder hangs up", func(t *testing.T) {
 		_, far, own := hold(t, asterisk.MusicTone)
 		own.HangUp()
@@ -65,6 +100,7 @@ func TestRealFreeSWITCHAudio(t *testing.T) {
 		hearsOnly(t, agent, thirdTone)
 		hearsOnly(t, third, agentTone)
 		hearsOnly(t, caller, asterisk.MusicTone)
+		time.Sleep(4 * time.Second) // beyond the timeouts of the music and of the silence after it
 		d.do("TransferCall", connection("heldCall", call, "1020")+connection("activeCall", second, "1020"))
 		transferred(t)
 	})

@@ -154,6 +154,17 @@ func Play(channel, file Word) Command {
 	return Command{Phrase("sendmsg %s\ncall-command: execute\nevent-lock: true\nevent-lock-pri: true\nexecute-app-name: playback\n%s", channel, asBody(file))}
 }
 
+// Run has a channel run the applications of an inline dialplan, and does not wait for that. Until the end, the
+// channel's bridge carries no audio. Further applications wait if exclusive is set, and otherwise interrupt these.
+// argument is that of execute_extension.
+func Run(channel, argument Word, exclusive bool) Command {
+	locks := Phrase("")
+	if exclusive {
+		locks = Phrase("event-lock: true\nevent-lock-pri: true\n")
+	}
+	return Command{Phrase("sendmsg %s\ncall-command: execute\n%sexecute-app-name: execute_extension\n%s", channel, locks, asBody(argument))}
+}
+
 func asBody(text Word) Word {
 	return Phrase("content-type: text/plain\ncontent-length: %s\n\n%s", Number(strconv.Itoa(len(text.text))), text)
 }

@@ -13,7 +13,7 @@ import (
 var dumpHeaders = esl.NewHeaders(slices.Concat([]string{channelID, "Call-Direction", "Caller-Caller-ID-Number", "Channel-Call-State", bridgedAt, scoped + heldBy},
 	variables(rights...),
 	variables(bowsOut, bowOutHook, heldHangup, followsTransfer, dialplanHangupHook, callLimit, callDirection,
-		"bridge_uuid bridge_to bridge_channel signal_bridge_to cc_agent cc_agent_type cc_queue soft_holding_uuid"))...)
+		"bridge_uuid bridge_to bridge_channel signal_bridge_to cc_agent cc_agent_type cc_queue soft_holding_uuid current_application current_application_data"))...)
 
 // dump returns the headers of a channel that requests need; none if it has ended.
 func (r *request) dump(id string) (esl.Event, error) {

@@ -94,11 +94,14 @@ func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump 
 	if err := r.addRingback(v); err != nil {
 		return esl.Command{}, err
 	}
-	prepare := reserve.then(r.presentPhone(v, phone.Endpoint, dump)...)
+	steps := reserve.then(r.presentPhone(v, phone.Endpoint, dump)...)
 	if phone.IsHeld() {
-		return prepare.then(k.beginFromHold(dial)...).command(k.phone, k.caller, k.caller), nil
+		steps = steps.then(k.beginFromHold(dial)...)
+	} else {
+		steps = steps.then(k.begin(nil, dial)...)
 	}
-	return prepare.then(k.begin(nil, dial)...).command(k.phone, k.caller, k.caller), nil
+	by, err := r.runnerOf(phone.ID, dump)
+	return by.command(steps.whileLive(k.phone, k.caller, k.caller)), err
 }
 
 // twoCalls are the calls of a request, and the channels next to their phone. They are for use in turn.
@@ -111,6 +114,7 @@ type twoCalls struct {
 	waiting      *callgraph.Channel // the held channel
 	dump         esl.Event          // of phone; set by planTwoCalls
 	heldDump     esl.Event          // of heldLine; set by planTwoCalls
+	runner       runner             // of phone; set by planTwoCalls
 }
 
 func (r *request) twoCalls(p *picture) (twoCalls, error) {
@@ -158,6 +162,10 @@ func (r *request) planTwoCalls(plan func(t twoCalls, attXfer bool) error) (t two
 	if err != nil {
 		return t, err
 	}
+	by, err := r.runnerOf(t.phone.ID, dump)
+	if err != nil {
+		return t, err
+	}
 	var heldDump esl.Event
 	if t.heldLine != nil {
 		heldDump, err = r.dump(t.heldLine.ID)
@@ -167,7 +175,7 @@ func (r *request) planTwoCalls(plan func(t twoCalls, attXfer bool) error) (t two
 	}
 	r.InTurn(func() {
 		t, err = r.twoCalls(r.Picture) // a party may have left meanwhile
-		t.dump, t.heldDump = dump, heldDump
+		t.dump, t.heldDump, t.runner = dump, heldDump, by
 		if err == nil {
 			err = plan(t, t.heldLine == nil && dump[variable+"soft_holding_uuid"] != "")
 		}
@@ -194,7 +202,7 @@ func (r *request) alternate() error {
 			return graphlink.ErrWrongState
 		}
 		k := r.consultationOf(t)
-		command = k.command(k.alternate(legOf(t.peer.ID), legOf(t.waiting.ID)))
+		command = t.runner.command(k.whileLive(k.alternate(legOf(t.peer.ID), legOf(t.waiting.ID))))
 		return nil
 	})
 	if err != nil {
@@ -220,7 +228,7 @@ func (r *request) transfer() error {
 		switch {
 		case t.heldLine != nil && t.peer != nil:
 			k := r.consultationOf(t)
-			commands = append(commands, k.command(k.joinLines(legOf(t.heldLine.ID))))
+			commands = append(commands, t.runner.command(k.whileLive(k.joinLines(legOf(t.heldLine.ID)))))
 		case t.heldLine != nil: // no other channel can take over the phone's dial, queue or menu
 			to = target{number: t.active.Called, word: esl.Number(t.active.Called)}
 			if !to.word.Valid() || !t.phone.IsCaller() {
@@ -236,7 +244,7 @@ func (r *request) transfer() error {
 			return graphlink.ErrWrongState
 		default:
 			phone := legOf(t.phone.ID)
-			commands = append(commands, batch{phone.hangUp()}.command(phone, legOf(t.next.ID), legOf(t.waiting.ID)))
+			commands = append(commands, t.runner.command(batch{phone.hangUp()}.whileLive(phone, legOf(t.next.ID), legOf(t.waiting.ID))))
 		}
 		return nil
 	})
@@ -296,7 +304,7 @@ func (r *request) conference() error {
 	if err != nil {
 		return err
 	}
-	return r.untilJoined(t, k.command(reserve.then(steps...)))
+	return r.untilJoined(t, t.runner.command(k.whileLive(reserve.then(steps...))))
 }
 
 // untilJoined settles the request when one of its calls is gone. It is refused if that call has ended instead.

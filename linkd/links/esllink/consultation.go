@@ -47,8 +47,8 @@ const (
 // misses a uuid_bridge.
 func afterMoves(b batch) batch { return batch{esl.Phrase("${msleep(100)}")}.then(b...) }
 
-// command runs a batch if none of the three has hung up.
-func (k consultation) command(b batch) esl.Command { return b.command(k.phone, k.caller, k.target) }
+// whileLive runs a batch if none of the three has hung up.
+func (k consultation) whileLive(b batch) batch { return b.whileLive(k.phone, k.caller, k.target) }
 
 // begin holds the caller, and has the phone run first and dial the target.
 func (k consultation) begin(first inline, d loopbackDial) batch {
@@ -97,8 +97,8 @@ func (k consultation) hold(peer leg, next inline) batch {
 		peer.onHangup(afterMoves(k.release().onlyIf(isCurrent))),
 		k.recorders.run(peer, inline{
 			batch{peer.hangUpWithout(k.phone)}.application(), // the phone has hung up just before the request
-			esl.Phrase("endless_playback:${hold_music}"),
-			esl.Phrase("endless_playback:silence_stream://-1"),
+			esl.Phrase("endless_playback:%[" + ownPlayback + "]${hold_music}"),
+			esl.Phrase("endless_playback:%[" + ownPlayback + "]" + endlessSilence),
 		}),
 	}
 }
@@ -165,9 +165,10 @@ func (k consultation) confer(room esl.Word, peer, waiting leg) batch {
 	members := []leg{k.phone, k.caller, k.target}
 	for i, stay := range [][2]leg{{k.caller, k.target}, {k.phone, k.target}, {k.caller, k.phone}} {
 		a, b := stay[0], stay[1]
+		rejoin := batch{a.endSwitchHold(), b.endSwitchHold()}.then(k.connect(a, b)...)
 		steps = steps.then(
 			members[i].set(esl.Phrase("conference_controls=none")),
-			members[i].onHangup(afterMoves(k.connect(a, b)).then(a.hangUpWithout(b), b.hangUpWithout(a))),
+			members[i].onHangup(afterMoves(rejoin).then(a.hangUpWithout(b), b.hangUpWithout(a))),
 		)
 	}
 	// If the room fails, the target hangs up, and its hook bridges the others.

@@ -1,23 +1,28 @@
 package esllink
 
 import (
-	"slices"
+	"cmp"
 
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/esl"
 )
 
 // uuid_hold makes the phone respond with recvonly. If FreeSWITCH has called that phone, it copies the mode to the
-// peer, which then receives no audio. So a request plays music to the peer instead, which suspends their bridge.
-// The hold lasts exactly as long as that playback (holdmusic.go), and the phone's own retrieval also ends it.
+// peer, which then receives no audio. So a request plays music to the peer instead (holdplayback.go), which suspends
+// their bridge. The hold lasts exactly as long as that playback (holdmusic.go), and the phone's own retrieval also ends it.
 
 // holdPair is the phone of a HoldCall or RetrieveCall, and its peer.
 type holdPair struct {
 	phone, peer string // the IDs of their channels; peer is empty if only uuid_hold can hold the call
 	playsMusic  bool   // a request of this phone holds the peer
+	// isOnItsWay is true in a dial, a queue, a menu or another phone's consultation. The phone's arrival at a party
+	// would reset the channel's state but not a uuid_hold, which nothing can end then.
+	isOnItsWay bool
 }
 
 func (r *request) holdPair() (h holdPair, err error) {
+	var peer string
+	var isConference, allowsMusic bool
 	err = r.inPicture(func(p *picture) error {
 		c, err := r.phone(p)
 		if err != nil {
@@ -26,26 +31,28 @@ func (r *request) holdPair() (h holdPair, err error) {
 		if p.HeldCall(c) != nil {
 			return graphlink.ErrIncompatible
 		}
-		h.phone = c.ID
-		// A peer that consults runs att_xfer, whose bridge no playback suspends.
-		if peer := p.peer(c); peer != nil && p.HeldCall(peer) == nil && p.HoldsByMusic() {
-			h.peer = peer.ID
+		h.phone, isConference = c.ID, c.InRoom() || len(p.Bridges[c.Bridge]) > 2
+		if x := p.peer(c); x != nil {
+			// A peer that consults runs att_xfer, whose bridge no playback suspends.
+			peer, allowsMusic = x.ID, p.HeldCall(x) == nil && p.HoldsByMusic()
 		}
 		return nil
 	})
-	if err != nil || h.peer == "" {
+	if err != nil || isConference {
 		return h, err
 	}
 	phone, err := r.dump(h.phone)
-	if err != nil || isHeld(phone) || phone[variable+"bridge_uuid"] != h.peer {
-		return holdPair{phone: h.phone}, err
+	isBridged := peer != "" && cmp.Or(bypassPeer(phone), phone[variable+"bridge_uuid"]) == peer
+	h.isOnItsWay = !isBridged && !runsMailbox(phone)
+	if err != nil || !isBridged || !allowsMusic || isHeld(phone) {
+		return h, err
 	}
-	peer, err := r.dump(h.peer)
-	h.playsMusic = holderOf(peer) == h.phone
+	dump, err := r.dump(peer)
+	h.peer, h.playsMusic = peer, holderOf(dump) == h.phone
 	return h, err
 }
 
-// hold waits for the bridge: the end of a dial resets a channel's hold, which then cannot be retrieved.
+// hold waits for the bridge, which follows the answer.
 func (r *request) hold() error {
 	await := r.awaitBridge
 	if r.tenant.names.HoldsByMusic() {
@@ -59,12 +66,16 @@ func (r *request) hold() error {
 	switch {
 	case err != nil:
 		return err
-	case h.playsMusic:
+	case h.playsMusic, h.isOnItsWay:
 		return graphlink.ErrWrongState
 	case h.peer == "":
 		return r.finish(esl.API("uuid_hold %s", esl.ID(h.phone)))
 	}
-	return r.untilMusic(h, musicStarts, h.play())
+	if err := r.awaitMusic(h, musicStarts, h.play()); err != nil {
+		return err
+	}
+	r.refusal = nil // the phone has hung up in its hold
+	return r.finish(h.playSilence())
 }
 
 func (r *request) retrieve() error {
@@ -76,49 +87,25 @@ func (r *request) retrieve() error {
 	if !h.playsMusic {
 		return r.finish(esl.API("uuid_hold off %s", esl.ID(h.phone)))
 	}
-	return r.untilMusic(h, musicEnds, esl.API("uuid_break %s", esl.ID(h.peer)))
+	return r.awaitMusic(h, musicEnds, esl.API("uuid_break %s", esl.ID(h.peer)))
 }
 
-// untilMusic settles a request at an event of its music. It is refused if a party leaves before that.
-func (r *request) untilMusic(h holdPair, event esl.Interest, command esl.Command) error {
-	return r.until(func(p *picture) bool {
-		if !p.Channels[h.phone].InCall() || !p.Channels[h.peer].InCall() {
-			return r.Refuse(graphlink.ErrNoConnection)
-		}
-		return r.last.Name() == event.Name && isHoldMusic(r.last) && holderOf(r.last) == h.phone
-	}, command)
+// endSwitchHold ends a uuid_hold, which cannot be ended once its channel has a new bridge. A hold by the phone's
+// own key stays: FreeSWITCH has responded to that with recvonly.
+func (l leg) endSwitchHold() esl.Word {
+	offersHold := matches(l.get("rtp_local_sdp_str"), esl.Phrase("sendonly"))
+	return esl.Phrase("${uuid_hold(off ${cond(%s == true ? %s : none)})}", offersHold, l.id)
 }
 
-const (
-	// music is on the held channel, and has the phone's music.
-	music = "holdline_moh"
-	// temporaryMusic takes precedence over a phone's hold_music.
-	temporaryMusic = "temp_hold_music"
-	// stopMusicHook is the phone's command at the end of its bridge, which the playback would outlast.
-	stopMusicHook = "api_after_bridge_holdline_moh"
-	// musicRepeats is how often music that ends is played. Silence follows. A playlist has 128 files at most.
-	musicRepeats = 60
-)
-
-// preparations have no effect without the playback, so they need not be undone.
-func (h holdPair) preparations() batch {
-	phone, peer := legOf(h.phone), legOf(h.peer)
-	source := esl.Phrase("${cond(${url_encode(%s)} == _undef_ ? hold_music : "+temporaryMusic+")}", phone.get(temporaryMusic))
-	stillHeld := esl.Phrase("${cond(%s == %s ? %s : none)}", peer.get(heldBy), phone.id, peer.id)
-	return batch{
-		peer.store(music, esl.Phrase("${eval(${uuid_getvar(%s %s)})}", phone.id, source)),
-		phone.setHook(stopMusicHook, batch{esl.Phrase("${uuid_break(%s)}", stillHeld)}),
-		phone.store(bridgeEndHook, esl.Phrase("unset "+bridgeEndHook)),
+// awaitMusic writes a command, and waits for an event of the music. It fails if a party leaves before that.
+func (r *request) awaitMusic(h holdPair, event esl.Interest, command esl.Command) error {
+	var hasLeft bool
+	err := r.Await(func() error { return r.write(false, command) }, func() bool {
+		hasLeft = !r.Picture.Channels[h.phone].InCall() || !r.Picture.Channels[h.peer].InCall()
+		return hasLeft || r.last.Name() == event.Name && isHoldMusic(r.last) && holderOf(r.last) == h.phone
+	})
+	if err == nil && hasLeft {
+		return graphlink.ErrNoConnection
 	}
-}
-
-// play starts a playback that neither a missing file nor a key can end. It fails at once if the peer has left the
-// phone by then. Its argument runs the preparations, which a busy server would take seconds to read as commands.
-func (h holdPair) play() esl.Command {
-	phone := esl.ID(h.phone)
-	output := esl.Phrase("${url_encode(%s)}", h.preparations().text())
-	scope := esl.Phrase("%[playback_terminators=none,"+marksMusic+"=true,"+heldBy+"=%s,holdline_output=%s]", phone, output)
-	format := esl.Phrase("${cond(%s == %s ? file_string : none)}", self().peer().id, phone)
-	files := joinWords(esl.Phrase("!"), slices.Repeat([]esl.Word{esl.Phrase("${" + music + "}")}, musicRepeats))
-	return esl.Play(esl.ID(h.peer), esl.Phrase("%s%s://%s!silence_stream://-1", scope, format, files))
+	return err
 }

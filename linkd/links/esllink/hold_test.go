@@ -25,6 +25,9 @@ func heldByMusic(t *testing.T, test func(d *desk, phone string, endMusic func(st
 		playback := fmt.Sprintf("\nUnique-ID: %s\nApplication: playback\n%s", caller, marks)
 		d.answers["uuid_dump "+caller] = marks + "\n" + d.answers["uuid_dump "+caller]
 		d.send("Event-Name: CHANNEL_EXECUTE" + playback)
+		if silence := d.named(d.sent()); !strings.HasPrefix(silence, "sendmsg <101>\ncall-command: execute\nexecute-app-name") {
+			t.Errorf("with the music, the phone's channel must play silence without a lock: sent %q", silence)
+		}
 		if d.k.events() != "held 1/101" || d.outcome().GetResult() != fsmpb.OutcomeResult_DONE {
 			t.Errorf("with the music: events %s, outcome %v", d.k.events(), d.outcome())
 		}
@@ -61,6 +64,45 @@ func TestHoldOfAMovedCallerEndsWithThePhonesBridge(t *testing.T) {
 			t.Errorf("after the bridge: %s", got)
 		}
 	})
+}
+
+// FreeSWITCH accepts uuid_hold there, and refuses uuid_hold off once the phone has reached a party.
+func TestHoldIsRefusedUntilThePhoneHasAParty(t *testing.T) {
+	for _, x := range []struct{ recording, mark, want string }{
+		{"click-to-call", "ringing", "invalidConnectionState"},
+		{"outbound-early-media", "ringing", "invalidConnectionState"},
+		{"conference-room", "three", "uuid_hold <101>"},
+	} {
+		atMark(t, x.recording, x.mark, func(d *desk) {
+			got := d.start(d.order("101", &fsmpb.Request{Service: fsmpb.Service_HOLD_CALL}))
+			time.Sleep(time.Second)
+			if got += d.named(d.sent()) + d.outcome().GetValue(); got != x.want {
+				t.Errorf("at %s of %s: got %q, want %q", x.mark, x.recording, got, x.want)
+			}
+		})
+	}
+}
+
+// A channel that plays the music of a hold runs nothing that it is sent until the retrieval.
+func TestHeldPhonesBatchRunsElsewhere(t *testing.T) {
+	for _, service := range []fsmpb.Service{fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_CONSULTATION_CALL} {
+		for held, want := range []string{"sendmsg <101>", "sendmsg <5559001>", "eval ${"} {
+			atMark(t, "inbound-hold", "talking", func(d *desk) {
+				var ids [2]string
+				d.c.InTurn(func() {
+					c := d.c.Picture.ChannelsOf("101")[0]
+					ids = [2]string{c.ID, d.c.Picture.peer(c).ID}
+				})
+				for i, id := range ids[:held] {
+					d.answers["uuid_dump "+id] = scoped + heldBy + ": " + ids[1-i] + "\n" + d.answers["uuid_dump "+id]
+				}
+				sent := d.start(d.order("101", &fsmpb.Request{Service: service, Destination: "102"}))
+				if last := sent[strings.LastIndex(sent, "; ")+1:]; !strings.HasPrefix(strings.TrimSpace(last), want) {
+					t.Errorf("%s with %d held channels: sent %.60q, want %q", service, held, last, want)
+				}
+			})
+		}
+	}
 }
 
 func TestSecondHoldIsRefused(t *testing.T) {

@@ -25,10 +25,9 @@ func joinWords(separator esl.Word, words []esl.Word) esl.Word {
 
 func (b batch) text() esl.Word { return joinWords(esl.Phrase(""), b) }
 
-// command has a phone's channel run the batch. It does nothing if one of the others has ended, which the
-// picture may not show yet.
-func (b batch) command(phone, one, other leg) esl.Command {
-	return esl.Evaluate(phone.id, b.onlyIf(esl.Phrase("${uuid_exists(%s)}${uuid_exists(%s)} == truetrue", one.id, other.id)).text())
+// whileLive makes the batch do nothing if one of some channels has ended, which the picture may not show yet.
+func (b batch) whileLive(phone, one, other leg) batch {
+	return b.onlyIf(esl.Phrase("${uuid_exists(%s)}${uuid_exists(%s)}${uuid_exists(%s)} == truetruetrue", phone.id, one.id, other.id))
 }
 
 // onlyIf makes the batch depend on a comparison. Each expansion removes one Literal.
@@ -45,6 +44,11 @@ func (b batch) then(commands ...esl.Word) batch { return slices.Concat(b, comman
 const inlinePrefix = "m:|:"
 
 func (s inline) text() esl.Word { return esl.Phrase(inlinePrefix+"%s", joinWords(esl.Phrase("|"), s)) }
+
+// argument is the inline for uuid_transfer or execute_extension.
+func (s inline) argument() esl.Word {
+	return esl.Phrase("%s inline", esl.Literal(esl.Phrase("'%s'", s.text())))
+}
 
 func (s inline) then(applications ...esl.Word) inline { return slices.Concat(s, applications) }
 
@@ -114,7 +118,7 @@ func (l leg) runAfterBridge(s inline) esl.Word {
 
 // run takes the channel out of its bridge or application, and starts an inline.
 func (l leg) run(s inline) esl.Word {
-	return esl.Phrase("${uuid_transfer(%s %s inline)}", l.id, esl.Literal(esl.Phrase("'%s'", s.text())))
+	return esl.Phrase("${uuid_transfer(%s %s)}", l.id, s.argument())
 }
 
 func (l leg) bridge(peer leg) esl.Word { return esl.Phrase("${uuid_bridge(%s %s)}", l.id, peer.id) }

@@ -20,8 +20,17 @@ var mailboxSteps = esl.Interest{Name: "CHANNEL_EXECUTE", Header: variable + mail
 // mailboxEnds selects its end.
 var mailboxEnds = esl.Interest{Name: "CHANNEL_EXECUTE_COMPLETE", Header: mailboxSteps.Header, Values: mailboxSteps.Values}
 
+// mailboxScript is the argument of its application.
+const mailboxScript = "app.lua voicemail"
+
 func isMailboxScript(e esl.Event) bool {
-	return e["Application"] == "lua" && strings.TrimSpace(e["Application-Data"]) == "app.lua voicemail" && e[variable+mailboxAction] == "save"
+	return e["Application"] == "lua" && strings.TrimSpace(e["Application-Data"]) == mailboxScript && e[variable+mailboxAction] == "save"
+}
+
+// runsMailbox reports whether a dump's channel leaves a message or listens to some.
+func runsMailbox(dump esl.Event) bool {
+	application, data := dump[variable+"current_application"], dump[variable+"current_application_data"]
+	return application == "voicemail" || application == "lua" && strings.TrimSpace(data) == mailboxScript
 }
 
 // mailboxOf returns the mailbox for which an application takes a message, and whether it takes one.

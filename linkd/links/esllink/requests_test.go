@@ -64,7 +64,12 @@ var uuids = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 func (d *desk) start(o *driver.Order) string {
 	locked(d.k, func() bool { d.k.facts = nil; return true })
 	d.c.Execute(7, func() (*driver.Order, error) { return o, nil }, func(error) {})
-	return uuids.ReplaceAllStringFunc(strings.Join(d.sent(), "; "), func(id string) (name string) {
+	return d.named(d.sent())
+}
+
+// named joins commands, with devices in place of the IDs of channels.
+func (d *desk) named(commands []string) string {
+	return uuids.ReplaceAllStringFunc(strings.Join(commands, "; "), func(id string) (name string) {
 		d.c.InTurn(func() {
 			if name = "NEW"; d.c.Picture.Channels[id] != nil {
 				name = "<" + d.c.Picture.Channels[id].Device + ">"

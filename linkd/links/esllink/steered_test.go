@@ -30,7 +30,7 @@ func unfold(text, indent string) string {
 	return lines.Replace(strings.TrimRight(before, " ")) + "\n" + inner + unfold(literal, inner) + "\n" + indent + unfold(rest[end:], indent)
 }
 
-// Only FreeSWITCH can judge a batch: run TestRealFreeSWITCHControl before updating the file.
+// Only FreeSWITCH can judge a batch: run TestRealFreeSWITCHControl and TestRealFreeSWITCHAudio before updating the file.
 func TestSteeredRequestsSendTheirBatchesAndSettle(t *testing.T) {
 	var got strings.Builder
 	for _, x := range []struct {
@@ -58,6 +58,8 @@ func TestSteeredRequestsSendTheirBatchesAndSettle(t *testing.T) {
 			}
 		})
 	}
+	hold := holdPair{phone: "PHONE", peer: "PEER"}
+	fmt.Fprintf(&got, "== HOLD_CALL\n%s\n%s\n", unfold(hold.play().String(), ""), unfold(hold.playSilence().String(), ""))
 	const file = "testdata/steered/batches.txt"
 	if *updateBatches {
 		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {

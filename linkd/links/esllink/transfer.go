@@ -124,7 +124,7 @@ func (r *request) partiesOf(d redirection) (parties, error) {
 // move is the command that follows a redirection's before.
 type move struct {
 	command  esl.Command
-	isQueued bool // the phone's channel runs it later, unless that ends first
+	isQueued bool // a channel runs it later, unless that ends first
 }
 
 // movePending is on the caller and the phone until a queued move runs.
@@ -159,13 +159,16 @@ func (r *request) redirect(d redirection, to target) (move, error) {
 	}
 	caller := legOf(d.caller)
 	commands := prepare.then(recordedBy(p.owner).run(caller, steps))
-	if d.phone == "" || bypassPeer(p.owner) != "" { // no channel is certain to run a batch
-		return move{command: esl.API("eval %s", commands.text())}, nil
+	var by runner
+	if d.phone != "" && bypassPeer(p.owner) == "" { // otherwise no channel is certain to run a batch
+		by, err = r.runnerOf(d.phone, p.owner)
 	}
-	// A busy server would take seconds to read so long a text as an API command.
+	if err != nil || by == "" {
+		return move{command: by.command(commands)}, err
+	}
 	phone := legOf(d.phone)
 	commands = batch{phone.set(esl.Phrase(movePending)), caller.set(esl.Phrase(movePending))}.then(commands...)
-	return move{command: commands.command(phone, caller, caller), isQueued: true}, nil
+	return move{command: by.command(commands.whileLive(phone, caller, caller)), isQueued: true}, nil
 }
 
 // byLoopback has the caller dial the target through a loopback.

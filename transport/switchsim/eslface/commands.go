@@ -186,6 +186,9 @@ func (s *session) sendMessage(c command) string {
 			if app == "playback" {
 				return t.holdByMusic(call, x, c.body)
 			}
+			if app == "execute_extension" {
+				return t.holdByMusic(call, x, decoded(c.body))
+			}
 			if app != "att_xfer" {
 				return errFailed
 			}

@@ -13,7 +13,8 @@ func (x *channel) holdsByMusic() bool {
 	return x != nil && x.state == "HELD" && x.music != nil && x.music.listener == x.peer
 }
 
-// holdByMusic is the application playback, which the simulator knows only for a hold.
+// holdByMusic is the application playback, alone or in an inline dialplan. The simulator knows it only as the music
+// of a hold. The holder's silence has no event that a link reads.
 func (t *tenant) holdByMusic(c *call, x *channel, file string) error {
 	holder := x.peer
 	if holder == nil || holder.state != "ACTIVE" || !strings.Contains(file, "holdline_held_by="+holder.id) {
