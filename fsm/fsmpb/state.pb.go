@@ -2441,6 +2441,7 @@ type Device struct {
 	MonitorDenied   bool            `protobuf:"varint,162,opt,name=monitor_denied,json=monitorDenied,proto3" json:"monitor_denied,omitempty"`        // level 17: since then, the switch has refused or ignored the monitor without calling the device unknown
 	Unknown         bool            `protobuf:"varint,163,opt,name=unknown,proto3" json:"unknown,omitempty"`                                         // level 18: the switch's last response to a MonitorStart has called it unknown
 	Restart         *MonitorRestart `protobuf:"bytes,164,opt,name=restart,proto3" json:"restart,omitempty"`                                          // level 18: the restart of its monitor for a client's private data, until that is listed
+	Unrepaired      bool            `protobuf:"varint,170,opt,name=unrepaired,proto3" json:"unrepaired,omitempty"`                                   // level 18: its gap was reported because a snapshot failed, and none has followed yet
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2914,6 +2915,13 @@ func (x *Device) GetRestart() *MonitorRestart {
 		return x.Restart
 	}
 	return nil
+}
+
+func (x *Device) GetUnrepaired() bool {
+	if x != nil {
+		return x.Unrepaired
+	}
+	return false
 }
 
 // MonitorRestart is the replacement of a running monitor by one with other private data.
@@ -10814,7 +10822,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
 	" \x03(\tR\bswitches\x12\x1a\n" +
-	"\boptional\x18\v \x01(\bR\boptional\"\x8c\x13\n" +
+	"\boptional\x18\v \x01(\bR\boptional\"\xad\x13\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -10887,7 +10895,10 @@ const file_state_proto_rawDesc = "" +
 	"\x0eunmonitored_ms\x18\xa1\x01 \x01(\x03R\runmonitoredMs\x12&\n" +
 	"\x0emonitor_denied\x18\xa2\x01 \x01(\bR\rmonitorDenied\x12\x19\n" +
 	"\aunknown\x18\xa3\x01 \x01(\bR\aunknown\x12:\n" +
-	"\arestart\x18\xa4\x01 \x01(\v2\x1f.holdline.fsm.v1.MonitorRestartR\arestart\"\xb0\x01\n" +
+	"\arestart\x18\xa4\x01 \x01(\v2\x1f.holdline.fsm.v1.MonitorRestartR\arestart\x12\x1f\n" +
+	"\n" +
+	"unrepaired\x18\xaa\x01 \x01(\bR\n" +
+	"unrepaired\"\xb0\x01\n" +
 	"\x0eMonitorRestart\x12\x19\n" +
 	"\bsince_ms\x18\x01 \x01(\x03R\asinceMs\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12;\n" +

@@ -1666,6 +1666,18 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Unrepaired {
+		i--
+		if m.Unrepaired {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0xa
+		i--
+		dAtA[i] = 0xd0
+	}
 	if m.Restart != nil {
 		size, err := m.Restart.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -10809,6 +10821,9 @@ func (m *Device) SizeVT() (n int) {
 	if m.Restart != nil {
 		l = m.Restart.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Unrepaired {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n

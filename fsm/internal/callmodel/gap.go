@@ -167,6 +167,15 @@ func (src *Source) ReportGap(d *fsmpb.Device, reason string) {
 	src.EmitGap(reason, d.Id)
 }
 
+// ReportUnrepairedGap is ReportGap for a device whose snapshot has failed. A later one may still repair the
+// gap, and clients must then receive another report after the reconstructed events.
+func (src *Source) ReportUnrepairedGap(d *fsmpb.Device, reason string) {
+	if src.Level >= state.LevelLateRepair && src.TracksGaps() {
+		d = src.devices.Edit(d, func(d *fsmpb.Device) { d.Unrepaired = true })
+	}
+	src.ReportGap(d, reason)
+}
+
 // noteLoss notes that a device's clients lack an event although its Asterisk or BroadWorks link has
 // seen no gap: the model needed a correction, or had to drop an event that others had overtaken.
 func (src *Source) noteLoss(device string) {
@@ -211,6 +220,8 @@ func (r *resync) report(d *fsmpb.Device) {
 	switch {
 	case r.conflict && !complete:
 		r.ReportGap(d, "device "+d.Id+" could not be compared with the switch")
+	case d.Unrepaired && !d.EventsLost && !r.conflict:
+		r.ReportGap(d, "the gap of device "+d.Id+" is repaired")
 	case !d.EventsLost || !r.Reported(d):
 	case r.TracksGaps() && !r.HasClients(d):
 		r.devices.Edit(d, func(d *fsmpb.Device) { d.EventsLost = false })

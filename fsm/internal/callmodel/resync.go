@@ -366,6 +366,7 @@ func (r *resync) conclude() {
 	r.concludeRestart(d)
 	r.report(d)
 	d.EventsLost = r.current().EventsLost
+	d.Unrepaired = false
 	d.Tries = 0
 	if len(r.doubts) == 0 || r.Level < state.LevelStuckCallGaps { // otherwise the recheck continues the audit
 		d.Audit = false

@@ -73,7 +73,7 @@ func (t *Links) Lost(src *callmodel.Source, lost *fsmpb.EventsLost) {
 	switch {
 	case lost.Unrepaired && t.Level >= state.LevelContinuity:
 		if d, _ := t.Device(src.Switch, lost.Device); d.GetEventsLost() {
-			src.ReportGap(d, lost.Reason)
+			src.ReportUnrepairedGap(d, lost.Reason)
 		}
 	case lost.Device != "":
 		id := t.DeviceID(src.Switch, lost.Device)

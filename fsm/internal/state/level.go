@@ -415,6 +415,9 @@ const (
 	// LevelMonitorRestarts: the gap of a monitor that is restarted for a client's private data begins at the
 	// restart, and can be local.
 	LevelMonitorRestarts = 18
+
+	// LevelLateRepair: a CSTA gap that was reported without its snapshot is reported again after its repair.
+	LevelLateRepair = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
