@@ -61,13 +61,15 @@ type Group struct {
 	late     LateRaft
 	logClock *clock.LogClock
 	agreed   atomic.Int64 // the voters' last agreed wall time minus boottime, in ms; 0: none
-	replica  *replica.Replica
-	proposer *proposer.Proposer
-	role     *role
-	silence  silence
-	duties   []Duty
-	ended    context.CancelFunc
-	running  sync.WaitGroup
+	// datedTerm is the last term in which this member has led and has settled on a wall time, or on having none.
+	datedTerm atomic.Uint64
+	replica   *replica.Replica
+	proposer  *proposer.Proposer
+	role      *role
+	silence   silence
+	duties    []Duty
+	ended     context.CancelFunc
+	running   sync.WaitGroup
 }
 
 // New makes the state and the way into the log; Start starts Raft.

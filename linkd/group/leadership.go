@@ -75,7 +75,7 @@ func (g *Group) gained(ctx context.Context) error {
 	}
 	g.o.Failover.Mark(failover.Applied, "")
 	g.log.Info("leading", "term", term, "index", g.replica.View().Index())
-	g.setLogTime(ctx)
+	g.setLogTime(ctx, term)
 	if err := g.found(ctx); err != nil {
 		return err
 	}

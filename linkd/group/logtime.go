@@ -20,14 +20,17 @@ const (
 )
 
 // setLogTime prepares log time before a new leader starts its duties.
-func (g *Group) setLogTime(ctx context.Context) {
+func (g *Group) setLogTime(ctx context.Context, term uint64) {
 	if !g.logClock.Anchored() { // the log is empty
 		g.logClock.Observe(g.foundingTime(ctx).UnixMilli())
 	}
-	g.proposer.LeaderChanged()
+	var agreed time.Time
 	if g.lags(g.o.Clock.Now()) || g.clockInDoubt() { // otherwise a failover does not wait for the other clocks
-		g.catchUp(ctx)
+		agreed = g.requestTime(ctx)
 	}
+	g.datedTerm.Store(term)
+	g.proposer.LeaderChanged()
+	g.catchUp(ctx, agreed)
 }
 
 // foundingTime gives the other nodes of a new cluster a moment to report their clocks, and
@@ -46,7 +49,7 @@ func (g *Group) foundingTime(ctx context.Context) time.Time {
 // keepLogTime is the leader's duty to catch up once the clocks agree.
 func (g *Group) keepLogTime(ctx context.Context) error {
 	for clock.Sleep(ctx, catchUpEvery); ctx.Err() == nil; clock.Sleep(ctx, catchUpEvery) {
-		g.catchUp(ctx)
+		g.catchUp(ctx, g.requestTime(ctx))
 	}
 	return nil
 }
@@ -55,12 +58,21 @@ func (g *Group) lags(now time.Time) bool {
 	return now.UnixMilli()-g.replica.NowMS() > maxLag.Milliseconds()
 }
 
-func (g *Group) catchUp(ctx context.Context) {
+// requestTime returns the time on which the voters agree, or zero.
+func (g *Group) requestTime(ctx context.Context) time.Time {
 	if g.replica.View().Level() < fsm.LevelClock {
-		return
+		return time.Time{}
 	}
 	now, ok := g.agreedTime(ctx)
-	if !ok || !g.lags(now) {
+	if !ok {
+		return time.Time{}
+	}
+	return now
+}
+
+// catchUp advances log time if it lags behind the voters' time, which may be zero.
+func (g *Group) catchUp(ctx context.Context, now time.Time) {
+	if now.IsZero() || !g.lags(now) {
 		return
 	}
 	lag := now.Sub(time.UnixMilli(g.replica.NowMS())).Round(time.Second)
@@ -70,8 +82,17 @@ func (g *Group) catchUp(ctx context.Context) {
 	}
 }
 
-// timed is Raft as the proposer sees it. A node that has just started is not the leader
-// until it has applied an entry: before that, its log time is only its own wall clock.
+// mayStamp reports whether this member, as the leader, can give an entry its times. After a start, its log time
+// is only its own wall clock until it has applied an entry. After an outage, it first requests the voters'
+// time, because an entry without a wall time would date its events at the start of the outage.
+func (g *Group) mayStamp() bool {
+	if !g.logClock.Anchored() {
+		return false
+	}
+	return g.agreed.Load() != 0 || g.datedTerm.Load() == g.raft.CurrentTerm() || !g.clockInDoubt()
+}
+
+// timed is Raft as the proposer sees it: a node is not the leader until it may stamp entries.
 type timed struct {
 	*LateRaft
 	g *Group
@@ -79,7 +100,7 @@ type timed struct {
 
 func (t timed) State() raft.RaftState {
 	state := t.LateRaft.State()
-	if state == raft.Leader && !t.g.logClock.Anchored() {
+	if state == raft.Leader && !t.g.mayStamp() {
 		return raft.Candidate
 	}
 	return state
@@ -87,7 +108,7 @@ func (t timed) State() raft.RaftState {
 
 func (t timed) LeaderWithID() (raft.ServerAddress, raft.ServerID) {
 	address, id := t.LateRaft.LeaderWithID()
-	if string(id) == t.g.o.ID && !t.g.logClock.Anchored() {
+	if string(id) == t.g.o.ID && !t.g.mayStamp() {
 		return "", ""
 	}
 	return address, id
