@@ -14,6 +14,19 @@ func monitorOf(device string) string {
 	return "<monitorObject><deviceObject>" + device + "</deviceObject></monitorObject>"
 }
 
+func TestCallThatNoMonitorHasSeenKeepsItsLowestNumber(t *testing.T) {
+	withRig(t, setup{CSTA: Options{Numbering: NumberingLowest}}, func(r *rig) {
+		c := r.connect(1)
+		c.monitor("1900")
+		r.do(model.Move{Action: "inbound", To: "1901"})
+		c.take()
+		r.do(model.Move{Action: "inbound", To: "1900"})
+		if sent := c.take(); !strings.Contains(sent[0], "<callID>2<") {
+			t.Errorf("the second call was sent as %q, want the number 2", sent)
+		}
+	})
+}
+
 func TestMonitorLimitsCountAllAssociations(t *testing.T) {
 	withRig(t, setup{CSTA: Options{MaxDeviceMonitors: 1, MaxTotalMonitors: 2}}, func(r *rig) {
 		a, b := r.connect(1), r.connect(2)

@@ -71,6 +71,11 @@ func (n *numbers) release(pbx *model.Model, lag time.Duration) {
 	if n == nil {
 		return
 	}
+	if n.lowest { // a call that no message has named yet must not later get the number of a younger call
+		for _, call := range pbx.Calls.All() {
+			n.of(call.ID)
+		}
+	}
 	maps.DeleteFunc(n.issued, func(call, number model.CallID) bool {
 		ended := pbx.Calls.Live(call) == nil
 		if ended && lag > 0 {
