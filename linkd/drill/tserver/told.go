@@ -76,8 +76,11 @@ func (t *TServer) Ask(ctx context.Context, service, children string) error {
 	}
 	select {
 	case e := <-answer:
-		if e.name() == "CSTAErrorCode" {
+		switch e.name() {
+		case "CSTAErrorCode":
 			return fmt.Errorf("request %s: %w", service, refusalOf(e))
+		case "CSTAException": // Avaya's form of a negative response
+			return fmt.Errorf("request %s: %w", service, Refusal{Category: e.name()})
 		}
 		return nil
 	case <-ctx.Done():
