@@ -52,9 +52,11 @@ TESTS    ?= .
 COUNT    ?= 200
 TIME     ?= 1m
 
-# How many faults make simulate injects, and its first seed.
-FAULTS ?= 10000
-SEED   ?= 1
+# A simulation starts at SEED. It ends after FAULTS faults under the promise, or after SEEDS seeds if that is set.
+FAULTS     ?= 10000
+SEED       ?= 1
+SEEDS      ?=
+SIMULATION ?= TestRandomFaults
 
 # The orders in which release-check upgrades the nodes, as a regular expression. The order "held" also
 # goes back to the release.
@@ -64,7 +66,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-long test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-long test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate replay simulate-twice simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -160,23 +162,32 @@ fuzz: ## each fuzz test for FUZZTIME (20s)
 	  done; \
 	done
 
-simulate: ## FAULTS (10000) seeded faults in a simulated cluster, from SEED (1) on: 20 minutes
-	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestRandomFaults -count 1 -timeout 0 -v
+SIMULATE := go run ./linkd/internal/testkit/simulate -seed $(SEED)
+BATCH     = $(if $(SEEDS),-seeds $(SEEDS),-faults $(FAULTS))
+
+simulate: ## seeded faults in a simulated cluster, from SEED (1) on, until FAULTS (10000) have tested the promise: 20 minutes
+	$(SIMULATE) $(BATCH)
+
+replay: ## repeat one SEED of a SIMULATION (TestRandomFaults) exactly, and print its output
+	$(SIMULATE) -test $(SIMULATION) -replay
+
+simulate-twice: ## check that SEEDS (20) each give the same history twice
+	$(SIMULATE) -twice -seeds $(or $(SEEDS),20)
 
 check-identity: ## every history of up to SCOPE (2,2,1) moves before, in and after a gap, on 17 kinds of switch
 	IDENTITY_SCOPE=$${SCOPE:-2,2,1} go test ./fsm/internal/tracks -run TestEveryShortHistory -count 1 -timeout 0 -v
 
-simulate-failovers: ## FAULTS (10000) single faults on each protocol, compared with a control node: hours
-	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestFailoverChangesNothing -count 1 -timeout 0 -v
+simulate-failovers: ## FAULTS (10000) single faults with every kind of client, compared with a control node: hours
+	$(SIMULATE) -test TestFailoverChangesNothing $(BATCH)
 
-simulate-impairments: ## FAULTS (10000) on each protocol: a node or site is lost while a part only half works: hours
-	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestLossDuringAnImpairment -count 1 -timeout 0 -v
+simulate-impairments: ## FAULTS (10000): a node or site is lost while a part only half works: hours
+	$(SIMULATE) -test TestLossDuringAnImpairment $(BATCH)
 
-simulate-cuts: ## every combination of cuts, 20 times, with and without witness and island
-	SIM_CUTS=1280 go test ./linkd/internal/testkit/sim -run TestEveryCut -count 1 -timeout 0 -v
+simulate-cuts: ## every combination of cuts in six layouts, with and without witness and island; 96 SEEDS (1920) are one round
+	$(SIMULATE) -test TestEveryCut -seeds $(or $(SEEDS),1920)
 
 simulate-race: ## a short simulation under the race detector
-	SIM_FAULTS=80 SIM_CONTROL=0 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
+	SIM_PROTOCOL=xml SIM_SEEDS=2 SIM_CONTROL=0 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
 
 # The source of the last release.
 OLD := bin/release-$(RELEASE)

@@ -22,15 +22,14 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: csta, target: simulate, faults: 10000 }
-          - { name: asterisk, target: simulate, faults: 2000, protocol: asterisk }
-          - { name: freeswitch, target: simulate, faults: 2000, protocol: freeswitch }
-          - { name: broadworks, target: simulate, faults: 2000, protocol: broadworks }
-          - { name: failovers, target: simulate-failovers, faults: 300 }
-          - { name: impairments, target: simulate-impairments, faults: 200 }
+          - { name: random, target: simulate, faults: 20000 }
+          - { name: repeats, target: simulate-twice, seeds: 40 }
+          - { name: failovers, target: simulate-failovers, faults: 1500 }
+          - { name: impairments, target: simulate-impairments, faults: 1000 }
+          - { name: cuts, target: simulate-cuts, seeds: 96 }
     env:
-      SIM_PROTOCOL: ${{ matrix.protocol }}
       FAULTS: ${{ matrix.faults }}
+      SEEDS: ${{ matrix.seeds }}
       SEED: ${{ github.run_number }}00000 # a run needs fewer seeds than faults, so none repeats
     steps:
       - uses: actions/checkout@v4
@@ -42,7 +41,9 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: simulation-${{ matrix.name }}
-          path: /tmp/holdline-sim-*
+          path: |
+            /tmp/holdline-sim-*
+            bin/simulate/*.log
 
   histories:
     runs-on: ubuntu-latest

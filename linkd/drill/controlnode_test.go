@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/drill/tserver"
 	"github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
 // observers are a T-Server and a reader of /v1/events on one cluster.
@@ -104,11 +105,17 @@ func (c *controlNode) compare(ctx context.Context) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
+	terms := promise.NewTerms(promise.Needs{},
+		promise.Allowance{Check: promise.ShortReplay, Slack: 5*time.Second - promise.ReplayTime},
+		promise.Allowance{Check: promise.SameTimes},
+		promise.Allowance{Check: promise.SameSecrets},
+		promise.Allowance{Check: promise.SameUnobservedEnds},
+	)
 	for name, pair := range map[string][2]*oracle.Transcript{
 		"T-Server": {&c.tested.tserver, &c.control.tserver}, "event stream": {&c.tested.stream, &c.control.stream},
 	} {
 		compare := func() oracle.Outcome {
-			return oracle.NewComparison(pair[0], pair[1]).Compare(oracle.Tolerance{Replay: 5 * time.Second, Skew: time.Hour})
+			return oracle.NewComparison(pair[0], pair[1]).Compare(terms)
 		}
 		outcome := compare()
 		for outcome.Difference != "" && sleep(ctx, 200*time.Millisecond) == nil {

@@ -4,11 +4,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
-// SwitchStream has an application's reports that the switch is down or up again.
-const SwitchStream = "switch"
+// switchStream has an application's reports that the switch is down or up again.
+const switchStream = "switch"
+
+// agentStream starts the name of the stream of an application's events about one agent.
+const agentStream = "agent at "
 
 // AddApplicationEvent notes the body of an event of /v1/events. A cursor permits no duplicate, so all
 // events count as those of one connection.
@@ -24,18 +30,18 @@ func (t *Transcript) AddApplicationEvent(body string) {
 		}
 		return
 	}
-	m := Message{Stream: Stream{Name: SwitchStream}, Kind: fmt.Sprint(event["type"])}
+	m := Message{Stream: Stream{Name: switchStream}, Kind: fmt.Sprint(event["type"]), Check: promise.SameSwitchStates}
 	delete(event, "id")
 	if agent, ok := event["agent"].(map[string]any); ok {
-		m.Stream.Name = fmt.Sprint("agent at ", agent["dn"])
+		m.Stream.Name, m.Check = fmt.Sprint(agentStream, agent["dn"]), ""
 		delete(agent, "since") // it may be when each cluster started; the client checks it against the events' times
 	}
 	m.takeTimes(event, "time")
 	if call, ok := event["call"].(map[string]any); ok {
-		if !t.FollowsCalls && t.endsUnobserved(call) {
-			return
+		m.Stream, m.Check = Stream{Name: "call", Call: fmt.Sprint(call["id"])}, ""
+		if t.endsUnobserved(call) {
+			m.Check = promise.SameUnobservedEnds
 		}
-		m.Stream = Stream{Name: "call", Call: fmt.Sprint(call["id"])}
 		m.takeTimes(call, "began", "answered", "ended", "wait_ms", "talk_ms", "hold_ms")
 		visits, _ := call["visits"].([]any)
 		for _, v := range visits {
@@ -56,8 +62,31 @@ func (t *Transcript) AddApplicationEvent(body string) {
 	t.Add(1, m)
 }
 
-// endsUnobserved follows a call, and reports whether it has ended after all DNs had left it. No event
-// of the switch shows when that is: the record ends by a timer, or when the switch reuses its ID.
+// passingState is how soon the next state follows if an agent is ready only in passing.
+const passingState = 250 * time.Millisecond
+
+// isReadyInPassing reports whether the first of an application's messages about an agent is such a state.
+func isReadyInPassing(messages []receipt) bool {
+	return len(messages) > 1 && strings.Contains(messages[0].text, `"state":"ready"`) && messages[1].times[0]-messages[0].times[0] < passingState
+}
+
+// withoutPassingStates drops the passing states that only one side of an agent's stream has.
+func withoutPassingStates(got, want []receipt) (keptGot, keptWant []receipt) {
+	for len(got) > 0 && len(want) > 0 {
+		switch differ := got[0].text != want[0].text; {
+		case differ && isReadyInPassing(got):
+			got = got[1:]
+		case differ && isReadyInPassing(want):
+			want = want[1:]
+		default:
+			keptGot, got = append(keptGot, got[0]), got[1:]
+			keptWant, want = append(keptWant, want[0]), want[1:]
+		}
+	}
+	return append(keptGot, got...), append(keptWant, want...)
+}
+
+// endsUnobserved follows a call, and reports whether it has ended after all DNs had left it.
 func (t *Transcript) endsUnobserved(call map[string]any) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -7,25 +7,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-)
 
-// Tolerance is how a client may differ from its counterpart on the control node.
-type Tolerance struct {
-	// Replay is how long before the last message of a lost connection a duplicate may first have arrived.
-	Replay time.Duration
-	// Skew bounds the difference of two times or durations in a message.
-	Skew time.Duration
-	// GapFrom is the start of a gap that the injected fault allows and the client knows of. Only the
-	// messages before it are compared. Zero: there is none.
-	GapFrom time.Time
-	// Unordered compares only how many messages of each kind a stream has. Exits do not count, because a
-	// party that leaves first receives none of the others'.
-	Unordered bool
-	// Ignored is the name of a stream that is not compared.
-	Ignored string
-	// IgnoredKind is a kind of message that is not compared.
-	IgnoredKind string
-}
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
+)
 
 // Comparison compares a client of the cluster under test with one of the same kind on the control
 // node. Their streams must be equal under a one-to-one mapping of call IDs.
@@ -46,6 +30,7 @@ type Outcome struct {
 	Difference string // the first; empty if there is none
 	Compared   int    // equal messages
 	Duplicates int
+	Reordered  bool // some stream is equal only in the number of each kind of message
 	next       progress
 }
 
@@ -71,27 +56,39 @@ func (c *Comparison) Skip() {
 }
 
 // Compare compares the messages since the Transcripts were cleared. None may be in flight.
-func (c *Comparison) Compare(t Tolerance) Outcome {
+func (c *Comparison) Compare(terms *promise.Terms) Outcome {
 	c.tested.mu.Lock()
 	defer c.tested.mu.Unlock()
 	c.control.mu.Lock()
 	defer c.control.mu.Unlock()
-	was := c.accepted
-	r := &round{Comparison: c, Tolerance: t, matched: map[Stream]bool{}}
+	r := round{Comparison: c, terms: terms, got: c.tested.compared(terms), want: c.control.compared(terms)}
+	r.until, r.endsEarly = terms.WaivedFrom(promise.SameMessages)
+	outcome := r.run()
+	if outcome.Difference != "" && terms.Waives(promise.SameOrder) {
+		r.Reordered = true
+		outcome = r.run()
+	}
+	return outcome
+}
+
+// run leaves its receiver unchanged, so that a round can be run again.
+func (r round) run() Outcome {
+	c, was := r.Comparison, r.accepted
+	r.matched = make(map[Stream]bool)
 	r.next = progress{maps.Clone(was.controlID), maps.Clone(was.testedID), maps.Clone(was.known), was.connection}
 	if n := len(c.tested.spans); n > 0 {
 		r.next.connection = c.tested.spans[n-1].connection
 	}
 	// Exact streams come first, because they pair the calls.
 	for _, restated := range []bool{false, true} {
-		for _, s := range c.tested.order {
-			if s.Restated == restated && s.Name != t.Ignored && r.Difference == "" {
+		for _, s := range r.got.order {
+			if s.Restated == restated && r.Difference == "" {
 				r.compareStream(s)
 			}
 		}
 	}
-	for _, s := range c.control.order {
-		if missing := r.expected(s); !r.matched[s] && len(missing) > 0 && s.Name != t.Ignored && r.Difference == "" {
+	for _, s := range r.want.order {
+		if missing := r.expected(s); !r.matched[s] && len(missing) > 0 && r.Difference == "" {
 			r.Difference = describeDifference(s, nil, missing, 0)
 		}
 	}
@@ -103,7 +100,7 @@ func (c *Comparison) Compare(t Tolerance) Outcome {
 func (r *round) compareAgents() {
 	for _, name := range slices.Sorted(maps.Keys(r.tested.agents)) {
 		got, want := r.tested.agents[name], r.control.agents[name]
-		if want != "" && got != want && r.GapFrom.IsZero() {
+		if want != "" && got != want && !r.endsEarly {
 			r.Difference = cmp.Or(r.Difference, fmt.Sprintf("stream %q ends with %s, and on the control node with %s", name, got, want))
 		}
 	}
@@ -112,25 +109,23 @@ func (r *round) compareAgents() {
 // round is one call of Compare.
 type round struct {
 	*Comparison
-	Tolerance
 	Outcome
-	matched map[Stream]bool // the control's streams that have a counterpart
+	terms     *promise.Terms
+	got, want excerpt // of the tested client and the control node's
+	// If endsEarly is set, only the messages up to until are compared.
+	endsEarly bool
+	until     time.Time
+	matched   map[Stream]bool // the control's streams that have a counterpart
 }
 
 // expected returns the messages of one of the control's streams that the tested client must have.
-func (r *round) expected(s Stream) []receipt {
-	all := r.withoutIgnoredKind(r.control.streams[s])
-	if i := slices.IndexFunc(all, func(m receipt) bool { return m.at.After(r.GapFrom) }); i >= 0 && !r.GapFrom.IsZero() {
+func (r *round) expected(s Stream) []receipt { return r.beforeEnd(r.want.streams[s]) }
+
+func (r *round) beforeEnd(all []receipt) []receipt {
+	if i := slices.IndexFunc(all, func(m receipt) bool { return m.at.After(r.until) }); i >= 0 && r.endsEarly {
 		return all[:i]
 	}
 	return all
-}
-
-func (t Tolerance) withoutIgnoredKind(all []receipt) []receipt {
-	if t.IgnoredKind == "" {
-		return all
-	}
-	return slices.DeleteFunc(slices.Clone(all), func(m receipt) bool { return m.name == t.IgnoredKind })
 }
 
 // counterparts lists the control's streams that may correspond to a tested one.
@@ -138,48 +133,39 @@ func (r *round) counterparts(s Stream) []Stream {
 	if id, paired := r.next.controlID[s.Call]; paired || s.Call == "" {
 		return []Stream{{s.Name, id, s.Restated}}
 	}
-	all := slices.DeleteFunc(slices.Clone(r.control.order), func(o Stream) bool {
+	all := slices.DeleteFunc(slices.Clone(r.want.order), func(o Stream) bool {
 		return o.Name != s.Name || o.Call == "" || r.next.testedID[o.Call] != "" || len(r.expected(o)) == 0
 	})
 	// Those that begin with the same message come first.
-	first := r.tested.streams[s][0].text
+	first := r.got.streams[s][0].text
 	other := func(o Stream) bool { return r.expected(o)[0].text != first }
 	return append(slices.DeleteFunc(slices.Clone(all), other), slices.DeleteFunc(all, func(o Stream) bool { return !other(o) })...)
 }
 
 // compareStream finds the counterpart of a tested stream, and a reading of its replays that equals it.
 func (r *round) compareStream(s Stream) {
-	known, received := r.accepted.known[s], r.tested.streams[s]
-	restated := s.Restated && r.next.connection != r.accepted.connection
-	floor := func(connection int) time.Time { return replayFloor(r.tested.spans, connection, r.Replay) }
-	if restated && s.Call != "" && r.next.controlID[s.Call] == "" {
+	known, received := withoutExempt(r.accepted.known[s], r.terms), r.got.streams[s]
+	isUnpaired := s.Call != "" && r.next.controlID[s.Call] == ""
+	if isUnpaired && r.isRestated(s) {
 		return // only the opening state has the call
 	}
+	window := promise.ReplayTime + r.terms.Slack(promise.ShortReplay)
+	readings := withoutReplays(known, received, func(connection int) time.Time { return replayFloor(r.tested.spans, connection, window) })
 	closest, difference := -1, describeDifference(s, received, nil, 0)
 	for _, o := range r.counterparts(s) {
-		want := r.expected(o)
-		for all := range withoutReplays(known, received, floor) {
-			got := r.withoutIgnoredKind(all[len(known):])
-			if restated && s.Call != "" { // the call's present state may have replaced its first
-				got, want = nil, nil
-			} else if restated {
-				got = containedIn(want, received)
-			} else if !r.GapFrom.IsZero() {
-				got = got[:min(len(got), len(want))]
-			}
-			trial := trial{&r.next, map[string]string{}, map[string]string{}}
-			equal := 0
-			for equal < min(len(got), len(want)) && r.equal(got[equal], want[equal]) && trial.pair(got[equal].calls, want[equal].calls) {
-				equal++
-			}
-			sameKinds := r.Unordered && (haveSameKinds(got, want) || r.agreesAfterGapStart(all[len(known):], o))
-			if sameKinds && trial.pair([]string{s.Call}, []string{o.Call}) {
+		for all := range readings {
+			fresh := all[len(known):]
+			got, want := r.align(s, o, fresh)
+			pairs := trial{&r.next, map[string]string{}, map[string]string{}}
+			equal := r.commonStart(got, want, pairs)
+			if r.Reordered && r.agreesInAnyOrder(got, want, fresh, o) && pairs.pair([]string{s.Call}, []string{o.Call}) {
 				equal = max(len(got), len(want))
 			}
 			if equal == max(len(got), len(want)) {
-				trial.accept()
+				pairs.accept()
 				r.next.known[s], r.matched[o] = all, true
-				r.Compared, r.Duplicates = r.Compared+equal, r.Duplicates+len(known)+len(received)-len(all)
+				r.Compared += equal
+				r.Duplicates += len(received) - len(fresh)
 				return
 			}
 			if equal > closest {
@@ -187,10 +173,10 @@ func (r *round) compareStream(s Stream) {
 			}
 		}
 	}
-	if s.Call != "" && r.next.controlID[s.Call] == "" { // a call that began in a gap needs no counterpart
-		inThisGap := !r.GapFrom.IsZero() && !received[0].at.Before(r.GapFrom)
-		for all := range withoutReplays(known, received, floor) {
-			if onlyReplayed := len(all) == len(known); inThisGap || onlyReplayed {
+	if isUnpaired { // a call that began in a gap needs no counterpart, and nor does its replay
+		inThisGap := r.endsEarly && !received[0].at.Before(r.until)
+		for all := range readings {
+			if inThisGap || len(all) == len(known) {
 				r.next.known[s] = all
 				return
 			}
@@ -199,23 +185,59 @@ func (r *round) compareStream(s Stream) {
 	r.Difference = difference + r.describePairs(s)
 }
 
+// isRestated reports whether the terms let a new connection begin a stream with the present state.
+func (r *round) isRestated(s Stream) bool {
+	return s.Restated && r.next.connection != r.accepted.connection && r.terms.Waives(promise.SameCiscoOpening)
+}
+
+// align returns the messages of both sides that must be equal.
+func (r *round) align(s, counterpart Stream, fresh []receipt) (got, want []receipt) {
+	expected := r.expected(counterpart)
+	switch {
+	case r.isRestated(s) && s.Call != "": // the call's present state may have replaced its first
+		return nil, nil
+	case r.isRestated(s):
+		return containedIn(expected, r.got.streams[s]), expected
+	}
+	if strings.HasPrefix(s.Name, agentStream) && r.terms.Waives(promise.SamePassingStates) {
+		fresh, expected = withoutPassingStates(fresh, r.want.streams[counterpart])
+		expected = r.beforeEnd(expected)
+	}
+	if r.endsEarly {
+		fresh = fresh[:min(len(fresh), len(expected))]
+	}
+	return fresh, expected
+}
+
+// commonStart counts the equal messages at the start of both sides, and pairs their calls.
+func (r *round) commonStart(got, want []receipt, pairs trial) (n int) {
+	for n < min(len(got), len(want)) && r.equal(got[n], want[n]) && pairs.pair(got[n].calls, want[n].calls) {
+		n++
+	}
+	return n
+}
+
 // describePairs lists the calls that begin as a stream does, with their counterparts. Identical calls are
 // paired in order, so a missing one shows only at the last.
 func (r *round) describePairs(s Stream) string {
 	var text strings.Builder
-	for _, o := range r.tested.order {
-		if first := r.tested.streams[o][0]; s.Call != "" && o.Name == s.Name && first.text == r.tested.streams[s][0].text {
+	for _, o := range r.got.order {
+		if first := r.got.streams[o][0]; s.Call != "" && o.Name == s.Name && first.text == r.got.streams[s][0].text {
 			fmt.Fprintf(&text, "\n  call %s of %s on connection %d is the control node's %q", o.Call, first.at.UTC().Format("04:05.000"), first.connection, r.next.controlID[o.Call])
 		}
 	}
 	return text.String()
 }
 
-// agreesAfterGapStart compares beyond GapFrom, which may lie between two messages that have changed places.
-func (r *round) agreesAfterGapStart(got []receipt, counterpart Stream) bool {
-	want := r.control.streams[counterpart]
-	for n := len(r.expected(counterpart)) + 1; n <= min(len(got), len(want)); n++ {
-		if haveSameKinds(got[:n], want[:n]) {
+// agreesInAnyOrder compares how many messages of each kind both sides have. If the comparison ends early, that
+// may be between two messages that have changed places, so it also tries each later end.
+func (r *round) agreesInAnyOrder(got, want, fresh []receipt, counterpart Stream) bool {
+	if haveSameKinds(got, want) {
+		return true
+	}
+	all := r.want.streams[counterpart]
+	for n := len(r.expected(counterpart)) + 1; n <= min(len(fresh), len(all)); n++ {
+		if haveSameKinds(fresh[:n], all[:n]) {
 			return true
 		}
 	}
@@ -224,6 +246,7 @@ func (r *round) agreesAfterGapStart(got []receipt, counterpart Stream) bool {
 
 func haveSameKinds(a, b []receipt) bool { return slices.Equal(sortedKinds(a), sortedKinds(b)) }
 
+// sortedKinds omits exits, because a party that leaves first receives none of the others'.
 func sortedKinds(messages []receipt) (kinds []string) {
 	for _, m := range messages {
 		if m.name != "<ConnectionClearedEvent>" && m.name != "CALL_CONNECTION_CLEARED_EVENT" {
@@ -245,7 +268,15 @@ func containedIn(want, received []receipt) (got []receipt) {
 }
 
 func (r *round) equal(got, want receipt) bool {
-	return got.text == want.text && slices.EqualFunc(got.times, want.times, func(a, b time.Duration) bool { return (a - b).Abs() <= r.Skew })
+	if got.text != want.text || !slices.EqualFunc(got.times, want.times, r.isSameTime) {
+		return false
+	}
+	return got.detail.Text == want.detail.Text || r.terms.Waives(got.detail.Check)
+}
+
+func (r *round) isSameTime(a, b time.Duration) bool {
+	excess := (a - b).Abs() - promise.MaxSkew
+	return excess <= 0 || r.terms.Excuses(promise.Deviation{Check: promise.SameTimes, By: excess})
 }
 
 // trial holds the pairs of call IDs that one reading of a stream would add to a progress.
@@ -280,7 +311,7 @@ func describeDifference(s Stream, got, want []receipt, at int) string {
 		fmt.Fprintf(&text, "\n  %s has %d:", []string{"the cluster", "the control node"}[i], len(side))
 		for n := max(0, at-2); n < min(len(side), at+3); n++ {
 			m := side[n]
-			fmt.Fprintf(&text, "\n    %d. %s, connection %d, calls %v, times %v: %s", n+1, m.at.UTC().Format("04:05.000"), m.connection, m.calls, m.times, m.text)
+			fmt.Fprintf(&text, "\n    %d. %s, connection %d, calls %v, times %v: %s %s", n+1, m.at.UTC().Format("04:05.000"), m.connection, m.calls, m.times, m.text, m.detail.Text)
 		}
 	}
 	return text.String()

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
 // transcribe fills a Transcript at one message a second. A word is an event's letter and its call's
@@ -17,6 +19,7 @@ func transcribe(t *Transcript, text string, byCall bool) {
 			continue
 		}
 		m := Message{Stream: Stream{Name: "1000"}, Kind: word[:1], Text: word[:1], Calls: []string{word[1:]}}
+		m.Check = promise.Check(m.Kind)
 		if byCall {
 			m.Stream.Call = word[1:]
 		}
@@ -60,14 +63,17 @@ func TestComparison(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var a, b Transcript
-			tolerance := Tolerance{Replay: 1500 * time.Millisecond, Unordered: test.unordered, IgnoredKind: test.ignored}
+			allowances := []promise.Allowance{{Check: promise.Check(test.ignored)}}
+			if test.unordered {
+				allowances = append(allowances, promise.Allowance{Check: promise.SameOrder})
+			}
 			if test.gapAt > 0 {
-				tolerance.GapFrom = time.Now().Add(test.gapAt)
+				allowances = append(allowances, promise.Allowance{Check: promise.SameMessages, From: time.Now().Add(test.gapAt)})
 			}
 			go transcribe(&b, control, test.byCall)
 			transcribe(&a, test.tested, test.byCall)
 			time.Sleep(time.Minute)
-			if o := NewComparison(&a, &b).Compare(tolerance); (o.Difference == "") != test.equal {
+			if o := NewComparison(&a, &b).Compare(promise.NewTerms(promise.Needs{}, allowances...)); (o.Difference == "") != test.equal {
 				t.Errorf("%s: difference %q, want equality to be %t", name, o.Difference, test.equal)
 			}
 		})
@@ -79,7 +85,7 @@ func TestComparisonBoundsTheSkewOfTimes(t *testing.T) {
 		var a, b Transcript
 		a.AddApplicationEvent(`{"id":"x","type":"call.started","call":{"id":"7","began":"2026-01-01T00:00:` + began + `Z"}}`)
 		b.AddApplicationEvent(`{"id":"y","type":"call.started","call":{"id":"9","began":"2026-01-01T00:00:00.000Z"}}`)
-		if o := NewComparison(&a, &b).Compare(Tolerance{Skew: time.Second}); (o.Difference == "") != equal {
+		if o := NewComparison(&a, &b).Compare(nil); (o.Difference == "") != equal {
 			t.Errorf("a call that began at %s: difference %q, want equality to be %t", began, o.Difference, equal)
 		}
 	}
@@ -93,13 +99,37 @@ func TestReplayOfACallThatBeganInAGap(t *testing.T) {
 			c, gap := NewComparison(&a, &b), time.Now()
 			time.Sleep(time.Second)
 			transcribe(&a, "x3", true)
-			c.Accept(c.Compare(Tolerance{GapFrom: gap}))
+			c.Accept(c.Compare(promise.NewTerms(promise.Needs{}, promise.Allowance{Check: promise.SameMessages, From: gap})))
 			a.Clear()
 			transcribe(&a, tested, true)
 			transcribe(&b, "a5", true)
-			if o := c.Compare(Tolerance{Replay: time.Minute}); (o.Difference == "") != equal {
+			terms := promise.NewTerms(promise.Needs{}, promise.Allowance{Check: promise.ShortReplay, Slack: time.Minute})
+			if o := c.Compare(terms); (o.Difference == "") != equal {
 				t.Errorf("%q: difference %q, want equality to be %t", tested, o.Difference, equal)
 			}
 		})
+	}
+}
+
+func TestAgentMayBeReadyInPassingOnlyByAnException(t *testing.T) {
+	for name, c := range map[string]struct {
+		wrapUpAt string
+		terms    *promise.Terms
+		equal    bool
+	}{
+		"strict":   {"01.100", nil, false},
+		"passing":  {"01.100", waiving(promise.SamePassingStates), true},
+		"for long": {"01.900", waiving(promise.SamePassingStates), false},
+	} {
+		var a, b Transcript
+		state := func(t *Transcript, state, at string) {
+			t.AddApplicationEvent(`{"type":"agent.changed","time":"2026-01-01T00:00:` + at + `Z","agent":{"dn":"1000","state":"` + state + `"}}`)
+		}
+		state(&a, "ready", "01.000")
+		state(&a, "wrap_up", c.wrapUpAt)
+		state(&b, "wrap_up", c.wrapUpAt)
+		if o := NewComparison(&a, &b).Compare(c.terms); (o.Difference == "") != c.equal {
+			t.Errorf("%s: difference %q, want equality to be %t", name, o.Difference, c.equal)
+		}
 	}
 }

@@ -6,7 +6,8 @@
 // between links. A new connection may start with a replay of recent events.
 //
 // A Judge checks one client whenever no event is in flight, with or without the relay, and also
-// across gaps: the order of events, the final state, the identity of calls, and messagesLost.
+// across gaps: the order of events, the final state, the identity of calls, and messagesLost. Package promise
+// names its checks and those of a Comparison. Both are strict unless their terms have an exception.
 //
 // A Comparison checks that a failure has changed nothing. It compares the Transcript of any kind of
 // client with that of the same kind on a control node, which never fails.

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
 // identities relates a client's call IDs to the switch's calls. The switch's IDs must be unique.
@@ -12,18 +14,23 @@ type identities struct {
 	mergedInto map[string]string
 	// byNumber is the call in which an external party first appeared; empty if it was in unrelated calls.
 	byNumber map[string]string
-	// monitors holds the devices whose monitors had an event of a family.
-	monitors map[string]map[string]bool
-	promise  Promise
-	callers  map[string][]string        // of each family, as its events have named them
-	numbers  map[string]map[string]bool // the external parties of each family
-	began    map[string]time.Time
-	lastGap  time.Time // when the client last received messagesLost
+	// sightings holds the events of each family on all monitors.
+	sightings map[string][]sighting
+	callers   map[string][]string        // of each family, as its events have named them
+	numbers   map[string]map[string]bool // the external parties of each family
+	began     map[string]time.Time
+	lastGap   time.Time // when the client last received messagesLost
+}
+
+// sighting is an event of the switch on a device's monitor.
+type sighting struct {
+	device string
+	*message
 }
 
 func newIdentities() identities {
 	return identities{
-		mergedInto: map[string]string{}, byNumber: map[string]string{}, monitors: map[string]map[string]bool{},
+		mergedInto: map[string]string{}, byNumber: map[string]string{}, sightings: map[string][]sighting{},
 		callers: map[string][]string{}, numbers: map[string]map[string]bool{}, began: map[string]time.Time{},
 	}
 }
@@ -36,26 +43,35 @@ func (x *identities) family(call string) string {
 	return call
 }
 
-// isShared reports whether several monitors had events of a call's family.
-func (x *identities) isShared(call string) bool {
-	return call != "" && len(x.monitors[x.family(call)]) > 1
+// nextOnAnotherMonitor returns how soon after a device's event another monitor had a different one of its family.
+func (x *identities) nextOnAnotherMonitor(device string, e *message) (soonest time.Duration, found bool) {
+	for _, s := range x.sightings[x.family(e.call)] {
+		distance := s.at.Sub(e.at)
+		if e.call == "" || s.device == device || distance < 0 || s.summary() == e.summary() {
+			continue
+		}
+		if !found || distance < soonest {
+			soonest, found = distance, true
+		}
+	}
+	return soonest, found
 }
 
-// lookAlike reports whether a later call cannot be told from an earlier one: it began before a gap was
-// reported, it has the same caller, and the switch has no linkage IDs.
+// lookAlike reports whether only a linkage ID tells a later call from an earlier one: it began before a gap was
+// reported, and it has the same caller.
 func (x *identities) lookAlike(earlier, later string) bool {
 	a, b := x.callers[x.family(earlier)], x.callers[x.family(later)]
 	sameCaller := len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(caller string) bool { return slices.Contains(b, caller) })
-	return x.promise.NoLinkage && sameCaller && x.began[later].Before(x.lastGap)
+	return sameCaller && x.began[later].Before(x.lastGap)
 }
 
 // learn takes an event of the switch on a device's monitor.
 func (x *identities) learn(device string, m *message) {
 	family := x.family(m.call)
-	if x.monitors[family] == nil {
-		x.monitors[family], x.numbers[family] = map[string]bool{}, map[string]bool{}
+	if x.numbers[family] == nil {
+		x.numbers[family] = map[string]bool{}
 	}
-	x.monitors[family][device] = true
+	x.sightings[family] = append(x.sightings[family], sighting{device, m})
 	if _, known := x.began[m.call]; !known {
 		x.began[m.call] = m.at
 	}
@@ -71,7 +87,7 @@ func (x *identities) learn(device string, m *message) {
 	for _, call := range m.calls {
 		if from, to := x.family(call), x.family(m.call); from != to {
 			x.mergedInto[from] = to
-			maps.Copy(x.monitors[to], x.monitors[from])
+			x.sightings[to] = append(x.sightings[to], x.sightings[from]...)
 			maps.Copy(x.numbers[to], x.numbers[from])
 			x.callers[to] = append(x.callers[to], x.callers[from]...)
 		}
@@ -95,35 +111,54 @@ func (x *identities) addCaller(family, caller string) {
 // pairing holds the switch's call for each of a client's call IDs.
 type pairing map[string]string
 
-// identify notes which call a received event is about, and returns a contradiction, if any. sent is
-// the switch's event, or nil if it is unknown. The external parties identify a call too.
-func (x *identities) identify(p pairing, got, sent *message) string {
-	if (got.name == "ConnectionCleared" || got.name == "Diverted") && sent == nil {
-		return "" // after a gap, nothing can show whether it ends the old call or a later one with that ID
+// checkIdentity notes which of the switch's calls a received event is about, and requires that its ID has
+// stood for no other. The switch's event identifies the call, and so do the external parties.
+func (r *review) checkIdentity(e receipt) {
+	x, sent := &r.identities, r.matches[e.message]
+	if r.mayNameAnotherCall(e) {
+		return
 	}
-	if got.name == "ServiceInitiated" && !x.lastGap.IsZero() && x.promise.NoLinkage {
-		return "" // the call has one party so far, like the device's next one
+	// Before the last messagesLost, the match may be wrong: a repair queues calls in any order, and the summaries are equal.
+	if r.fidelity != Relayed && e.name == "Queued" && e.notices < len(r.notices) {
+		sent = nil
 	}
-	if problem := x.checkCaller(p, got); problem != "" {
-		return problem
+	if problem := x.checkCaller(r.paired, e.message); problem != "" {
+		r.fail(e.at, "%s, in %s", problem, e.message)
+		return
 	}
 	var calls []string
 	if sent != nil {
 		calls = append(calls, sent.call)
 	}
-	for _, number := range got.numbers {
+	for _, number := range e.numbers {
 		calls = append(calls, x.byNumber[number])
 	}
 	for _, call := range calls {
-		switch first := p[got.call]; {
-		case call == "" || got.call == "":
-		case first == "", x.family(first) != x.family(call) && x.lookAlike(first, call):
-			p[got.call] = call
-		case x.family(first) != x.family(call):
-			return fmt.Sprintf("two calls under one ID: %s stands for the switch's calls %s and %s", got.call, first, call)
+		switch first := r.paired[e.call]; {
+		case call == "" || e.call == "":
+		case first != "" && x.family(first) == x.family(call):
+		case first == "", x.lookAlike(first, call) && r.excuses(promise.SimilarCallsDiffer, e.at):
+			r.paired[e.call] = call
+		default:
+			r.fail(e.at, "two calls under one ID: %s stands for the switch's calls %s and %s, in %s", e.call, first, call, e.message)
+			return
 		}
 	}
-	return ""
+}
+
+// mayNameAnotherCall reports whether the terms exempt an event after a gap from checkIdentity.
+func (r *review) mayNameAnotherCall(e receipt) bool {
+	isCertain := r.matches[e.message] != nil
+	switch e.name {
+	case "ServiceInitiated":
+		return !r.identities.lastGap.IsZero() && r.excuses(promise.InitiatedCallsDiffer, e.at)
+	case "ConnectionCleared":
+		isCertain = isCertain && (r.fidelity == Relayed || e.notices == len(r.notices))
+	case "Diverted":
+	default:
+		return false
+	}
+	return !isCertain && r.excuses(promise.RepairNamesItsCall, e.at)
 }
 
 // checkCaller returns a contradiction if a received event names a caller that its ID's call never had.
@@ -136,18 +171,20 @@ func (x *identities) checkCaller(p pairing, got *message) string {
 	return fmt.Sprintf("another caller under one ID: %s stands for the switch's call %s of %v, and names %s", got.call, first, callers, got.calling)
 }
 
-// sameIDs checks that all monitors have one ID for a call, in the events that equal the switch's. A gap
-// may change the ID of a call without a linkage ID.
-func (j *Judge) sameIDs(reviews []*review, p Promise) (problems []string) {
+// sameIDs checks that all monitors have one ID for a call, in the events that equal the switch's.
+func (h hearing) sameIDs(reviews []*review) (problems []string) {
 	ids := map[string]string{}
 	for _, r := range reviews {
 		for _, got := range r.events[len(r.known):] {
 			sent := r.matches[got.message]
-			if sent == nil || sent.call == "" || sent.merger != nil || got.notices < len(j.notices) && p.NoLinkage {
+			if sent == nil || sent.call == "" || sent.merger != nil {
+				continue
+			}
+			if precedesReport := got.notices < len(h.notices); precedesReport && r.excuses(promise.KeepsID, got.at) {
 				continue
 			}
 			if first, known := ids[sent.call]; known && first != got.call {
-				return []string{fmt.Sprintf("%s: two IDs for one call: %s and %s stand for the switch's call %s%s", r.view.device, first, got.call, sent.call, j.excerpt(r.monitor, got.at))}
+				return []string{fmt.Sprintf("%s: two IDs for one call: %s and %s stand for the switch's call %s%s", r.view.device, first, got.call, sent.call, h.excerpt(r.monitor, got.at))}
 			}
 			ids[sent.call] = got.call
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
 // Fidelity is how closely a client's events follow the switch's.
@@ -17,56 +19,37 @@ const (
 	Modelled Fidelity = iota
 	// Relayed events equal the switch's element by element.
 	Relayed
-	// Unordered events are modelled from copies that lag, so only those about the monitored
-	// device itself are compared, and not their order.
-	Unordered
 )
 
-// Promise is what the guarantees require of the events between two checks, beyond what always holds:
-// every stream is legal and leads to the switch's state, one ID stands for one call, and
-// messagesLost follows the last lost or reconstructed event.
-type Promise struct {
-	// Replay is how long before the last event of a lost connection a replayed one may have been received.
-	Replay time.Duration
-	// Lag is how long a response may overtake events. They may repeat a repair for so long after it.
-	Lag time.Duration
-	// NoLoss forbids lost and reconstructed events, and NoNotice forbids messagesLost.
-	NoLoss, NoNotice bool
-	// GapFrom is the earliest time of an event that may be lost or reconstructed.
-	GapFrom time.Time
-	// Listed, if set, reports whether the cluster admits that it may have lost an event that was sent at a time.
-	Listed func(sent time.Time) bool
-	// NoLinkage says that events have no linkage IDs.
-	NoLinkage bool
-	// KeepsCalls forbids clearing a connection that continues at the switch.
-	KeepsCalls bool
-	// Restates allows a new connection to state the present in any order: up to its first messagesLost,
-	// or at once after a monitor's start.
-	Restates bool
-}
-
-// Verdict is the result of a check.
+// Verdict is the result of a review.
 type Verdict struct {
 	Problems []string
 	Compared int  // events that equal the switch's
 	Lost     bool // events were lost or reconstructed
 	Notices  int  // messagesLost
+	// Accept makes the next review start after these events. Call it before any further event, and only if
+	// there are no problems.
+	Accept func()
 }
 
 // Judge checks one client against one switch. It follows events only, never snapshots.
 type Judge struct {
+	// Lag is how far one monitor's events may be behind another's. A call can then have ended on one monitor
+	// while it goes on at another, so IDs are compared within each review only.
+	Lag time.Duration
+
 	fidelity Fidelity
 	began    time.Time
 	devices  []string
 
-	mu             sync.Mutex
-	monitors       map[string]*monitor
-	identities     identities
-	pairing        pairing
-	spans          []span
-	notices        []time.Time // of messagesLost
-	noticeOn       int         // the connection of the last one
-	sent, received int
+	mu                       sync.Mutex
+	monitors                 map[string]*monitor
+	identities               identities
+	pairing                  pairing
+	spans                    []span
+	notices                  []time.Time // of messagesLost
+	noticeOn                 int         // the connection of the last one
+	sentCount, receivedCount int
 	// At the last check:
 	checkedNotices, checkedConnection int
 }
@@ -124,7 +107,7 @@ func (j *Judge) Sent(device string, body []byte) {
 	e := parseMessage(body)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.sent++
+	j.sentCount++
 	j.identities.learn(device, e)
 	m.send(e)
 }
@@ -142,7 +125,7 @@ func (j *Judge) Restarted() {
 
 func (m *monitor) send(e *message) {
 	before := slices.Collect(maps.Keys(m.truth.began))
-	if m.truth.apply(e) != "" && e.setting == agent {
+	if illegal := m.truth.apply(e); illegal != "" && e.setting == agent {
 		m.repeatsLogons = true
 	}
 	m.sent = append(m.sent, e)
@@ -162,7 +145,7 @@ func (j *Judge) Received(device string, connection int, body []byte) {
 	e := parseMessage(body)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.received++
+	j.receivedCount++
 	if len(j.spans) == 0 || j.spans[len(j.spans)-1].connection != connection {
 		j.spans = append(j.spans, span{connection: connection, first: e.at})
 	}
@@ -178,7 +161,7 @@ func (j *Judge) Received(device string, connection int, body []byte) {
 func (j *Judge) MessagesLost(connection int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.received++
+	j.receivedCount++
 	j.notices, j.noticeOn, j.identities.lastGap = append(j.notices, time.Now()), connection, time.Now()
 }
 
@@ -186,52 +169,71 @@ func (j *Judge) MessagesLost(connection int) {
 func (j *Judge) Counts() (sent, received int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.sent, j.received
+	return j.sentCount, j.receivedCount
 }
 
-// Check judges the events since the last check that found no problem. None may be in flight.
-func (j *Judge) Check(p Promise) Verdict {
+// Review judges the events since the last accepted verdict. None may be in flight.
+func (j *Judge) Review(terms *promise.Terms, gaps Gaps) Verdict {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.identities.promise = p
-	v, paired := Verdict{Notices: len(j.notices) - j.checkedNotices}, j.pairing
-	if p.NoNotice && v.Notices > 0 {
-		v.Problems = append(v.Problems, "needless messagesLost at "+j.clock(j.notices[j.checkedNotices]))
+	h := hearing{j, terms, gaps}
+	v := Verdict{Notices: len(j.reports())}
+	if v.Notices > 0 && !terms.AllowsReport() {
+		v.Problems = append(v.Problems, "messagesLost under the promise, at "+j.clock(j.reports()[0]))
 	}
 	var reviews []*review
-	var truth, belief []*view
+	paired := j.pairing
 	for _, device := range j.devices {
-		r := j.bestReview(j.monitors[device], p, paired)
-		reviews, truth, belief, paired = append(reviews, r), append(truth, r.truth), append(belief, r.view), r.paired
-		v.Compared, v.Lost = v.Compared+r.compared, v.Lost || r.lost
+		r := h.bestReview(j.monitors[device], paired)
+		reviews = append(reviews, r)
+		paired = r.paired
+		v.Compared += r.compared
+		v.Lost = v.Lost || r.lost
 		if r.problem != "" {
 			v.Problems = append(v.Problems, device+": "+r.problem+j.excerpt(r.monitor, r.problemAt))
 		}
 	}
-	if j.fidelity == Relayed && !v.Lost && p.Lag == 0 {
+	if j.fidelity == Relayed && !v.Lost && j.Lag == 0 {
 		v.Problems = append(v.Problems, changedIDs(reviews)...)
 	} else {
-		v.Problems = append(v.Problems, j.sameIDs(reviews, p)...)
+		v.Problems = append(v.Problems, h.sameIDs(reviews)...)
 	}
-	if missing, stuck := difference(describe(truth), describe(belief)); len(missing)+len(stuck) > 0 {
-		text := fmt.Sprintf("stuck or missing calls or states: only the switch has %q, only the client %q", missing, stuck)
-		for _, r := range reviews {
-			if !r.inStep() {
-				text += "\n" + r.view.device + ":" + j.excerpt(r.monitor, time.Now())
-				break
-			}
-		}
-		v.Problems = append(v.Problems, text)
-	}
-	if len(v.Problems) == 0 {
-		for _, r := range reviews {
-			r.belief, r.known, r.sent, r.received = r.view, r.events, nil, nil
-		}
-		if j.pairing, j.checkedNotices = paired, len(j.notices); len(j.spans) > 0 {
-			j.checkedConnection = j.spans[len(j.spans)-1].connection
-		}
-	}
+	v.Problems = append(v.Problems, j.sameState(reviews)...)
+	v.Accept = func() { j.accept(reviews, paired) }
 	return v
+}
+
+// sameState checks that the events lead to the switch's calls, agent states and features.
+func (j *Judge) sameState(reviews []*review) (problems []string) {
+	var truth, belief []*view
+	for _, r := range reviews {
+		truth = append(truth, r.truth)
+		belief = append(belief, r.view)
+	}
+	missing, stuck := difference(describe(truth), describe(belief))
+	if len(missing)+len(stuck) == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("stuck or missing calls or states: only the switch has %q, only the client %q", missing, stuck)
+	if i := slices.IndexFunc(reviews, func(r *review) bool { return !r.inStep() }); i >= 0 {
+		text += "\n" + reviews[i].view.device + ":" + j.excerpt(reviews[i].monitor, time.Now())
+	}
+	return []string{text}
+}
+
+func (j *Judge) accept(reviews []*review, paired pairing) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, r := range reviews {
+		m := r.monitor
+		m.belief, m.known = r.view, r.events
+		m.sent, m.received = nil, nil
+	}
+	j.pairing = paired
+	j.checkedNotices = len(j.notices)
+	if len(j.spans) > 0 {
+		j.checkedConnection = j.spans[len(j.spans)-1].connection
+	}
 }
 
 // changedIDs checks that call IDs correspond one to one in complete relayed streams.
@@ -276,7 +278,7 @@ func (j *Judge) excerpt(m *monitor, at time.Time) string {
 	for _, r := range slices.Concat(m.known[max(0, len(m.known)-4):], m.received) {
 		lines = append(lines, line{r.at, fmt.Sprintf("    client, connection %d: %s", r.connection, r.message)})
 	}
-	for _, t := range j.notices[j.checkedNotices:] {
+	for _, t := range j.reports() {
 		lines = append(lines, line{t, "    client: messagesLost"})
 	}
 	slices.SortStableFunc(lines, func(a, b line) int { return a.at.Compare(b.at) })

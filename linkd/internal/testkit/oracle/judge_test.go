@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
 // play runs a script on the monitor of device 100. Its steps are separated by commas:
@@ -14,7 +16,8 @@ import (
 //	< Event call [subject]   the client receives it
 //	= Event call [subject]   both
 //	lost, reconnect, restart, wait
-func play(script string, f Fidelity, p Promise) string {
+func play(script string, f Fidelity, waived []promise.Check) string {
+	began := time.Now()
 	j, connection := NewJudge([]string{"100"}, f), 1
 	j.Begin([]string{"100"})
 	for step := range strings.SplitSeq(script, ", ") {
@@ -42,49 +45,82 @@ func play(script string, f Fidelity, p Promise) string {
 			}
 		}
 	}
-	p.Replay = time.Second
-	return strings.Join(j.Check(p).Problems, "\n")
+	gaps := Gaps{{From: began, To: time.Now(), Devices: []string{"100"}}}
+	return strings.Join(j.Review(waiving(waived...), gaps).Problems, "\n")
+}
+
+func waiving(checks ...promise.Check) *promise.Terms {
+	var all []promise.Allowance
+	for _, c := range checks {
+		all = append(all, promise.Allowance{Check: c})
+	}
+	return promise.NewTerms(promise.Needs{}, all...)
 }
 
 func TestJudge(t *testing.T) {
 	const talking = "= Delivered 1, = Established 1, "
+	loss := []promise.Check{promise.NoLoss}
+	lossAnd := func(c promise.Check) []promise.Check { return []promise.Check{promise.NoLoss, c} }
 	for name, c := range map[string]struct {
-		script  string
-		promise Promise
-		want    string
+		script string
+		waived []promise.Check
+		want   string
 	}{
-		"complete":                {talking + "= AgentBusy", Promise{NoLoss: true, NoNotice: true}, ""},
-		"replay":                  {talking + "reconnect, < Established 1, = Held 1", Promise{NoLoss: true}, ""},
-		"interrupted replay":      {talking + "reconnect, < Delivered 1, reconnect, < Delivered 1, < Established 1", Promise{NoLoss: true}, ""},
-		"a cycle is no replay":    {talking + "= Held 1, = Retrieved 1, reconnect, = Held 1, = Retrieved 1", Promise{NoLoss: true}, ""},
-		"old replay":              {"= Delivered 1, wait, = Established 1, reconnect, < Delivered 1, < Established 1", Promise{}, "illegal"},
-		"duplicate":               {talking + "< Established 1, lost", Promise{}, "illegal"},
-		"silent loss":             {talking + "> Held 1, > Retrieved 1", Promise{}, "without messagesLost"},
-		"reported loss":           {talking + "> Held 1, > Retrieved 1, lost", Promise{}, ""},
-		"forbidden loss":          {talking + "> Held 1, > Retrieved 1, lost", Promise{NoLoss: true}, "were lost"},
-		"needless report":         {talking + "lost", Promise{NoNotice: true}, "needless"},
-		"loss after the report":   {talking + "lost, > Held 1, > Retrieved 1", Promise{}, "lost after"},
-		"repair after the report": {talking + "restart, < AgentLoggedOff, lost, < ConnectionCleared 1", Promise{}, "repair went on"},
-		"repaired restart":        {talking + "restart, < AgentLoggedOff, < ConnectionCleared 1, lost", Promise{KeepsCalls: true}, ""},
-		"event before its repair": {"> Delivered 1, = Established 1, lost", Promise{}, "illegal"},
-		"restated":                {"> Delivered 1, > Established 1, < Established 1, lost", Promise{Restates: true}, ""},
-		"illegal after restating": {"> Delivered 1, lost, = AgentBusy, = Established 1, lost", Promise{Restates: true}, "illegal"},
-		"end of an unknown call":  {"> Delivered 1, = ConnectionCleared 1, lost", Promise{}, ""},
-		"second end":              {talking + "= ConnectionCleared 1, < ConnectionCleared 1, lost", Promise{}, "had ended"},
-		"stuck call":              {talking + "> ConnectionCleared 1, lost", Promise{}, "stuck"},
-		"stale agent":             {"> AgentNotReady, lost", Promise{}, "agent NotReady"},
-		"agent without a logon":   {"= AgentLoggedOff, > AgentLoggedOn, = AgentReady, lost", Promise{}, "illegal"},
+		"complete":                  {talking + "= AgentBusy", nil, ""},
+		"replay":                    {talking + "reconnect, < Established 1, = Held 1", nil, ""},
+		"interrupted replay":        {talking + "reconnect, < Delivered 1, reconnect, < Delivered 1, < Established 1", nil, ""},
+		"a cycle is no replay":      {talking + "= Held 1, = Retrieved 1, reconnect, = Held 1, = Retrieved 1", nil, ""},
+		"old replay":                {"= Delivered 1, wait, = Established 1, reconnect, < Delivered 1, < Established 1", loss, "duplicated"},
+		"duplicate":                 {talking + "< Established 1, lost", loss, "illegal"},
+		"silent loss":               {talking + "> Held 1, > Retrieved 1", loss, "without messagesLost"},
+		"reported loss":             {talking + "> Held 1, > Retrieved 1, lost", loss, ""},
+		"forbidden loss":            {talking + "> Held 1, > Retrieved 1, lost", nil, "were lost"},
+		"needless report":           {talking + "lost", nil, "under the promise"},
+		"loss after the report":     {talking + "lost, > Held 1, > Retrieved 1", loss, "lost after"},
+		"repair after the report":   {talking + "restart, < AgentLoggedOff, lost, < ConnectionCleared 1", loss, "repair went on"},
+		"repaired restart":          {talking + "restart, < AgentLoggedOff, < ConnectionCleared 1, lost", loss, ""},
+		"event before its repair":   {"> Delivered 1, = Established 1, lost", loss, "illegal"},
+		"restated":                  {"> Delivered 1, > Established 1, < Established 1, lost", lossAnd(promise.LegalOnConnecting), ""},
+		"illegal after restating":   {"> Delivered 1, lost, = AgentBusy, = Established 1, lost", lossAnd(promise.LegalOnConnecting), "illegal"},
+		"end of an unknown call":    {"> Delivered 1, = ConnectionCleared 1, lost", lossAnd(promise.LegalEnd), ""},
+		"strict end of such a call": {"> Delivered 1, = ConnectionCleared 1, lost", loss, "never saw"},
+		"second end":                {talking + "= ConnectionCleared 1, < ConnectionCleared 1, lost", loss, "had ended"},
+		"stuck call":                {talking + "> ConnectionCleared 1, lost", loss, "stuck"},
+		"stale agent":               {"> AgentNotReady, lost", loss, "agent NotReady"},
+		"agent without a logon":     {"= AgentLoggedOff, > AgentLoggedOn, = AgentReady, lost", loss, "illegal"},
 		"two calls under one ID": {
-			"= Delivered 1, = Held 1 +15550001, > ConnectionCleared 1, > Delivered 2, > Retrieved 2 +15550002, < Retrieved 1 +15550002, lost", Promise{}, "two calls",
+			"= Delivered 1, = Held 1 +15550001, > ConnectionCleared 1, > Delivered 2, > Retrieved 2 +15550002, < Retrieved 1 +15550002, lost", loss, "two calls",
 		},
-		"live call cleared": {"= Delivered 1, = Held 1 +15550001, < ConnectionCleared 1, < Delivered 2, lost", Promise{KeepsCalls: true}, "continues"},
+		"live call cleared": {"= Delivered 1, = Held 1 +15550001, < ConnectionCleared 1, < Delivered 2, lost", loss, "continues"},
 	} {
 		for _, f := range []Fidelity{Modelled, Relayed} {
 			synctest.Test(t, func(t *testing.T) {
-				if got := play(c.script, f, c.promise); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+				if got := play(c.script, f, c.waived); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 					t.Errorf("%s, fidelity %d: problems %q, want %q", name, f, got, c.want)
 				}
 			})
+		}
+	}
+}
+
+func TestLostEventNeedsAGapOfItsOwnDevice(t *testing.T) {
+	at := func(seconds int64) time.Time { return time.Unix(seconds, 0) }
+	gaps := Gaps{{From: at(10), To: at(20), Devices: []string{"100"}}, {From: at(30), To: at(40), Devices: []string{"101"}}}
+	late := promise.NewTerms(promise.Needs{}, promise.Allowance{Check: promise.GapStartsInTime, Slack: 2 * time.Second})
+	for name, c := range map[string]struct {
+		sent   int64
+		terms  *promise.Terms
+		listed bool
+	}{
+		"in its gap":              {15, nil, true},
+		"in another device's gap": {35, late, false},
+		"just before":             {9, nil, false},
+		"within the slack":        {9, late, true},
+		"beyond the slack":        {7, late, false},
+		"just after":              {21, late, false},
+	} {
+		if got := gaps.List("100", at(c.sent), c.terms); got != c.listed {
+			t.Errorf("%s: listed is %t", name, got)
 		}
 	}
 }

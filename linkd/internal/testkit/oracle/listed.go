@@ -1,28 +1,52 @@
 package oracle
 
-import "slices"
+import (
+	"slices"
+	"time"
 
-// checkListed requires the client to have every event that the switch has sent outside the listed gaps.
-func (j *Judge) checkListed(r *review, got []receipt, p Promise) {
-	if !r.lost || p.Listed == nil {
-		return
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
+)
+
+// Gap is a period for which the cluster admits that it may have lost events of some devices.
+type Gap struct {
+	From, To time.Time
+	Devices  []string
+}
+
+// Gaps are the gaps that the cluster has listed since the last check.
+type Gaps []Gap
+
+// List reports whether an event that the switch has sent to a device may be lost.
+func (gaps Gaps) List(device string, sent time.Time, terms *promise.Terms) bool {
+	own := slices.DeleteFunc(slices.Clone(gaps), func(g Gap) bool { return !slices.Contains(g.Devices, device) })
+	if slices.ContainsFunc(own, func(g Gap) bool { return !sent.Before(g.From) && !sent.After(g.To) }) {
+		return true
 	}
+	for _, g := range own {
+		miss := promise.Deviation{Check: promise.GapStartsInTime, Subject: device, At: sent, By: g.From.Sub(sent)}
+		if sent.After(g.To) {
+			miss.Check, miss.By = promise.GapEndsInTime, sent.Sub(g.To)
+		}
+		if terms.Excuses(miss) {
+			return true
+		}
+	}
+	return terms.Excuses(promise.Deviation{Check: promise.Listed, Subject: device, At: sent})
+}
+
+// checkListed requires the client to have every event that the switch has sent outside the device's gaps. A
+// reconstructed event of the same type and subject passes for the switch's.
+func (r *review) checkListed(required []*message, got []receipt) {
 	got = slices.Clone(got)
-	for _, e := range r.sent {
-		if p.Listed(e.at) || j.fidelity == Unordered && j.mayBeOvertaken(r, e) {
+	for _, e := range required {
+		if r.gaps.List(r.view.device, e.at, r.terms) {
 			continue
 		}
 		i := slices.IndexFunc(got, func(x receipt) bool { return x.summary() == e.summary() && !x.at.Before(e.at) })
 		if i < 0 {
-			r.fail(e.at, "an event was lost outside the listed gaps: %s at %s", e, j.clock(e.at))
+			r.fail(e.at, "an event was lost outside the listed gaps: %s", e)
 			return
 		}
 		got = slices.Delete(got, i, i+1)
 	}
-}
-
-// mayBeOvertaken reports whether compareCounts does not require an Unordered event.
-func (j *Judge) mayBeOvertaken(r *review, e *message) bool {
-	isOthers := e.subject != "" && e.subject != r.view.device
-	return isOthers || j.identities.isShared(e.call) && transitions[e.name].to != null
 }

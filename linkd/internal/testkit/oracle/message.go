@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 	"github.com/holdline/holdline/transport/switchsim/xmltree"
 )
 
@@ -21,7 +22,9 @@ type message struct {
 	// Of an agent, feature or service event:
 	setting, value string
 	// Of a Transcript's message:
-	times []time.Duration
+	times  []time.Duration
+	check  promise.Check
+	detail Detail
 }
 
 // merger is the content of a Transfered or Conferenced event.
@@ -103,7 +106,16 @@ func parseMerger(n *xmltree.Node, list, added string) *merger {
 }
 
 // summary is the part of an event that the call model must preserve.
-func (m *message) summary() [4]string { return [...]string{m.name, m.subject, m.setting, m.value} }
+type summary struct{ name, subject, setting, value string }
+
+func (m *message) summary() summary { return summary{m.name, m.subject, m.setting, m.value} }
+
+func summaries(events []*message) (all []summary) {
+	for _, e := range events {
+		all = append(all, e.summary())
+	}
+	return all
+}
 
 func (m *message) String() string {
 	if m.call == "" {

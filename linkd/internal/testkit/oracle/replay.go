@@ -12,7 +12,7 @@ type receipt struct {
 	notices    int       // messagesLost before it, on all connections
 	connection int       // on which it was last received
 	last       time.Time // and when
-	leading    bool      // it may restate the present: see Promise.Restates
+	leading    bool      // it precedes its connection's first messagesLost, or follows its MonitorStart at once
 }
 
 // span is the time from a connection's first event to its last.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
 // Stream names a sequence of messages whose order a client may rely on: those of one monitor, one
@@ -24,26 +26,33 @@ type Message struct {
 	Text   string          // without IDs and times
 	Calls  []string        // the call IDs, in the order of their places in Text
 	Times  []time.Duration // durations, and times since the Unix epoch
+	// Check is set if an exception to it can exempt the whole message from the comparison.
+	Check  promise.Check
+	Detail Detail
 }
 
-// CSTAMessage returns the Message for an event of a device's monitor. It omits secret values, which
-// are gone if only a dead node held them.
+// Detail is a part of a message that Text omits. An exception to its check exempts it from the comparison.
+type Detail struct {
+	Check promise.Check
+	Text  string
+}
+
+// CSTAMessage returns the Message for an event of a device's monitor.
 func CSTAMessage(device string, body []byte) Message {
 	e := parse(body)
 	for _, name := range secretElements {
 		e.text = strings.ReplaceAll(e.text, "<"+name+"></>", "")
 	}
-	return Message{Stream: Stream{Name: device}, Kind: e.text[:strings.IndexByte(e.text, '>')+1], Text: e.text, Calls: e.calls}
+	kind := e.text[:strings.IndexByte(e.text, '>')+1]
+	return Message{Stream: Stream{Name: device}, Kind: kind, Text: e.text, Calls: e.calls, Detail: Detail{promise.SameSecrets, e.secrets}}
 }
 
 // Transcript holds what one client has received. Its zero value is empty.
 type Transcript struct {
 	// IDsPerLink means that the switch has other call IDs on each link, so only their presence in a record is compared.
 	IDsPerLink bool
-	// FollowsCalls means that the switch reports the end of a call that has left all DNs.
-	FollowsCalls bool
 	// PerCall means that the switch has several servers, whose events have no common order. Each call is then a
-	// stream of its own, and only the last message about an agent counts.
+	// stream of its own, and the last message about each agent is compared separately.
 	PerCall bool
 
 	mu      sync.Mutex
@@ -71,16 +80,18 @@ func (t *Transcript) Add(connection int, m Message) {
 	}
 	t.spans[len(t.spans)-1].last = now
 	switch {
-	case !t.PerCall || m.Stream.Name == SwitchStream:
+	case !t.PerCall || m.Stream.Name == switchStream:
 	case len(m.Calls) == 0:
 		t.agents[m.Stream.Name] = m.Text
-		return
+		m.Check = promise.SameAgentHistory
 	case m.Stream.Call == "":
 		m.Stream.Call = m.Calls[0]
 	}
 	old := slices.ContainsFunc(m.Calls, func(id string) bool { return t.seen[id] })
 	for _, id := range m.Calls {
-		t.seen[id] = old
+		if m.Check == "" { // otherwise only one side may have the message
+			t.seen[id] = old
+		}
 	}
 	if old {
 		return
@@ -88,8 +99,30 @@ func (t *Transcript) Add(connection int, m Message) {
 	if t.streams[m.Stream] == nil {
 		t.order = append(t.order, m.Stream)
 	}
-	received := &message{name: m.Kind, event: event{text: m.Text, calls: m.Calls, at: now}, times: m.Times}
+	received := &message{name: m.Kind, event: event{text: m.Text, calls: m.Calls, at: now}, times: m.Times, check: m.Check, detail: m.Detail}
 	t.streams[m.Stream] = append(t.streams[m.Stream], receipt{message: received, connection: connection, last: now})
+}
+
+// excerpt is the part of a Transcript that is compared.
+type excerpt struct {
+	streams map[Stream][]receipt
+	order   []Stream // by first message
+}
+
+// compared returns the messages that the terms do not exempt. The caller holds the mutex.
+func (t *Transcript) compared(terms *promise.Terms) excerpt {
+	x := excerpt{streams: make(map[Stream][]receipt)}
+	for _, s := range t.order {
+		if kept := withoutExempt(t.streams[s], terms); len(kept) > 0 {
+			x.streams[s] = kept
+			x.order = append(x.order, s)
+		}
+	}
+	return x
+}
+
+func withoutExempt(all []receipt, terms *promise.Terms) []receipt {
+	return slices.DeleteFunc(slices.Clone(all), func(m receipt) bool { return m.check != "" && terms.Waives(m.check) })
 }
 
 // NoteGap notes that the client has received a report of lost events.

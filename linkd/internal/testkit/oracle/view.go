@@ -62,6 +62,9 @@ func (v *view) clone() *view {
 
 func (v *view) own(call string) string { return v.connections[connection{call, v.device}] }
 
+// neverSeen is why the end of a call is illegal on a monitor that has had no other event of it.
+const neverSeen = "the monitor never saw the call begin"
+
 // apply applies an event, and returns why it was illegal; empty: it was legal.
 func (v *view) apply(m *message) (illegal string) {
 	switch _, changesState := transitions[m.name]; {
@@ -87,7 +90,7 @@ func (v *view) change(m *message) (illegal string) {
 	}
 	switch inCall := v.own(m.call) != null; {
 	case !inCall && t.to == null:
-		return valueIf(v.cleared[m.call], "the call had ended") // the end of a call never seen may pass
+		return cmp.Or(valueIf(v.cleared[m.call], "the call had ended"), neverSeen)
 	case !inCall && m.subject != v.device:
 		return "the device is not in that call"
 	case m.subject != v.device && m.name == "Delivered" && was == connected: // beyond NetworkReached

@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
@@ -63,7 +64,6 @@ func newAppClient(w *world) attachment {
 		endedHere: map[string]bool{}, hookedEnds: map[string]string{},
 	}
 	a.observed.name, a.observed.IDsPerLink = "the event stream", w.o.has(LinkIDs)
-	a.observed.FollowsCalls = w.protocol.channels
 	a.observed.connection = func() (string, int) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -71,7 +71,7 @@ func newAppClient(w *world) attachment {
 	}
 	if w.lag == 0 { // its events are the model's
 		w.control.observe(&a.observed, "app", func(t *streams.Transcript) (string, func(context.Context)) {
-			t.IDsPerLink, t.FollowsCalls = a.observed.IDsPerLink, a.observed.FollowsCalls
+			t.IDsPerLink = a.observed.IDsPerLink
 			blocks := fmt.Sprintf("app_listener \"apps\" {\naddress = %q\nswitch = %q\n}\nclient \"crm\" { addresses = [%q] }\n", controlIP+appPort, firstSwitch, controlClientIP)
 			return blocks, func(ctx context.Context) { a.followControl(ctx, t) }
 		})
@@ -188,7 +188,10 @@ func (a *appClient) streamEvent(body string) {
 	switch c := e.Call; {
 	case err != nil:
 		a.w.fail("the stream sent %s: %v", body, err)
-	case !follows && e.Reason == appevent.ReasonUnknown && a.w.o.Island, e.Reason == appevent.ReasonStart:
+	case e.Reason == appevent.ReasonStart, !follows && e.Reason == appevent.ReasonUnknown:
+		if e.Reason != appevent.ReasonStart {
+			a.deviate("the stream began again with " + body)
+		}
 		a.calls = map[string]*appevent.Call{}
 		for _, c := range e.State.Calls {
 			a.calls[c.ID] = c
@@ -199,18 +202,36 @@ func (a *appClient) streamEvent(body string) {
 		a.w.note("CLIENT the event stream has a reset")
 		a.outages++
 	case c != nil:
-		known := a.calls[c.ID]
-		starts := known == nil && (!a.ended[c.ID] || a.w.o.Island)
-		inOrder := known == nil || e.Sequence == known.Sequence+1 || a.w.o.Island && e.Sequence > known.Sequence
-		// The start of an island's call has its whole record.
-		if starts != (e.Type == appevent.Started) || !inOrder || (e.Type == appevent.Ended) != (c.Outcome != "") && !(starts && a.w.o.Island) {
-			a.w.fail("the stream's event does not follow %+v: %s", known, body)
-		}
-		c.Sequence = e.Sequence // such a start has the record's of the next event
-		if a.calls[c.ID], a.streamed[e.ID] = c, body; e.Type == appevent.Ended {
-			a.ended[c.ID], a.endedHere[c.ID] = true, true
-			delete(a.calls, c.ID)
-		}
+		a.callEvent(&e, body)
+	}
+}
+
+// deviate notes an event that only an island's summary of its calls explains.
+func (a *appClient) deviate(text string) {
+	a.w.deviate(promise.Deviation{Check: promise.StreamContinues}, text)
+}
+
+// callEvent requires each call to start once, to count its events, and to end with an outcome.
+func (a *appClient) callEvent(e *appevent.Event, body string) {
+	c, known := e.Call, a.calls[e.Call.ID]
+	problem := fmt.Sprintf("the stream's event does not follow %+v: %s", known, body)
+	isEnd := e.Type == appevent.Ended
+	switch {
+	case (known == nil) != (e.Type == appevent.Started):
+		a.w.fail("%s", problem)
+	case known == nil && (a.ended[c.ID] || c.Outcome != ""): // a summary starts with the whole record
+		a.deviate(problem)
+	case known == nil:
+	case e.Sequence <= known.Sequence, isEnd != (c.Outcome != ""):
+		a.w.fail("%s", problem)
+	case e.Sequence > known.Sequence+1:
+		a.deviate(problem)
+	}
+	c.Sequence = e.Sequence // the start of a summary has the record's of the next event
+	a.calls[c.ID], a.streamed[e.ID] = c, body
+	if isEnd {
+		a.ended[c.ID], a.endedHere[c.ID] = true, true
+		delete(a.calls, c.ID)
 	}
 }
 
@@ -228,8 +249,12 @@ func (a *appClient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if e.Call == nil {
 		return
 	}
-	if e.Sequence > a.sequence[e.Call.ID]+1 && (!a.w.o.Island || a.sequence[e.Call.ID] == 0 && e.Type != appevent.Started) {
-		a.w.fail("the webhook skipped an event before %s", body)
+	switch last := a.sequence[e.Call.ID]; {
+	case e.Sequence <= last+1:
+	case last == 0 && e.Type != appevent.Started:
+		a.w.fail("the webhook skipped the start before %s", body)
+	default:
+		a.deviate("the webhook skipped an event before " + string(body))
 	}
 	if first := a.hookedEnds[e.Call.ID]; e.Type == appevent.Ended {
 		if a.hookedEnds[e.Call.ID] = e.ID; first != "" && first != e.ID {
@@ -343,16 +368,17 @@ func (d *domain) callsWithoutStations() (n int) {
 
 func (a *appClient) disturb() {}
 
-// check requires a reset after an outage, and none after a failover. BroadWorks keeps its events meanwhile.
-func (a *appClient) check(want *expectation) {
+// check requires a reset after a gap, and none under the promise.
+func (a *appClient) check(h *hearing) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	switch {
-	case want == nil, a.w.o.Island, a.w.o.Protocol == BroadWorks:
-	case want.episode.only(Outage) && a.outages == 0:
-		a.w.fail("the stream has no reset after an outage")
-	case want.episode.only(Crash) && a.w.promise(want).NoNotice && a.outages > 0:
-		a.w.fail("the stream has a reset although a standby covered the failover")
-	}
+	resets := a.outages
 	a.outages = 0
+	switch {
+	case h == nil:
+	case resets == 0 && len(a.w.losses.gaps) > 0 && a.w.losses.feedIsWhole:
+		a.w.fail("the stream has no reset, but %s", a.w.domain.describeGaps())
+	case resets > 0 && !a.w.terms(h, conduct{}).AllowsReport():
+		a.w.fail("the stream has a reset under the promise")
+	}
 }

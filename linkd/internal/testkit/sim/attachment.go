@@ -32,8 +32,8 @@ type attachment interface {
 	lacks() string
 	// disagreement says how it differs from the switch while the traffic is paused; empty: it does not.
 	disagreement() string
-	// check verifies a settled episode, and starts the next. want is nil after the start.
-	check(want *expectation)
+	// check verifies a settled episode, and starts the next.
+	check(h *hearing)
 }
 
 var attachments = map[ClientKind]func(*world) attachment{

@@ -44,9 +44,9 @@ func newApplication(w *world, name, station string, number int) *ciscoClient {
 	}
 	if station != "" {
 		o.Desktop, o.Devices = station, []string{station}
-		c.observed.desktop = true
 	}
-	c.observed.name, c.observed.lossy = name, c.away.Load
+	c.observed.name = name
+	c.observed.conduct = func() conduct { return conduct{noReplay: c.away.Load(), isCisco: true, isDesktop: station != ""} }
 	if w.control != nil && w.lag == 0 { // its events are the model's
 		counterpart := o
 		o.Tap = newCiscoTranscriber(&c.observed.Transcript, station == "").add
@@ -124,7 +124,7 @@ func (c *ciscoClient) disagreement() string {
 	return c.w.differs(c.Name(), known)
 }
 
-func (c *ciscoClient) check(*expectation) {
+func (c *ciscoClient) check(*hearing) {
 	report := c.Report()
 	for _, fault := range report.Faults[c.faults:] {
 		c.w.fail("protocol violation: %s", fault)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
 // This file turns the messages of GED-188 into the form that the control node's
@@ -78,9 +79,33 @@ func (t *ciscoTranscriber) endsUnobserved(m ciscoapp.Message) bool {
 	return false
 }
 
+// checkOf returns the check whose exception would exempt m from the comparison, if there is one.
+func (t *ciscoTranscriber) checkOf(m ciscoapp.Message) promise.Check {
+	switch {
+	case t.endsUnobserved(m):
+		return promise.SameUnobservedEnds
+	case m.Name == "CALL_CLEARED_EVENT":
+		return promise.SameCallCleared
+	}
+	return ""
+}
+
+// namesIn returns the values of the fields in openingNames and requested. Generated names are left out, because
+// they have each cluster's call ID.
+func namesIn(m ciscoapp.Message) string {
+	var names []string
+	for _, f := range m.Floating {
+		isDestination := m.Name == "BEGIN_CALL_EVENT" && (f.Tag == ciscoTagDNIS || f.Tag == ciscoTagDialled)
+		if (isDestination || slices.Contains(openingNames[m.Name], f.Tag)) && !strings.HasPrefix(ciscoText(f), "call") {
+			names = append(names, ciscoText(f))
+		}
+	}
+	return strings.Join(names, " ")
+}
+
 // add is the client's Tap.
 func (t *ciscoTranscriber) add(opening int, m ciscoapp.Message) {
-	if strings.HasSuffix(m.Name, "_CONF") || m.Numbers["EventCause"] == ciscoSnapshotCause || t.endsUnobserved(m) {
+	if strings.HasSuffix(m.Name, "_CONF") || m.Numbers["EventCause"] == ciscoSnapshotCause {
 		return
 	}
 	if m.Name == "SYSTEM_EVENT" {
@@ -90,7 +115,7 @@ func (t *ciscoTranscriber) add(opening int, m ciscoapp.Message) {
 		}
 		return
 	}
-	out := streams.Message{Kind: m.Name}
+	out := streams.Message{Kind: m.Name, Check: t.checkOf(m), Detail: streams.Detail{Check: promise.SameCiscoNames, Text: namesIn(m)}}
 	m = withoutRequested(m)
 	text := []string{m.Name}
 	for _, name := range slices.Sorted(maps.Keys(m.Numbers)) {

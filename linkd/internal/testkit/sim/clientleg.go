@@ -5,20 +5,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
 // A further client is compared with the feed, not with the switch, so that its checks are the same
 // whatever happened on the switch leg.
-
-// commitTime is the "0.1 s or so" in which a position is committed while no node is slow or partitioned.
-const commitTime = 250 * time.Millisecond
-
-// together is the time within which two sessions of one name both resume from the older position.
-const together = 10 * time.Second
 
 // clientLeg is what a further client has received. Its host's mutex guards it.
 type clientLeg struct {
@@ -30,10 +24,9 @@ type clientLeg struct {
 
 // receipt is one event that a client has read.
 type receipt struct {
-	event   string
-	conn    *hostConn
-	number  int // on that connection, from 0
-	arrived time.Time
+	event  string
+	conn   *hostConn
+	number int // on that connection, from 0
 }
 
 func (r receipt) String() string { return r.event }
@@ -57,7 +50,7 @@ func (c *extraClient) record(device string, _ int, event []byte) {
 			c.leg.received, c.leg.checked = make(map[string][]receipt), make(map[string]int)
 		}
 		conn := c.host.current
-		c.leg.received[device] = append(c.leg.received[device], receipt{eventKey(string(rootElement.FindSubmatch(event)[1])), conn, conn.events, conn.arrived})
+		c.leg.received[device] = append(c.leg.received[device], receipt{eventKey(string(rootElement.FindSubmatch(event)[1])), conn, conn.events})
 		conn.events++
 	})
 }
@@ -96,10 +89,10 @@ func (f *feedEvents) read(feed *fsm.Feed) (fresh map[string]int, gap bool) {
 	return fresh, gap || err != nil
 }
 
-// checkClients verifies the further clients' events of a settled episode. want is nil after the start.
-func (w *world) checkClients(want *expectation) {
+// checkClients verifies the further clients' events of a settled episode.
+func (w *world) checkClients(h *hearing) {
 	for _, a := range w.attached {
-		a.check(want)
+		a.check(h)
 	}
 	if len(w.clients) == 0 {
 		return
@@ -111,15 +104,15 @@ func (w *world) checkClients(want *expectation) {
 		sessions[s.Identity]++
 	}
 	for _, c := range w.clients {
-		lost := c.Report().Lost
+		lost, client := c.Report().Lost, c.conduct()
+		c.leg.twins = sessions["client:"+c.Name()] > 1
+		client.namesake = client.namesake || c.leg.twins
 		c.host.locked(func() {
-			twins := c.leg.twins
-			c.leg.twins = sessions["client:"+c.Name()] > 1
 			switch {
-			case want == nil:
+			case h == nil:
 			case lost == c.leg.lost:
-				w.compareClient(c, fresh, want, twins || c.leg.twins)
-			case want.quorum && !switchGap && !w.o.Island && !c.listener.lossy && !c.mayLose && !twins:
+				w.compareClient(c, fresh, w.terms(h, client))
+			case !switchGap && !w.terms(h, client).Waives(promise.Resumes):
 				w.fail("%s received messagesLost although its events could be replayed", c.Name())
 			}
 			c.leg.lost = lost
@@ -130,8 +123,8 @@ func (w *world) checkClients(want *expectation) {
 	}
 }
 
-func (w *world) compareClient(c *extraClient, fresh map[string]int, want *expectation, twins bool) {
-	repeatable := want.duplicates(twins)
+// compareClient requires a client to have each event of the feed, and again only those that it had not confirmed.
+func (w *world) compareClient(c *extraClient, fresh map[string]int, terms *promise.Terms) {
 	for _, device := range w.devices {
 		events, received, from := w.feed.events[device], c.leg.received[device], c.leg.checked[device]
 		start := len(events) - fresh[device]
@@ -140,8 +133,12 @@ func (w *world) compareClient(c *extraClient, fresh map[string]int, want *expect
 			start = len(slices.DeleteFunc(slices.Clone(events[:start]), isPlay))
 			events = slices.DeleteFunc(slices.Clone(events), isPlay)
 		}
+		isComplete := promise.Decide(terms, func(t *promise.Terms) (bool, bool) {
+			ok := follows(events, start, received, from, func(r receipt) bool { return r.mayRepeat(t) })
+			return ok, ok
+		})
 		switch {
-		case follows(events, start, received, from, repeatable):
+		case isComplete:
 			w.count(func(r *Result) { r.ClientEvents += fresh[device] })
 		case follows(events, start, received, from, func(receipt) bool { return true }):
 			w.fail("%s received more duplicates of %s than documented\n  feed:     %v\n  received: %v", c.Name(), device, events[start:], received[from:])
@@ -151,24 +148,15 @@ func (w *world) compareClient(c *extraClient, fresh map[string]int, want *expect
 	}
 }
 
-// duplicates returns the rule for the events that may be replayed after their connection has ended:
-// those that the client had not confirmed. With a second session of its name, the replay may start
-// where that one's would.
-func (want *expectation) duplicates(twins bool) func(receipt) bool {
-	slack := commitTime
-	prompt := want.quorum && !slices.ContainsFunc(want.episode, func(f Fault) bool { return f.Kind != Crash && f.Kind != Restart && !kinds[f.Kind].harmless })
-	if gap, _ := want.episode.allowedGap(); !want.quorum {
-		slack = settleLimit
-	} else if !prompt {
-		slack += gap
+// mayRepeat reports whether an event may be replayed after its connection has ended: the client had not
+// confirmed it, or only just.
+func (r receipt) mayRepeat(terms *promise.Terms) bool {
+	i := slices.IndexFunc(r.conn.responses, func(o response) bool { return o.events > r.number })
+	if i < 0 {
+		return true
 	}
-	slack += 2 * 3 * want.episode.slowestFollower() // see Episode.replay
-	return func(r receipt) bool {
-		if twins && r.conn.ended.Sub(r.arrived) < together+replayTime+slack {
-			return true
-		}
-		return !slices.ContainsFunc(r.conn.responses, func(o response) bool { return o.events > r.number && r.conn.ended.Sub(o.at) >= slack })
-	}
+	excess := r.conn.ended.Sub(r.conn.responses[i].at) - promise.CommitTime
+	return excess <= 0 || terms.Excuses(promise.Deviation{Check: promise.ConfirmedOnce, By: excess})
 }
 
 // follows reports whether received[from:] is events[start:], except that a new connection may go back

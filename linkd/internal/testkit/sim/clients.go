@@ -71,12 +71,19 @@ type Client struct {
 type extraClient struct {
 	*tserver.TServer
 	Client
-	listener listener
-	host     *clientHost
-	rnd      *rand.Rand
-	mayLose  bool // in this episode its session or monitors expired, or it stalled before its first response to a probe
-	leg      clientLeg
-	observed observed
+	listener     listener
+	host         *clientHost
+	rnd          *rand.Rand
+	mayLose      bool // in this episode its session or monitors expired, or it stalled before its first response to a probe
+	leftHalfOpen bool // a connection, in this episode
+	leg          clientLeg
+	observed     observed
+}
+
+// conduct must be called by the goroutine that judges. A session that a half-open connection leaves behind is
+// a namesake from that moment, although it is counted only at the next check.
+func (c *extraClient) conduct() conduct {
+	return conduct{behind: longestStall, expired: c.mayLose, noReplay: c.listener.lossy, namesake: c.leg.twins || c.leftHalfOpen}
 }
 
 const firstClientPort = 1041
@@ -142,8 +149,8 @@ func (w *world) startClients(ctx context.Context, running *sync.WaitGroup) {
 			Dial:     func(ctx context.Context, to string) (net.Conn, error) { return confirming(dial(ctx, to)) },
 			Patience: patience * time.Duration(1+2*c.rnd.IntN(2)),
 		})
-		c.observed.name, c.observed.stall = c.Name(), longestStall+together
-		c.observed.lossy = func() bool { return c.listener.lossy || c.mayLose || c.leg.twins }
+		c.observed.name = c.Name()
+		c.observed.conduct = c.conduct
 		w.control.observeTServer(&c.observed, w.devices, c.listener.ber)
 		running.Go(func() { c.Run(ctx) })
 	}
@@ -153,9 +160,9 @@ func (w *world) startClients(ctx context.Context, running *sync.WaitGroup) {
 }
 
 // disturbClients has each further client follow a habit while the faults of an episode strike.
-func (w *world) disturbClients(want *expectation, faults *sync.WaitGroup) {
+func (w *world) disturbClients(firstFault time.Time, faults *sync.WaitGroup) {
 	for _, c := range w.clients {
-		faults.Go(func() { w.follow(c, want.firstFault()) })
+		faults.Go(func() { w.follow(c, firstFault) })
 	}
 	for _, a := range w.attached {
 		faults.Go(a.disturb)
@@ -180,7 +187,9 @@ func (w *world) follow(c *extraClient, fault time.Time) {
 		time.Sleep(upTo(2 * time.Second))
 	}
 	w.note("CLIENT %s on listener %s: %s", c.Name(), c.listener.name, habit)
-	switch c.mayLose = habit == Expires || habit == Tardy; habit {
+	c.mayLose = habit == Expires || habit == Tardy
+	c.leftHalfOpen = habit == HalfOpen
+	switch habit {
 	case Busy:
 		c.host.stall(4 * step)
 		time.Sleep(3*step + step/2)

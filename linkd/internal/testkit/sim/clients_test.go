@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
 )
 
@@ -54,14 +55,16 @@ func TestFollowsAllowsOnlyRepeatableEventsAgain(t *testing.T) {
 }
 
 func TestConfirmedEventsAreRepeatableOnlyWithASecondSession(t *testing.T) {
-	want, end := &expectation{quorum: true}, time.Now()
-	conn := &hostConn{ended: end, responses: []response{{end.Add(-time.Second), 1}}}
+	end := time.Now()
 	for _, c := range []struct {
-		twins, want bool
-		age         time.Duration
-	}{{false, false, 8 * time.Second}, {true, true, 8 * time.Second}, {true, false, 13 * time.Second}} {
-		if got := want.duplicates(c.twins)(receipt{conn: conn, arrived: end.Add(-c.age)}); got != c.want {
-			t.Errorf("second session %t, event of %v before the end: repeatable is %t", c.twins, c.age, got)
+		namesake, want bool
+		confirmed      time.Duration
+	}{{false, true, step}, {false, false, 8 * time.Second}, {true, true, 8 * time.Second}, {true, false, 13 * time.Second}} {
+		s := situationOf(Options{}, Episode{{Reconnect, 0, 0, 100, 0}})
+		s.client.namesake = c.namesake
+		conn := &hostConn{ended: end, responses: []response{{end.Add(-c.confirmed), 1}}}
+		if got := (receipt{conn: conn}).mayRepeat(promise.NewTerms(promise.Needs{}, s.allowances()...)); got != c.want {
+			t.Errorf("second session %t, event confirmed %v before the end: repeatable is %t", c.namesake, c.confirmed, got)
 		}
 	}
 }

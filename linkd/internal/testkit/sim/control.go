@@ -3,14 +3,11 @@ package sim
 import (
 	"context"
 	"fmt"
-	"math"
-	"net"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -23,7 +20,6 @@ import (
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
 	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/store"
-	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
 // The control node is a one-node cluster that never fails. It has its own link to the first switch,
@@ -33,8 +29,6 @@ import (
 const (
 	controlIP       = "10.0.9.1"
 	controlClientIP = "10.0.9.2"
-	// maxSkew is how far the times in a message may be from the control node's.
-	maxSkew = time.Second
 	// missingEventWait is how long a node without hot standby waits for BroadWorks to send a missing event again.
 	missingEventWait = 3 * time.Second
 )
@@ -49,9 +43,7 @@ type control struct {
 	// counterparts are the transcripts of its clients, by kind.
 	counterparts map[string]*streams.Transcript
 	observed     []*observed
-	// reordered says that BroadWorks has redelivered the events of several users in another order.
-	reordered bool
-	outcomes  []streams.Outcome // of the last comparison, in the order of observed
+	outcomes     []streams.Outcome // of the last comparison, in the order of observed
 }
 
 // observed is a client of the cluster under test that is compared with its counterpart.
@@ -60,12 +52,8 @@ type observed struct {
 	// connection returns the address of the client's node and the number of its connections so far.
 	// It is nil for a client whose habits end connections.
 	connection func() (address string, number int)
-	// lossy reports whether the client's own conduct in this episode allows a gap. May be nil.
-	lossy func() bool
-	// stall is how long it may have been behind when a connection ended.
-	stall time.Duration
-	// desktop is true for a Cisco client of one station.
-	desktop bool
+	// conduct returns what the client itself has done in this episode. It may be nil.
+	conduct func() conduct
 
 	streams.Transcript
 	comparison *streams.Comparison
@@ -174,167 +162,19 @@ func (c *control) isRecovering() bool {
 	v := n.Replica().View()
 	sw, _ := v.Switch(firstSwitch)
 	isOpen := func(g *fsmpb.Outage) bool { return g.ToMs == 0 }
-	return !sw.GetLinkUp() || slices.ContainsFunc(v.Gaps(firstSwitch), isOpen)
+	return !sw.GetLinkUp() || c.lacksChannelSet(v.ClusterID()) || slices.ContainsFunc(v.Gaps(firstSwitch), isOpen)
 }
 
-// tolerance derives from the injected faults how a client may differ. The client's report of a gap
-// is necessary for a difference, but never sufficient.
-func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
-	w, e := c.w, want.episode
-	t := streams.Tolerance{Replay: e.replay() + o.stall, Skew: maxSkew}
-	covered := w.promise(want).NoNotice
-	if w.o.sharesChannels() { // an event is received again only after the switch's timeout
-		t.Skew += timedOut
+// lacksChannelSet reports whether BroadWorks has forgotten the control node's channel set. Its channel can stay
+// open, so the node notices that only by its next heartbeat.
+func (c *control) lacksChannelSet(cluster string) bool {
+	if c.w.o.Protocol != BroadWorks {
+		return false
 	}
-	if c.delaysReceipt(want) || slices.ContainsFunc(w.o.Episodes, func(e Episode) bool { return e.has(ClockStep) }) {
-		t.Skew = math.MaxInt64
-	}
-	if !covered || e.slowsFailover() || e.mayLeaveNoLink() { // the switch can be without a link for long enough to be reported
-		t.Ignored = streams.SwitchStream
-	}
-	if o.HasGap() && !covered || c.reordersForSeconds(want) || c.mayLoseEvents(want) {
-		t.GapFrom = w.promise(want).GapFrom
-	}
-	// A desktop whose station was covered receives no report. Its call can still keep a party that left in the gap.
-	if !covered && !o.HasGap() && w.observed.HasGap() && o.desktop {
-		t.IgnoredKind = "CALL_CLEARED_EVENT"
-	}
-	if o.HasGap() && o.lossy != nil && o.lossy() {
-		t.GapFrom = w.began
-	}
-	return t
-}
-
-// mayReorder reports whether BroadWorks may have interleaved its subscriptions' events differently for the control node.
-func (c *control) mayReorder(want *expectation) bool {
-	return c.w.o.has(LeastHelpful) || c.w.o.Protocol == BroadWorks && want.movesChannel()
-}
-
-// reordersForSeconds reports whether BroadWorks may have delivered several steps of a call with its users
-// in another order. That changes which events the call has: a hold can precede the answer.
-func (c *control) reordersForSeconds(want *expectation) bool {
-	if c.w.o.has(LeastHelpful) && want.episode.has(Bandwidth) { // a narrow line stretches its subscriptions' delays
-		return true
-	}
-	return c.w.lostPathToBroadWorks(want) || c.w.o.sharesChannels() && (!want.quorum || want.episode.stallsElections())
-}
-
-// mayLoseEvents reports whether the control node may lose events that the cluster receives. A channel fault strikes
-// it too, and it has no hot standby. The judge still compares the cluster with the switch.
-func (c *control) mayLoseEvents(want *expectation) bool {
-	return c.w.o.has(LeastHelpful) && want.episode.has(ChannelFault)
-}
-
-// delaysReceipt reports whether events may have reached the cluster late: in a gap, over a slow path,
-// or over one that was cut too briefly for a failover.
-func (c *control) delaysReceipt(want *expectation) bool {
-	e := want.episode
-	return !c.w.promise(want).NoNotice || e.has(Latency, Bandwidth) || e.silencesSwitch() || want.leaderStayed.Load() && e.has(SwitchCut, Isolation, Cut)
-}
-
-// disagreement says how a client differs from its counterpart; empty: none does.
-func (c *control) disagreement(want *expectation) string {
-	if c == nil || want == nil {
-		return ""
-	}
-	c.outcomes, c.reordered = nil, false
-	for _, o := range c.observed {
-		t := c.tolerance(o, want)
-		if o.HasGap() && t.GapFrom.IsZero() {
-			return o.name + " received a report of a gap that the fault does not allow"
-		}
-		outcome := o.comparison.Compare(t)
-		if outcome.Difference != "" && c.mayReorder(want) {
-			t.Unordered, c.reordered = true, true
-			outcome = o.comparison.Compare(t)
-		}
-		if c.outcomes = append(c.outcomes, outcome); outcome.Difference != "" {
-			return o.name + ": " + outcome.Difference
+	for _, set := range c.w.pbx.Xsi().Sets {
+		if strings.Contains(set.ID, cluster) {
+			return false
 		}
 	}
-	return c.agentsDisagreement()
-}
-
-// check ends an episode without a disagreement, and starts the next. want is nil after the start.
-func (c *control) check(want *expectation) {
-	if c == nil {
-		return
-	}
-	w, gap := c.w, want == nil
-	if slices.ContainsFunc(c.observed, (*observed).HasGap) {
-		defer time.Sleep(replayTime) // a failover in the next episode would rightly repeat an unconfirmed report
-	}
-	for i, o := range c.observed {
-		if o.connection != nil {
-			address, number := o.connection()
-			// A client may leave when it is told that the switch is disabled, as after a lost path to BroadWorks.
-			if want != nil && number != o.number && w.promise(want).NoNotice && want.spares(o.node) && !w.lostPathToBroadWorks(want) {
-				w.fail("%s lost its connection to a node that was unharmed", o.name)
-			}
-			o.node, _, _ = net.SplitHostPort(address)
-			o.number = number
-		}
-		if want != nil {
-			outcome := c.outcomes[i]
-			o.comparison.Accept(outcome)
-			w.count(func(r *Result) {
-				r.Controlled, r.Duplicates = r.Controlled+outcome.Compared, r.Duplicates+outcome.Duplicates
-			})
-			gap = gap || o.HasGap() && (o.lossy == nil || !o.lossy())
-		}
-	}
-	for _, t := range c.transcripts() {
-		t.Clear()
-	}
-	if c.reordered {
-		w.count(func(r *Result) { r.Reordered++ })
-	}
-	if gap || c.reordered || c.delaysReceipt(want) || c.reordersForSeconds(want) || c.mayLoseEvents(want) {
-		c.restart()
-	}
-}
-
-// restart begins the comparison again. A call that has met a gap or a delay differs to its end, so the switch
-// first clears all calls.
-func (c *control) restart() {
-	w := c.w
-	w.awaitPace(func(m *model.Model) []*model.Call { return m.Calls.All() })
-	w.eachModel(func(m *model.Model) {
-		for _, call := range m.Calls.All() {
-			_, _ = m.Do(model.Move{Action: "clearcall", Call: call.ID.String()}) // it may have ended with another
-		}
-	})
-	time.Sleep(w.lag + 2*step)
-	// The control node may have lost an event, and holds the user's later ones back.
-	if w.o.has(LeastHelpful) || w.o.Protocol == BroadWorks && w.o.has(Restarts) {
-		time.Sleep(missingEventWait)
-	}
-	c.awaitSilence(2 * step)
-	for _, o := range c.observed {
-		o.comparison.Skip()
-	}
-	for _, t := range c.transcripts() {
-		t.Restart()
-	}
-}
-
-// awaitSilence waits until no client has received anything for a time. A comparison that allows a gap
-// does not notice a message in flight, and the next one would take it for an extra message.
-func (c *control) awaitSilence(length time.Duration) {
-	busy := func(t *streams.Transcript) bool { return time.Since(t.LastReceipt()) < length }
-	for began := time.Now(); c != nil && time.Since(began) < settleLimit; time.Sleep(step / 2) {
-		if synctest.Wait(); !slices.ContainsFunc(c.transcripts(), busy) {
-			return
-		}
-	}
-}
-
-func (c *control) transcripts() (all []*streams.Transcript) {
-	for _, o := range c.observed {
-		all = append(all, &o.Transcript)
-	}
-	for _, t := range c.counterparts {
-		all = append(all, t)
-	}
-	return all
+	return true
 }

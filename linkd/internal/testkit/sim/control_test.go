@@ -1,14 +1,14 @@
 package sim
 
 import (
+	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
+	"github.com/holdline/holdline/linkd/internal/testkit/tally"
 )
 
 // singleFaults are the failures that hot standby and a quorum must hide.
@@ -17,14 +17,10 @@ var singleFaults = []Kind{Crash, Crash, Restart, Pause, Isolation, Isolation, Pa
 // drawSingleFaults returns a run with hot standby, every kind of client, and one fault per episode.
 func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Options {
 	o := Options{Seed: seed, Protocol: p, Control: true, Hurried: true, Brief: seed%8 != 0, With: ClientKinds(), Clients: []Client{{Listener: "any"}}}
-	if names, listed := os.LookupEnv("SIM_WITH"); listed {
-		o.With = nil
-		for name := range strings.FieldsSeq(names) {
-			o.With = append(o.With, ClientKind(name))
-		}
-	}
-	o.Traits = slices.DeleteFunc(p.Supported(traits(t, seed)), func(trait Trait) bool {
-		return !(&Options{Traits: []Trait{trait}}).hot() || trait == Restarts || trait == SlowHeartbeat
+	o.Traits = p.Supported(DrawTraits(seed))
+	choose(t, &o)
+	o.Traits = slices.DeleteFunc(o.Traits, func(trait Trait) bool {
+		return trait.preventsHotStandby() || trait == Restarts || trait == SlowHeartbeat
 	})
 	if seed%3 == 0 { // a failover between sites takes longer, so more events meet it
 		o.Delay = 15 * time.Millisecond
@@ -36,11 +32,8 @@ func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Optio
 	if o.has(Sites) {
 		from = append(from, slices.Repeat([]Kind{SiteReset, SiteSilent}, 4)...)
 	}
-	if names := os.Getenv("SIM_KINDS"); names != "" {
-		from = nil
-		for name := range strings.FieldsSeq(names) {
-			from = append(from, Kind(name))
-		}
+	if chosen := listed(t, "SIM_KINDS", slices.Sorted(maps.Keys(kinds))); len(chosen) > 0 {
+		from = chosen
 	}
 	rnd := rand.New(rand.NewPCG(seed, 8))
 	for range episodes {
@@ -54,40 +47,15 @@ func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Optio
 	return o
 }
 
-// TestFailoverChangesNothing injects SIM_FAULTS single faults on each protocol, or on SIM_PROTOCOL,
-// and compares every kind of client with the control node's.
+// TestFailoverChangesNothing injects single faults, and compares every kind of client with the control node's.
 func TestFailoverChangesNothing(t *testing.T) {
-	all := Protocols()
-	if p := os.Getenv("SIM_PROTOCOL"); p != "" {
-		all = []Protocol{Protocol(p)}
+	episodes := short.Or(2, 8)
+	if isSet("SIM_SEEDS") {
+		episodes = 25
 	}
-	first := uint64(setting(t, "SIM_SEED", 1))
-	for _, p := range short.First(all) {
-		wanted := setting(t, "SIM_FAULTS", short.Or(2, 10))
-		if p == FreeSWITCH { // see directedProtocols
-			wanted = setting(t, "SIM_FAULTS", 4)
-		}
-		perSeed := min(wanted, setting(t, "SIM_EPISODES", 25))
-		t.Run(string(p), func(t *testing.T) {
-			var total Result
-			faults := 0
-			runSeeds(t, first, func(seed uint64) bool { return int(seed-first)*perSeed < wanted }, func(seed uint64) Options {
-				return drawSingleFaults(t, seed, p, perSeed)
-			}, func(_ Options, r Result) {
-				for _, n := range r.Injected {
-					faults += n
-				}
-				total.Controlled, total.Duplicates = total.Controlled+r.Controlled, total.Duplicates+r.Duplicates
-				total.Reordered, total.Promised = total.Reordered+r.Reordered, total.Promised+r.Promised
-				total.Failovers, total.Responses = total.Failovers+r.Failovers, total.Responses+r.Responses
-			})
-			t.Logf("%d faults, %d that status promised to survive, %d new terms, %d messages equal the control node's, %d duplicates, %d responses, %d episodes in another order",
-				faults, total.Promised, total.Failovers, total.Controlled, total.Duplicates, total.Responses, total.Reordered)
-			if total.Controlled == 0 {
-				t.Error("nothing was compared")
-			}
-		})
-	}
+	runSeeds(t, short.Or(1, len(protocols)), func(t *testing.T, seed uint64, _ *tally.Tally) Options {
+		return drawSingleFaults(t, seed, protocolOf(t, seed), setting(t, "SIM_EPISODES", episodes))
+	})
 }
 
 // A difference without a fault is an error of the comparison, or an accident in the product.

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"context"
-	"strings"
 )
 
 // Cuts is the number of variants of Cut. Each bit of a variant cuts one path among the target node
@@ -39,24 +38,27 @@ func cutPaths(ctx context.Context, m *machine, variant int) {
 	<-ctx.Done()
 }
 
-// servable reports whether a three-node cluster has to keep serving through a cut, without losing
-// an event: a node that may lead still reaches both the switch and another node.
-func (m *machine) servable(variant int) bool {
-	for i, node := range m.ends() {
-		pbx, peers := true, 0
-		for bit, p := range paths {
-			switch open := variant>>bit&1 == 0; {
-			case p == [2]int{i, theSwitch}:
-				pbx = open
-			case open && p[1] != theSwitch && (p[0] == i || p[1] == i):
-				peers++
-			}
+// reachesSwitchAndPeer reports whether a cut leaves one of its three nodes a path to the switch and to another node.
+func reachesSwitchAndPeer(variant, node int) bool {
+	var reachesSwitch, reachesPeer bool
+	for bit, p := range paths {
+		if variant>>bit&1 == 1 || p[0] != node && p[1] != node {
+			continue
 		}
-		if pbx && peers > 0 && node != m.w.witness() && (!m.w.o.Island || node == m.w.machines[0]) {
-			return true
+		if p[1] == theSwitch {
+			reachesSwitch = true
+		} else {
+			reachesPeer = true
 		}
 	}
-	return false
+	return reachesSwitch && reachesPeer
+}
+
+func (o *Options) witnesses() int {
+	if o.Witness {
+		return 1
+	}
+	return 0
 }
 
 // witness returns the machine that is drained and has no path to the switch, or nil.
@@ -65,10 +67,4 @@ func (w *world) witness() *machine {
 		return nil
 	}
 	return w.machines[len(w.machines)-1]
-}
-
-// crossed reports whether the client's complaint is what an island allows: sessions do not
-// survive its forming and healing.
-func (w *world) crossed(complaint string) bool {
-	return w.o.Island && strings.Contains(complaint, "had cross reference ID")
 }

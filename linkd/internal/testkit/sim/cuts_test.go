@@ -1,13 +1,15 @@
 package sim
 
 import (
+	"maps"
 	"math/rand/v2"
-	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
+	"github.com/holdline/holdline/linkd/internal/testkit/tally"
 )
 
 var layouts = map[string]Options{
@@ -30,36 +32,28 @@ func cutEpisodes(rnd *rand.Rand, variants []int) (all []Episode) {
 	return all
 }
 
-// TestEveryCut draws SIM_CUTS cuts for each layout, in rounds that contain every combination once.
-// Seeds alternate between one site and three, and between the model's events and the relay.
+// TestEveryCut gives the seeds each layout in turn, or SIM_LAYOUT. Sixteen seeds of a layout are a round, which
+// has every combination of cuts once. Runs alternate between one site and three, and between the model's
+// events and the relay.
 func TestEveryCut(t *testing.T) {
 	const perRun = 4
-	if os.Getenv("SIM_CUTS") == "" {
+	if !isSet("SIM_SEEDS") {
 		t.Skip("make simulate-cuts runs it")
 	}
-	for name, o := range short.FirstNamed(layouts) {
-		if only := os.Getenv("SIM_LAYOUT"); only != "" && only != name {
-			continue
-		}
-		t.Run(name, func(t *testing.T) {
-			var total Result
-			var gap time.Duration
-			first, cuts := setting(t, "SIM_SEED", 0), setting(t, "SIM_CUTS", perRun)
-			more := func(seed uint64) bool { return int(seed) < first+(cuts+perRun-1)/perRun }
-			runSeeds(t, uint64(first), more, func(seed uint64) Options {
-				round, part := seed/(Cuts/perRun), seed%(Cuts/perRun)
-				variants := rand.New(rand.NewPCG(round, 3)).Perm(Cuts)[part*perRun:][:perRun]
-				o.Seed, o.Strict, o.Relay, o.Delay = seed, true, round%2 == 1 && o.Protocol == "", time.Duration((seed+round/2)%2)*15*time.Millisecond
-				o.Episodes = cutEpisodes(rand.New(rand.NewPCG(o.Seed, 4)), variants)
-				return o
-			}, func(_ Options, r Result) {
-				total.Events, total.Failovers, gap = total.Events+r.Events, total.Failovers+r.Failovers, max(gap, r.LongestGap[Cut])
-			})
-			if t.Logf("%d cuts, %d new terms, %d events compared, longest gap %s", cuts, total.Failovers, total.Events, gap); total.Events == 0 {
-				t.Error("nothing was compared")
-			}
-		})
+	names := slices.Sorted(maps.Keys(layouts))
+	if chosen := listed(t, "SIM_LAYOUT", names); len(chosen) > 0 {
+		names = chosen
 	}
+	runSeeds(t, 1, func(_ *testing.T, seed uint64, _ *tally.Tally) Options {
+		o, run := layouts[names[seed%uint64(len(names))]], seed/uint64(len(names))
+		round, part := run/(Cuts/perRun), run%(Cuts/perRun)
+		variants := rand.New(rand.NewPCG(round, 3)).Perm(Cuts)[part*perRun:][:perRun]
+		o.Seed, o.Strict = seed, true
+		o.Relay = round%2 == 1 && o.Protocol == ""
+		o.Delay = time.Duration((run+round/2)%2) * betweenSites
+		o.Episodes = cutEpisodes(rand.New(rand.NewPCG(seed, 4)), variants)
+		return o
+	})
 }
 
 func TestLeadershipPlacement(t *testing.T) {

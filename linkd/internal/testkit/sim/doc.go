@@ -6,6 +6,8 @@
 // A run is a list of episodes. In each, faults strike, alone or overlapping; then all are
 // repaired, the cluster must settle, and everything that happened is checked.
 //
-// It never opens a socket. A seed fixes the faults and the calls, but not the scheduling of
-// goroutines, so a failure may need several runs to repeat.
+// Package promise has the checks, and exceptions.go the only table of their exceptions.
+//
+// It never opens a socket. A seed fixes the faults and the calls. The order of goroutines repeats only
+// under the overlay of make simulate.
 package sim

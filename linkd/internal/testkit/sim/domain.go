@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/drill/tserver"
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
@@ -32,7 +33,7 @@ type judge interface {
 	MessagesLost(connection int)
 	Restarted()
 	Counts() (sent, received int)
-	Check(streams.Promise) streams.Verdict
+	Review(*promise.Terms, streams.Gaps) streams.Verdict
 }
 
 // domain is a switching domain: one switch, and the T-Server whose events and requests are checked.
@@ -52,14 +53,11 @@ type domain struct {
 	links     string        // their blocks of the configuration
 	observed  observed      // the client
 	requests  requests
-	checked   checkedGaps
+	checked   checkedLosses
+	losses    lossRecord // since then
 	recovery  recovery
 	cue       *pendingCue // the switch's mutex guards it
 	faults    int         // of the client, at the last check
-	// lostLinks is expectation.lostServers of the last episode.
-	lostLinks atomic.Pointer[[]string]
-	// standbys had all monitors at the start of the episode, on nodes that it neither harms nor drains.
-	standbys []standby
 
 	longest        atomic.Int64 // gap in the event flow in this episode
 	notified       atomic.Int64 // when the client last received messagesLost, in Unix milliseconds
@@ -82,7 +80,7 @@ func (d *domain) awaitsNotice() bool {
 func (w *world) makeDomains() error {
 	w.domain = &domain{w: w, o: &w.o, name: firstSwitch}
 	if w.domains = []*domain{w.domain}; w.o.Second != "" {
-		o := &Options{Seed: w.o.Seed + 1<<32, Dir: w.o.Dir, Protocol: w.o.Second, Witness: w.o.Witness, Hurried: w.o.Hurried, Strict: w.o.Strict}
+		o := &Options{Seed: w.o.Seed + 1<<32, Nodes: w.o.Nodes, Delay: w.o.Delay, Dir: w.o.Dir, Protocol: w.o.Second, Witness: w.o.Witness, Hurried: w.o.Hurried, Strict: w.o.Strict}
 		w.domains = append(w.domains, &domain{w: w, o: o, name: "second", number: 1})
 	}
 	for _, d := range w.domains {
@@ -273,58 +271,51 @@ func (d *domain) measureGap() {
 	d.sent, d.received = sent, received
 }
 
-// check verifies a settled episode, and starts the next. want is nil after the start.
-func (d *domain) check(want *expectation, v streams.Verdict) {
-	w, gap := d.w, time.Duration(d.longest.Swap(0))
-	faults := d.client.Report().Faults[d.faults:]
-	if d.faults += len(faults); want == nil {
+// check verifies a settled episode apart from the T-Server's events, and starts the next.
+func (d *domain) check(h *hearing, v streams.Verdict) {
+	pause := time.Duration(d.longest.Swap(0))
+	complaints := d.client.Report().Faults[d.faults:]
+	d.faults += len(complaints)
+	if h == nil {
 		return
 	}
-	d.checkRequests(want)
-	for _, fault := range faults {
-		// Without commits or a link MonitorStart fails. The client must still have its monitors in the end.
-		refused := (!want.quorum || want.episode.switchFails() || want.episode.stallsCommits()) && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")
-		// A BroadWorks snapshot that was delayed clears a connection that other users' events have shown.
-		returns := want.episode.has(ChannelFault) && strings.Contains(fault, ": resurrected: ")
-		if !w.crossed(fault) && !refused && !returns {
-			w.fail("protocol violation: %s", fault)
+	terms := d.terms(h, conduct{})
+	for _, complaint := range complaints {
+		if !terms.Waives(checkOf(complaint)) {
+			d.w.fail("protocol violation: %s", complaint)
 		}
 	}
-	allowed, worst := want.episode.allowedGap()
-	allowed += failoverTrips * 2 * w.o.Delay
-	if sync := want.episode.slowestFollower(); want.warned {
-		allowed += failoverSyncs * sync
-	} else { // status notices a slow disk only after some seconds, or from 100 ms a sync
-		allowed += min(failoverSyncs*sync, timedOut)
-	}
-	if w.o.limited() {
-		allowed += contested
-	}
-	if !d.protocol.csta && want.episode.has(LinkMute) { // only CSTA links are compared, so a keepalive must time out
-		allowed += timedOut
-	}
-	if d.o.sharesChannels() && want.episode.has(SiteSilent) { // only the silent XSP can delete its channels
-		allowed += timedOut
-	}
-	if d.o.Protocol == BroadWorks && want.episode.has(CutLine) { // only the heartbeat finds a tunnel over that line dead
-		allowed += timedOut
-	}
-	if d.o.Protocol == FreeSWITCH && want.episode.has(SlowResponse) { // a connection's events wait for its command
-		allowed += timedOut
-	}
-	allowed += want.refusalGrace
-	if w.boundsGap(want) && gap > allowed+w.lag {
-		w.fail("no event of %s for %s with a healthy quorum; the bound is %s", d.name, gap, allowed)
-	}
-	w.count(func(r *Result) {
-		switch r.Events += v.Compared; {
+	d.checkRequests(h, terms)
+	d.checkGaps(h, v)
+	d.checkPause(h.episode.worst(), pause, terms)
+	d.w.count(func(r *Result) {
+		r.Events += v.Compared
+		switch {
 		case v.Lost:
 			r.Resynced++
 		case v.Notices > 0:
 			r.Needless++
 		}
-		if w.boundsGap(want) {
-			r.LongestGap[worst] = max(r.LongestGap[worst], gap)
-		}
 	})
+}
+
+// checkOf returns the check that a complaint of the model T-Server belongs to, or none if it has no exception.
+func checkOf(complaint string) promise.Check {
+	switch {
+	case strings.Contains(complaint, ": MonitorStart ") && strings.Contains(complaint, "CSTAErrorCode"):
+		return promise.AcceptsMonitors
+	case strings.Contains(complaint, ": resurrected: "):
+		return promise.StaysCleared
+	case strings.Contains(complaint, "had cross reference ID"):
+		return promise.KeepsMonitors
+	}
+	return ""
+}
+
+func (d *domain) checkPause(worst Kind, pause time.Duration, terms *promise.Terms) {
+	bound := kinds[worst].gap
+	if pause > bound && !terms.Excuses(promise.Deviation{Check: promise.ShortPause, By: pause - bound}) {
+		d.w.fail("no event of %s for %s; the bound for %s is %s, and the exceptions do not cover the rest", d.name, pause, worst, bound)
+	}
+	d.w.count(func(r *Result) { r.LongestGap[worst] = max(r.LongestGap[worst], pause) })
 }

@@ -59,7 +59,8 @@ func newEdgeClient(w *world) attachment {
 		Name: "the edge's client", Links: []string{w.listenerAddress(w.edge)}, Devices: w.devices, Stays: true, Gaps: true, Tap: e.observed.tap(e.record), TapLost: func(int) { e.observed.NoteGap() }, Patience: patience,
 		PerDevice: w.o.Protocol == BroadWorks, Rejoins: w.protocol.channels, Dial: (&stack{network: w.net, ip: edgeIP}).dial,
 	})
-	e.observed.name, e.observed.stall = e.Name(), longestEdgeFault
+	e.observed.name = e.Name()
+	e.observed.conduct = func() conduct { return conduct{behind: longestEdgeFault} }
 	w.control.observeTServer(&e.observed, w.devices, false)
 	return e
 }
@@ -146,13 +147,13 @@ func (e *edgeClient) lacks() string {
 
 func (e *edgeClient) disagreement() string { return e.w.differs(e.Name(), e.Told()) }
 
-func (e *edgeClient) check(want *expectation) {
+func (e *edgeClient) check(h *hearing) {
 	w, leader := e.w, e.w.leader().running()
 	if slices.ContainsFunc(leader.Configuration().Servers, func(s raft.Server) bool { return s.ID == edgeID && s.Suffrage == raft.Voter }) {
 		w.fail("the edge was promoted")
 	}
 	for _, d := range w.domains {
-		if slices.ContainsFunc(d.protocol.standbys(d), func(s standby) bool { return s.ip == edgeIP }) {
+		if slices.Contains(d.protocol.standbys(d), edgeIP) {
 			w.fail("the edge holds a link to %s", d.name)
 		}
 	}
@@ -161,7 +162,7 @@ func (e *edgeClient) check(want *expectation) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch {
-	case want == nil || e.killed:
+	case h == nil || e.killed:
 	case e.Connections() != e.connections:
 		w.fail("the edge's client reconnected")
 	default:

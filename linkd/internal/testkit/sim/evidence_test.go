@@ -9,8 +9,8 @@ import (
 	"github.com/holdline/holdline/fsm"
 )
 
-// keepLog writes a run's committed entries to a temporary file that outlives the test. A seed does
-// not repeat a run, but its Raft log repeats what the state machine did.
+// keepLog writes a run's committed entries to a temporary file that outlives the test. They repeat
+// what the state machine did, even if the run had no overlay.
 func keepLog(t *testing.T, log []LogEntry) {
 	f, err := os.CreateTemp("", "holdline-sim-*.jsonl")
 	if err != nil {

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"context"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -71,9 +70,9 @@ type kind struct {
 	harmless bool // the node stays healthy
 	shared   bool // it strikes all voters
 	destroys bool // the node's data may be lost
-	minority bool // it is injected only while a quorum is unharmed
+	minority bool // only a minority of the nodes may meet it
 	impairs  bool // a loss during it is an impaired episode: see impairments.go
-	// apart kinds need an episode or options of their own, and are not in Kinds.
+	// apart kinds are drawn only if Options.Kinds names them.
 	apart bool
 }
 
@@ -132,8 +131,8 @@ var kinds = map[Kind]kind{
 	SlowResponse:    {inject: slowResponse, gap: planned, harmless: true, apart: true},
 	QuorumLoss:      {inject: loseQuorum, shared: true, apart: true},
 
-	SwitchPause:       {inject: pauseSwitch, harmless: true, apart: true},
-	SwitchUnreachable: {inject: cutOffSwitch, harmless: true, apart: true},
+	SwitchPause:       {inject: pauseSwitch, gap: planned, harmless: true, apart: true},
+	SwitchUnreachable: {inject: cutOffSwitch, gap: detected, harmless: true, apart: true},
 	ServerSilent:      {inject: silenceServer, gap: timedOut, harmless: true, apart: true},
 
 	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},
@@ -143,9 +142,8 @@ var kinds = map[Kind]kind{
 	SwitchRestart: {inject: restartSwitch, harmless: true, apart: true},
 }
 
-// Kinds lists the kinds that the cluster is expected to survive.
-func Kinds() []Kind {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(kinds)), func(k Kind) bool { return kinds[k].apart })
+func (k Kind) strikesDisk() bool {
+	return slices.Contains([]Kind{SlowDisk, StalledDisk, SlowStorage, StalledStorage, SlowFollower, FullDisk, TornWrite, BitFlip}, k)
 }
 
 func crash(ctx context.Context, m *machine, _ int) {
@@ -361,8 +359,8 @@ func (m *machine) setDrained(ctx context.Context, drained bool) (done bool) {
 }
 
 func drain(ctx context.Context, m *machine, _ int) {
-	// An operator does not drain the last nodes that can serve.
-	if !m.w.draining.CompareAndSwap(false, true) {
+	// An operator does not drain the last nodes that can serve, and a witness is drained already.
+	if m == m.w.witness() || !m.w.draining.CompareAndSwap(false, true) {
 		m.w.missed(Drain)
 		return
 	}

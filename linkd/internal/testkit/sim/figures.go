@@ -3,7 +3,6 @@ package sim
 import (
 	"encoding/json"
 	"fmt"
-	"math"
 	"net/http"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	"github.com/holdline/holdline/linkd/internal/apps/report"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
 // checkSince requires an agent's since to be the time of the last event that changed its state.
@@ -39,10 +39,10 @@ func (a *appClient) checkSince(e *appevent.Event) {
 
 // figuresDisagreement says how the queue figures of two nodes differ; empty: they do not. Reading them
 // takes time, in which a request can change them.
-func (w *world) figuresDisagreement(want *expectation) string {
+func (w *world) figuresDisagreement(h *hearing) string {
 	for _, a := range w.attached {
 		if app, ok := a.(*appClient); ok {
-			return app.figuresDisagreement(want)
+			return app.figuresDisagreement(h)
 		}
 	}
 	return ""
@@ -50,16 +50,18 @@ func (w *world) figuresDisagreement(want *expectation) string {
 
 // figuresDisagreement requires the same queue figures from all nodes while traffic is paused, and those of the
 // control node since the last episode that allowed a difference.
-func (a *appClient) figuresDisagreement(want *expectation) string {
+func (a *appClient) figuresDisagreement(h *hearing) string {
 	w := a.w
 	if leader := w.leader().running(); leader == nil || leader.Replica().View().Level() < fsm.LevelVisits {
 		return ""
 	}
 	var skew time.Duration
-	compared := want != nil && a.observed.comparison != nil && !a.figuresFrom.IsZero()
+	compared := a.observed.comparison != nil && !a.figuresFrom.IsZero() && w.control.staysInStep(h)
 	if compared {
-		t := w.control.tolerance(&a.observed, want)
-		skew, compared = t.Skew, t.GapFrom.IsZero() && t.Skew != math.MaxInt64 && !w.control.reordered
+		skew = promise.MaxSkew
+		if w.o.sharesChannels() { // see the exception broadworks-redelivery-time
+			skew += timedOut
+		}
 	}
 	if !compared {
 		// The cluster's wall time can lag after a failover, so the period begins within the quiet that has preceded.

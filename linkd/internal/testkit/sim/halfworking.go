@@ -36,8 +36,22 @@ func stopEvents(ctx context.Context, m *machine, variant int) {
 	}
 }
 
+func responseDelay(variant int) time.Duration {
+	return []time.Duration{1500 * time.Millisecond, 4 * time.Second, 5500 * time.Millisecond, 8 * time.Second}[variant%4]
+}
+
+// slowResponses adds up the delays of an episode's slow responses.
+func (e Episode) slowResponses() (d time.Duration) {
+	for _, f := range e {
+		if f.Kind == SlowResponse {
+			d += responseDelay(f.Variant)
+		}
+	}
+	return d
+}
+
 func slowResponse(_ context.Context, m *machine, variant int) {
-	delay := []time.Duration{1500 * time.Millisecond, 4 * time.Second, 5500 * time.Millisecond, 8 * time.Second}[variant%4]
+	delay := responseDelay(variant)
 	const window = 2 * requestEvery
 	err := m.w.pbx.Break(switchsim.Fault{
 		Kind: "slow", Services: []string{m.w.protocol.requestService}, Count: 1, Seconds: window.Seconds(),

@@ -111,8 +111,9 @@ func (h *hotDesk) disagreement() string {
 	return ""
 }
 
-func (h *hotDesk) check(want *expectation) {
-	if lost := h.lost.Swap(false); lost && want != nil && h.w.promise(want).NoNotice {
+func (h *hotDesk) check(episode *hearing) {
+	lost := h.lost.Swap(false)
+	if lost && episode != nil && !h.w.terms(episode, conduct{}).AllowsReport() {
 		h.w.fail("the hot desk's client received messagesLost")
 	}
 }

@@ -47,7 +47,7 @@ func (e Episode) impaired() bool {
 		return false
 	}
 	isLoss := slices.Contains([]Kind{Crash, Isolation, SiteReset, SiteSilent}, e[1].Kind)
-	return isLoss && e[0].At < e[1].At
+	return isLoss && e[0].At < e[1].At && e[1].At < e[0].At+e[0].For
 }
 
 // slowestFollower returns the longest sync that a SlowFollower fault causes.
@@ -60,48 +60,19 @@ func (e Episode) slowestFollower() (sync time.Duration) {
 	return sync
 }
 
-// leavesNoService reports whether an impaired episode loses the only forwarding node or the only working link.
-func (w *world) leavesNoService(e Episode, target func(node int) *machine) bool {
-	if !e.impaired() {
-		return false
-	}
-	lost := target(e[1].Node)
-	switch e[0].Kind {
-	case CutLine:
-		return lost == w.witness()
-	case LinkRefuses:
-		workingLink := 1 - e[0].Variant%2
-		return e.has(SiteReset, SiteSilent) && lost == w.machines[workingLink]
-	}
-	return false
-}
-
-// losesOnlyCover reports whether an episode loses the only node that is connected to the working link, before
-// the other link's refusal can be known. No standby then has the events, and status cannot warn of that.
-func (w *world) losesOnlyCover(e Episode, target func(node int) *machine) bool {
-	if !e.impaired() || e[0].Kind != LinkRefuses || time.Duration(e[1].At-e[0].At)*time.Millisecond >= noticedImpairment {
-		return false
-	}
-	workingLink := 1 - e[0].Variant%2
-	return !slices.ContainsFunc(w.machines, func(m *machine) bool { return m != target(e[1].Node) && m.connectedTo(workingLink) })
-}
-
-// refusesBeforeAnchors reports whether a link is about to refuse work while status warns of its loss, because
-// late monitors have kept the standbys from anchoring.
-func (w *world) refusesBeforeAnchors(e Episode, target func(node int) *machine) bool {
-	return e.impaired() && e[0].Kind == LinkRefuses && w.lag > 0 && !w.promisesToSurvive(e[:1], target)
-}
-
 // askBeforeLoss records what status says about the loss of an impaired episode. Once the cluster has had
 // time to notice the impairment, status must promise neither too much nor too little.
-func (w *world) askBeforeLoss(want *expectation, lost *machine) {
-	impairment, f := want.episode[0], want.episode[1]
-	want.promised, want.warned = w.promises(w.losses(f, lost, lost))
-	age := time.Duration(f.At-impairment.At) * time.Millisecond
+func (w *world) askBeforeLoss(h *hearing) {
+	impairment, f := h.episode[0], h.episode[1]
+	lost, p := w.target(h, f), h.plans[w.domain]
+	promised, warned := w.promises(w.lossesOf(f, lost, lost))
+	h.note(func(c *course) { c.statusPromised, c.statusWarned = promised, warned })
+	survivable := p.keepsQuorum() && !p.mayLoseAllLinks()
+	age := milliseconds(f.At - impairment.At)
 	switch {
-	case want.promised && !want.quorum && age >= noticedImpairment:
+	case promised && !survivable && age >= noticedImpairment:
 		w.fail("status promises to survive %s on %s, which leaves no quorum or no working link", f.Kind, lost.id)
-	case !want.promised && want.quorum && age >= settledImpairment && w.o.hot():
+	case !promised && survivable && age >= settledImpairment && w.o.hot() && w.o.has(Sites):
 		w.fail("status does not promise to survive %s on %s, although a quorum and a link would work", f.Kind, lost.id)
 	}
 }

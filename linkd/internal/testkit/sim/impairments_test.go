@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
+	"github.com/holdline/holdline/linkd/internal/testkit/tally"
 )
 
 var impairments = []Kind{SlowFollower, SlowFollower, CutLine, LinkRefuses}
@@ -19,7 +20,6 @@ func drawImpaired(t *testing.T, seed uint64, p Protocol, episodes int) Options {
 	o.Traits = slices.DeleteFunc(o.Traits, func(trait Trait) bool { return trait == Sites || trait == Edge })
 	o.Traits = append(o.Traits, Sites)
 	o.Brief, o.Witness = true, seed%2 == 0
-	o.Control = setting(t, "SIM_CONTROL", 1) != 0
 	from := slices.Clone(impairments)
 	if names := os.Getenv("SIM_KINDS"); names != "" {
 		from = slices.DeleteFunc(from, func(k Kind) bool { return !slices.Contains(strings.Fields(names), string(k)) })
@@ -45,39 +45,14 @@ func drawImpaired(t *testing.T, seed uint64, p Protocol, episodes int) Options {
 	return o
 }
 
-// TestLossDuringAnImpairment injects SIM_FAULTS faults on each protocol, or on SIM_PROTOCOL: an impairment
-// and a loss in each episode.
+// TestLossDuringAnImpairment injects an impairment and a loss in each episode.
 func TestLossDuringAnImpairment(t *testing.T) {
-	if os.Getenv("SIM_FAULTS") == "" {
+	if !isSet("SIM_SEEDS") {
 		t.Skip("make simulate-impairments runs it")
 	}
-	all := Protocols()
-	if p := os.Getenv("SIM_PROTOCOL"); p != "" {
-		all = []Protocol{Protocol(p)}
-	}
-	first := uint64(setting(t, "SIM_SEED", 1))
-	wanted := setting(t, "SIM_FAULTS", 0) / 2
-	perSeed := min(wanted, setting(t, "SIM_EPISODES", 10))
-	for _, p := range all {
-		t.Run(string(p), func(t *testing.T) {
-			total := Result{Injected: map[Kind]int{}}
-			runSeeds(t, first, func(seed uint64) bool { return int(seed-first)*perSeed < wanted }, func(seed uint64) Options {
-				return drawImpaired(t, seed, p, perSeed)
-			}, func(_ Options, r Result) {
-				for kind, n := range r.Injected {
-					total.Injected[kind] += n
-				}
-				total.Promised += r.Promised
-				total.Resynced += r.Resynced
-				total.Controlled += r.Controlled
-			})
-			t.Logf("faults: %v; status promised to survive %d losses; %d episodes reported a loss; %d messages equal the control node's",
-				total.Injected, total.Promised, total.Resynced, total.Controlled)
-			if total.Promised == 0 {
-				t.Error("status promised nothing")
-			}
-		})
-	}
+	runSeeds(t, 1, func(t *testing.T, seed uint64, _ *tally.Tally) Options {
+		return drawImpaired(t, seed, protocolOf(t, seed), setting(t, "SIM_EPISODES", 10))
+	})
 }
 
 // Either follower may be the one whose standby outlives the leader's site.

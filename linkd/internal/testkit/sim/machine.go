@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"errors"
+	"fmt"
 	"runtime"
 	"runtime/debug"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/host"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/store"
 )
@@ -128,8 +130,12 @@ func (m *machine) started(p *process, n *node.Node) {
 
 // exit is a daemon ending its own process, which only a disk fault may cause.
 func (m *machine) exit(p *process, err error) {
-	if !p.dead.Load() && !strings.Contains(err.Error(), "the disk under") {
-		m.w.fail("%s exited: %v", m.id, err)
+	switch text := fmt.Sprintf("%s exited: %v", m.id, err); {
+	case p.dead.Load():
+	case strings.Contains(text, "the disk under"):
+		m.w.deviate(promise.Deviation{Check: promise.KeepsRunning, Subject: m.ip}, text)
+	default:
+		m.w.fail("%s", text)
 	}
 	p.kill()
 	if n := p.node.Load(); n != nil && strings.Contains(err.Error(), "fails ("+store.Read+":") {
@@ -205,7 +211,7 @@ func (l logger) Info(text string, args ...any) {
 	switch {
 	case text != "entering leader state":
 	case strings.Contains(l.Name(), "island"): // it has terms of its own, and may end before watch sees it
-		l.m.w.oracle.islands.Store(true)
+		l.m.w.islandFormed.Store(true)
 	default:
 		l.m.w.elected(l.m)
 	}

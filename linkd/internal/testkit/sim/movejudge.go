@@ -8,6 +8,7 @@ import (
 	"time"
 
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
@@ -20,15 +21,22 @@ import (
 type moveJudge struct {
 	d *domain
 
-	mu              sync.Mutex
-	moves, received map[string][]string    // by station, since the last check
-	times           map[string][]time.Time // of moves
-	sent, got       int
-	notices, known  int // messagesLost, and those at the last check
+	mu sync.Mutex
+	// Since the last accepted verdict, by station:
+	moves          map[string][]move
+	received       map[string][]string
+	sent, got      int
+	notices, known int // messagesLost, and those at the last accepted verdict
+}
+
+// move is one of moveSubjects at the switch.
+type move struct {
+	name string
+	at   time.Time
 }
 
 func newMoveJudge(d *domain) *moveJudge {
-	return &moveJudge{d: d, times: map[string][]time.Time{}, moves: map[string][]string{}, received: map[string][]string{}}
+	return &moveJudge{d: d, moves: map[string][]move{}, received: map[string][]string{}}
 }
 
 // moveSubjects has the element that names the subject of each compared event.
@@ -52,8 +60,7 @@ func (j moveListener) Hear(events []*model.Event) {
 	defer j.mu.Unlock()
 	for _, e := range events {
 		if moveSubjects[string(e.Kind)] != "" && slices.Contains(j.d.devices[:agents], e.Device) {
-			j.moves[e.Device] = append(j.moves[e.Device], string(e.Kind))
-			j.times[e.Device] = append(j.times[e.Device], time.Now())
+			j.moves[e.Device] = append(j.moves[e.Device], move{string(e.Kind), time.Now()})
 			if !lost {
 				j.sent++
 			}
@@ -62,12 +69,12 @@ func (j moveListener) Hear(events []*model.Event) {
 }
 
 func (j *moveJudge) Received(device string, _ int, body []byte) {
-	move := moveOf(device, body)
+	name := moveOf(device, body)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.got++
-	if move != "" {
-		j.received[device] = append(j.received[device], move)
+	if name != "" {
+		j.received[device] = append(j.received[device], name)
 	}
 }
 
@@ -77,11 +84,11 @@ func moveOf(device string, body []byte) string {
 	if err != nil {
 		return "" // the T-Server has parsed it
 	}
-	move := strings.ToLower(strings.TrimSuffix(n.Name, "Event"))
-	if moveSubjects[move] == "" || n.Value(moveSubjects[move], "deviceIdentifier") != device {
+	name := strings.ToLower(strings.TrimSuffix(n.Name, "Event"))
+	if moveSubjects[name] == "" || n.Value(moveSubjects[name], "deviceIdentifier") != device {
 		return ""
 	}
-	return move
+	return name
 }
 
 func (j *moveJudge) MessagesLost(int) {
@@ -96,47 +103,73 @@ func (j *moveJudge) Counts() (sent, received int) {
 	return j.sent, j.got
 }
 
-func (j *moveJudge) Begin([]string) { j.Check(streams.Promise{}) }
+func (j *moveJudge) Begin([]string) { j.accept() }
 
-func (j *moveJudge) Check(p streams.Promise) streams.Verdict {
+func (j *moveJudge) accept() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	v := streams.Verdict{Notices: j.notices - j.known}
-	if p.NoNotice && v.Notices > 0 {
-		v.Problems = append(v.Problems, "needless messagesLost")
+	clear(j.moves)
+	clear(j.received)
+	j.known = j.notices
+}
+
+func (j *moveJudge) Review(terms *promise.Terms, gaps streams.Gaps) streams.Verdict {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	v := streams.Verdict{Notices: j.notices - j.known, Accept: j.accept}
+	if v.Notices > 0 && !terms.AllowsReport() {
+		v.Problems = append(v.Problems, "messagesLost under the promise")
 	}
 	for _, device := range j.d.devices[:agents] {
-		moves, unlisted, received := slices.Clone(j.moves[device]), j.unlisted(device, p), j.received[device]
-		if j.d.o.has(Servers) { // their events have no common order
-			slices.Sort(moves)
-			slices.Sort(unlisted)
-			slices.Sort(received)
+		problem := ""
+		mayBeLost := func(m move) bool {
+			return terms.Excuses(promise.Deviation{Check: promise.NoLoss, Subject: device, At: m.at})
 		}
-		if isSubsequence(moves, received) {
-			v.Compared += len(moves)
-		} else if v.Lost = true; p.NoLoss || v.Notices == 0 {
-			v.Problems = append(v.Problems, fmt.Sprintf("%s of %s: lost events, %d messagesLost\n  switch: %v\n  client: %v", device, j.d.name, v.Notices, moves, received))
-		} else if !isSubsequence(unlisted, received) {
-			v.Problems = append(v.Problems, fmt.Sprintf("%s of %s: events were lost outside the listed gaps\n  switch: %v\n  client: %v", device, j.d.name, unlisted, received))
+		isListed := func(m move) bool { return gaps.List(device, m.at, terms) }
+		switch {
+		case j.hasAll(device, nil):
+			v.Compared += len(j.moves[device])
+			if len(j.received[device]) > len(j.moves[device]) && !terms.Waives(promise.NoSurplus) {
+				problem = "events were duplicated or invented"
+			}
+		case v.Notices == 0:
+			problem = "events were lost without messagesLost"
+		case !j.hasAll(device, mayBeLost):
+			problem = "events were lost under the promise"
+		case !j.hasAll(device, isListed):
+			problem = "events were lost outside the listed gaps"
+		default:
+			v.Lost = true
 		}
-	}
-	if len(v.Problems) == 0 {
-		clear(j.times)
-		clear(j.moves)
-		clear(j.received)
-		j.known = j.notices
+		if problem != "" {
+			v.Problems = append(v.Problems, fmt.Sprintf("%s of %s: %s\n  switch: %s\n  client: %v", device, j.d.name, problem, j.describe(device), j.received[device]))
+		}
 	}
 	return v
 }
 
-// unlisted returns a station's moves outside the listed gaps.
-func (j *moveJudge) unlisted(device string, p streams.Promise) (moves []string) {
-	for i, at := range j.times[device] {
-		if p.Listed != nil && !p.Listed(at) {
-			moves = append(moves, j.moves[device][i])
+// hasAll reports whether the client has received a station's moves in their order, except those that are exempt.
+func (j *moveJudge) hasAll(device string, isExempt func(move) bool) bool {
+	var required []string
+	for _, m := range j.moves[device] {
+		if isExempt == nil || !isExempt(m) {
+			required = append(required, m.name)
 		}
 	}
-	return moves
+	received := slices.Clone(j.received[device])
+	if j.d.o.has(Servers) { // their events have no common order
+		slices.Sort(required)
+		slices.Sort(received)
+	}
+	return isSubsequence(required, received)
+}
+
+func (j *moveJudge) describe(device string) string {
+	var all []string
+	for _, m := range j.moves[device] {
+		all = append(all, fmt.Sprintf("%s at %.3f", m.name, m.at.Sub(j.d.w.began).Seconds()))
+	}
+	return strings.Join(all, ", ")
 }
 
 func isSubsequence(part, whole []string) bool {

@@ -6,26 +6,23 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clock"
-	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
 )
 
 const (
 	// maxTimeError is how far log time may be from real time in a settled cluster.
 	maxTimeError = 30 * time.Second
+	// termsPerCut bounds the elections that one cut and its repair may cause.
+	termsPerCut = 6
 )
 
 // oracle remembers what has been checked.
 type oracle struct {
 	term uint64 // at the end of the last episode
-
-	// islands: in this episode, the island's node was cut off.
-	islands atomic.Bool
 
 	leaders sync.Map // *machine by term
 
@@ -40,7 +37,10 @@ func (w *world) watch(ctx context.Context) {
 		for _, m := range w.members() {
 			if n := m.running(); n != nil {
 				if island, _ := n.Replica().View().Node("n1"); w.o.Island && (island.GetCutOff() || m.id == "n1" && n.Role().Isolated()) {
-					w.oracle.islands.Store(true)
+					w.islandFormed.Store(true)
+				}
+				if n.Role().Isolated() {
+					w.hearing.Load().note(func(c *course) { c.noteIsolated(m.ip) })
 				}
 				compared[m] = w.compareLog(m, compared[m], n.Raft().CommitIndex())
 			}
@@ -117,30 +117,26 @@ func (w *world) sameStates() bool {
 	return true
 }
 
-// check verifies a settled episode, and starts the next. want is nil after the start.
-func (w *world) check(want *expectation, verdicts map[*domain]streams.Verdict) {
-	o, leader := &w.oracle, w.leader().running()
-	term := leader.Raft().CurrentTerm()
-	o.islands.Store(false)
-	for _, d := range w.domains {
-		d.check(want, verdicts[d])
-		d.checkGaps(leader.Replica().View(), verdicts[d])
+// checkCluster verifies the nodes' data, time and elections after a settled episode.
+func (w *world) checkCluster(h *hearing) {
+	leader := w.leader().running()
+	elections := leader.Raft().CurrentTerm() - w.oracle.term
+	w.oracle.term += elections
+	if h == nil {
+		return
 	}
-	if want != nil {
-		for _, m := range w.machines {
-			if doomed := m.doomed.Swap(false); m.disk.clearAside() && !doomed {
-				w.fail("%s set correct data aside", m.id)
-			}
+	for _, m := range w.machines {
+		doomed := m.doomed.Swap(false)
+		if m.disk.clearAside() && !doomed {
+			w.fail("%s set correct data aside", m.id)
 		}
-		if off := time.Since(time.UnixMilli(leader.Replica().NowMS())); off.Abs() > maxTimeError {
-			w.fail("log time is off by %s", off)
-		}
-		if want.episode[0].Kind == Cut && term-o.term > termsPerCut {
-			w.fail("leadership went back and forth: %d terms", term-o.term)
-		}
-		w.count(func(r *Result) { r.Failovers += int(term - o.term) })
 	}
-	o.term = term
-	w.ledBy.Store(w.leader())
-	w.settled.Store(new(time.Now()))
+	if off := time.Since(time.UnixMilli(leader.Replica().NowMS())); off.Abs() > maxTimeError {
+		w.fail("log time is off by %s", off)
+	}
+	if h.episode[0].Kind == Cut && elections > termsPerCut {
+		w.fail("leadership went back and forth: %d terms", elections)
+	}
+	h.note(func(c *course) { c.leaderMoved = elections > 0 })
+	w.count(func(r *Result) { r.Failovers += int(elections) })
 }

@@ -1,10 +1,7 @@
 package sim
 
 import (
-	"slices"
 	"strings"
-
-	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 // With the trait OwnSubscriptions, BroadWorks is held to the promise of the other switches: none of the
@@ -24,27 +21,22 @@ func (o *Options) broadWorksSettings() (lines string) {
 	return lines
 }
 
-// ownChannels lists the channel of each node that has exactly one.
-func ownChannels(d *domain) (all []standby) {
+// channelLink returns the link of a node's channel, or -1 unless it has exactly one.
+func (d *domain) channelLink(m *machine) int {
 	for _, set := range d.pbx.Xsi().Sets {
-		for _, m := range d.w.machines {
-			if strings.HasSuffix(set.ID, ":"+m.id) && len(set.Channels) == 1 {
-				all = append(all, standby{set.Channels[0].ID, m.ip})
-			}
+		if strings.HasSuffix(set.ID, ":"+m.id) && len(set.Channels) == 1 {
+			return set.Channels[0].XSP - 1
+		}
+	}
+	return -1
+}
+
+// coveringChannels lists the nodes that have exactly one channel, and lead or cover every device.
+func coveringChannels(d *domain) (all []string) {
+	for _, m := range d.coveringVoters() {
+		if d.channelLink(m) >= 0 {
+			all = append(all, m.ip)
 		}
 	}
 	return all
-}
-
-// coveringChannels lists those of the leader and of the nodes that cover every device. The switch cannot see
-// whether a node has paired its events, so that comes from status.
-func coveringChannels(d *domain) []standby {
-	status, _ := d.w.status() // without one, no node counts
-	covers := make(map[string]bool)
-	for _, m := range d.w.machines {
-		covers[m.ip] = slices.ContainsFunc(status.GetLinks(), func(l *apipb.LinkInfo) bool {
-			return l.Switch == d.name && l.Node == m.id && (l.CoversAll || l.State == "active")
-		})
-	}
-	return slices.DeleteFunc(ownChannels(d), func(s standby) bool { return !covers[s.ip] })
 }

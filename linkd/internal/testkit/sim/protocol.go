@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -42,8 +43,8 @@ type protocol struct {
 	setUp func(d *domain, o switchsim.Options, ports []net.Listener) error
 	// truth lists the connections that the protocol shows.
 	truth func(*switchsim.Switch) []model.Party
-	// standbys lists the open links that receive all events, the active one included.
-	standbys func(*domain) []standby
+	// standbys has the node's address for each open link that receives all events, the active one included.
+	standbys func(*domain) []string
 	// request returns a service and its parameters that put a number into the switch's request log.
 	request func(number string) (service, parameters string)
 	// requestService is the switch's name for that request.
@@ -90,11 +91,7 @@ func (p *protocol) hotLinks(nodes, links int) int {
 	return nodes
 }
 
-// standby is a link of a node, as the switch sees it.
-type standby struct {
-	id any
-	ip string // of the node
-}
+func (o *Options) speaksCSTA() bool { return protocols[cmp.Or(o.Protocol, XML)].csta }
 
 func setUpCSTA(d *domain, o switchsim.Options, ports []net.Listener) (err error) {
 	o.CSTA.Links = ports
@@ -110,10 +107,9 @@ func setUpCSTA(d *domain, o switchsim.Options, ports []net.Listener) (err error)
 	case d.o.has(Relayed):
 		fidelity, o.CSTA.TapEdition = streams.Relayed, 6
 		d.o.Settings += "\nrelay = true\nedition = 6"
-	case d.lag > 0 || o.CSTA.Variety.MonitorLag > 0:
-		fidelity = streams.Unordered
 	}
 	j := streams.NewJudge(d.monitored, fidelity)
+	j.Lag = d.lag
 	if d.judge, o.CSTA.Tap = j, j.Sent; d.o.Protocol == BER {
 		d.o.Settings += "\nencoding = \"ber\""
 		d.judge, o.CSTA.Tap, o.CSTA.Wrap = berJudge{j}, berJudge{j}.Sent, fixture.AcceptBER
@@ -217,39 +213,35 @@ func broadWorksTruth(s *switchsim.Switch) (all []model.Party) {
 }
 
 // associations lists those that have all monitors.
-func associations(d *domain) (all []standby) {
+func associations(d *domain) (all []string) {
 	for _, a := range d.pbx.CSTA.Associations() {
 		if ip, _, _ := strings.Cut(a.Peer, ":"); a.Monitors >= len(d.monitored) && ip != controlIP && ip != plainIP {
-			all = append(all, standby{a.ID, ip})
+			all = append(all, ip)
 		}
 	}
 	return all
 }
 
 // sessions lists the AMI or event socket connections. Each receives all events.
-func sessions(d *domain) (all []standby) {
+func sessions(d *domain) (all []string) {
 	for _, m := range d.w.machines {
 		d.w.net.each([]route{{switchIP, m.ip}}, func(c *conn) {
 			if at := c.far.at.String(); c.broken == nil && c.far.broken == nil && (at == d.linkAddress(0) || at == d.linkAddress(1)) {
-				all = append(all, standby{c, m.ip})
+				all = append(all, m.ip)
 			}
 		})
 	}
 	return all
 }
 
-// channels has one standby per node that has a channel, and the same for all its channels,
-// because BroadWorks redelivers an event on any of them.
-func channels(d *domain) []standby {
+// channels lists each node that has a channel once, because BroadWorks redelivers an event on any of them.
+func channels(d *domain) []string {
 	if d.o.has(OwnSubscriptions) {
 		return coveringChannels(d)
 	}
 	all := sessions(d)
 	if x := d.pbx.Xsi(); len(x.Subscriptions) < len(d.monitored)*(1+d.ports()-d.o.links()) || x.Waiting > len(d.monitored) {
 		return nil // events are not delivered, or wait for their next delivery
-	}
-	for i := range all {
-		all[i].id = nil
 	}
 	return slices.Compact(all)
 }

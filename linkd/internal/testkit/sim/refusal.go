@@ -31,20 +31,6 @@ func refuseWork(ctx context.Context, m *machine, variant int) {
 	}
 }
 
-// mayMeetRefusal reports whether a request may have gone to a refusing server before that was noticed.
-func (want *expectation) mayMeetRefusal(sent time.Time) bool {
-	return want.episode.has(LinkRefuses) && sent.Before(want.firstFault().Add(refusalGap+want.refusalGrace))
-}
-
-// refusalGrace is expectation.refusalGrace. A leader without a spare gives a refusing XSP 10 s in all.
-func (w *world) refusalGrace(e Episode, leader *machine) time.Duration {
-	lacksSpare := func(f Fault) bool { return f.Kind == LinkRefuses && !leader.connectedTo(1-f.Variant%2) }
-	if w.o.Protocol == BroadWorks && slices.ContainsFunc(e, lacksSpare) {
-		return 10*time.Second - refusalGap
-	}
-	return 0
-}
-
 // reconnectLimit is the longest pause between two attempts on a link, with its jitter.
 const reconnectLimit = 13 * time.Second
 
@@ -58,9 +44,11 @@ func (w *world) awaitReconnect(link int) {
 	}
 }
 
-func (m *machine) connectedTo(link int) (connected bool) {
+func (m *machine) connectedTo(link int) bool { return m.connectedToAddress(m.w.linkAddress(link)) }
+
+func (m *machine) connectedToAddress(address string) (connected bool) {
 	m.w.net.each([]route{{switchIP, m.ip}}, func(c *conn) {
-		connected = connected || c.broken == nil && c.far.broken == nil && c.far.at.String() == m.w.linkAddress(link)
+		connected = connected || c.broken == nil && c.far.broken == nil && c.far.at.String() == address
 	})
 	return connected
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
@@ -96,7 +97,35 @@ func (d *domain) hangUp(device string) {
 }
 
 // checkRequests compares every response so far with the switch's request log.
-func (d *domain) checkRequests(want *expectation) {
+func (d *domain) checkRequests(h *hearing, terms *promise.Terms) {
+	arrived := d.arrivedRequests()
+	q := &d.requests
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	unknown := 0
+	for number, o := range q.outcomes {
+		if errors.Is(o.err, unknownOutcome) {
+			unknown++
+		}
+		problem := o.contradiction(arrived[number])
+		if problem == "" && o.sent.After(h.began) {
+			problem = o.failure(arrived[number], terms)
+		}
+		if problem != "" {
+			d.w.fail("the request for %s to %s %s; it was sent at %.3f, and ended at %.3f with: %v",
+				number, d.name, problem, o.sent.Sub(d.w.began).Seconds(), o.at.Sub(d.w.began).Seconds(), o.err)
+		}
+	}
+	d.w.count(func(r *Result) {
+		r.Requests += len(arrived) - q.arrived
+		r.Responses += len(q.outcomes) - q.responses
+		r.Unknown += unknown - q.unknown
+	})
+	q.arrived, q.responses, q.unknown = len(arrived), len(q.outcomes), unknown
+}
+
+// arrivedRequests returns the requests that have reached the switch by their destinations. None may do so twice.
+func (d *domain) arrivedRequests() map[string]host.Request {
 	arrived := map[string]host.Request{}
 	for _, r := range ofAllServers(d, (*switchsim.Switch).Requests) {
 		for _, number := range r.Devices {
@@ -109,41 +138,34 @@ func (d *domain) checkRequests(want *expectation) {
 			arrived[number] = r
 		}
 	}
-	q := &d.requests
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	unknown := 0
-	for number, o := range q.outcomes {
-		if errors.Is(o.err, unknownOutcome) {
-			unknown++
-		}
-		switch r := arrived[number]; {
-		case o.err == nil && (!r.Executed || r.At.After(o.at)):
-			d.w.fail("the request for %s succeeded at %.3f, but %s had not executed it", number, o.at.Sub(d.w.began).Seconds(), d.name)
-		case o.err != nil && !errors.Is(o.err, unknownOutcome) && r.Executed:
-			d.w.fail("%s executed the request for %s at %.3f, but the client received at %.3f: %v",
-				d.name, number, r.At.Sub(d.w.began).Seconds(), o.at.Sub(d.w.began).Seconds(), o.err)
-		case o.err != nil && r.At.After(o.at) && o.sent.After(want.began) && d.withdrawsRequests(want.episode):
-			d.w.fail("the request for %s failed at %.3f, and reached %s at %.3f", number, o.at.Sub(d.w.began).Seconds(), d.name, r.At.Sub(d.w.began).Seconds())
-		case o.err != nil && (r.Order == 0 || errors.Is(o.err, unknownOutcome)) && d.mustSucceed(o, want):
-			d.w.fail("the request for %s of %.3f failed at %.3f because of the failover: %v", number, o.sent.Sub(d.w.began).Seconds(), o.at.Sub(d.w.began).Seconds(), o.err)
-		}
-	}
-	d.w.count(func(r *Result) {
-		r.Requests, r.Responses, r.Unknown = r.Requests+len(arrived)-q.arrived, r.Responses+len(q.outcomes)-q.responses, r.Unknown+unknown-q.unknown
-	})
-	q.arrived, q.responses, q.unknown = len(arrived), len(q.outcomes), unknown
+	return arrived
 }
 
-// mustSucceed reports whether only the switch may reject a request. A failover may leave its outcome
-// unknown only if the leader can have sent it on a link that then failed.
-func (d *domain) mustSucceed(o outcome, want *expectation) bool {
-	if !d.promise(want).NoNotice || o.sent.Before(want.began) || o.node == edgeIP || !want.spares(o.node) || o.at.Sub(o.sent) >= requestLife {
-		return false
+// contradiction says how a response differs from what the switch did; empty: it does not.
+func (o outcome) contradiction(r host.Request) string {
+	switch {
+	case o.err == nil && (!r.Executed || r.At.After(o.at)):
+		return "succeeded before it was executed"
+	case o.err != nil && !errors.Is(o.err, unknownOutcome) && r.Executed:
+		return "was rejected, but executed"
 	}
-	if d.lostPathToBroadWorks(want) || want.mayMeetRefusal(o.sent) || want.episode.silencesSwitch() {
-		return false
+	return ""
+}
+
+// failure says how the cluster has failed a request without an exception; empty: it has not.
+func (o outcome) failure(r host.Request, terms *promise.Terms) string {
+	excuses := func(c promise.Check) bool {
+		return terms.Excuses(promise.Deviation{Check: c, Subject: o.node, At: o.sent})
 	}
-	strikesAtOnce := want.episode.only(Crash, Wipe, Isolation, Partition, LinkDrop, LinkReset)
-	return !errors.Is(o.err, unknownOutcome) || strikesAtOnce && o.sent.After(want.firstFault().Add(5*time.Millisecond+2*d.o.Delay))
+	isUnknown, hasArrived := errors.Is(o.err, unknownOutcome), r.Order != 0
+	switch {
+	case o.err == nil:
+	case r.At.After(o.at) && !excuses(promise.RequestNotLate):
+		return "reached the switch after its error"
+	case isUnknown && !excuses(promise.OutcomeKnown) && !excuses(promise.RequestSucceeds):
+		return "has an unknown outcome"
+	case !isUnknown && !hasArrived && !excuses(promise.RequestSucceeds):
+		return "was rejected by the cluster"
+	}
+	return ""
 }

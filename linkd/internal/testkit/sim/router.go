@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
@@ -43,7 +44,7 @@ func (r *router) settings(*machine) string {
 
 func (r *router) disagreement() string { return "" }
 func (r *router) disturb()             {}
-func (r *router) check(*expectation)   {}
+func (r *router) check(*hearing)       {}
 
 func (r *router) lacks() string {
 	r.mu.Lock()
@@ -121,27 +122,10 @@ func (r *router) follow() (defaulted []string) {
 		case routeTarget:
 			w.count(func(r *Result) { r.Routed++ })
 		default:
-			if why := r.forbidsDefault(since); why != "" {
-				w.fail("caller %s took the default route after %s, although %s", caller, time.Since(since), why)
-			}
+			w.deviate(promise.Deviation{Check: promise.Routed}, fmt.Sprintf("caller %s took the default route after %s", caller, time.Since(since)))
 			defaulted = append(defaulted, caller)
 		}
 		delete(r.waiting, caller)
 	}
 	return defaulted
-}
-
-// forbidsDefault says why a caller had to reach the router's destination; empty: the default is allowed.
-func (r *router) forbidsDefault(since time.Time) string {
-	w := r.w
-	if w.protocol.csta { // a failover, a move of the leader or a lost router ends the dialogue
-		if settled := w.settled.Load(); settled != nil && since.After(*settled) && w.leader() == w.ledBy.Load() {
-			return "no fault struck"
-		}
-		return ""
-	}
-	if repaired := w.repaired.Load(); time.Since(since) < routeWait-2*time.Second || repaired != nil && time.Since(*repaired) > routeWait/2 {
-		return "its dialogue should have gone on"
-	}
-	return ""
 }

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -20,12 +19,7 @@ type Fault struct {
 	Variant int
 }
 
-// prolong makes one fault in ten last 15 to 60 s, which outlasts the keepalives and linger.
-func (f *Fault) prolong(rnd *rand.Rand) {
-	if rnd.IntN(10) == 0 {
-		f.For = 15000 + rnd.IntN(45001)
-	}
-}
+func milliseconds(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // Episode is the faults between two checks.
 type Episode []Fault
@@ -39,69 +33,64 @@ func (e Episode) String() string {
 	return "{" + strings.Join(all, ", ") + "}"
 }
 
-// harmed lists the nodes that a harmful fault strikes.
-func (e Episode) harmed(nodes int) (all []int) {
-	for node := range nodes {
-		if slices.ContainsFunc(e, func(f Fault) bool { return kinds[f.Kind].shared || f.Node == node && !kinds[f.Kind].harmless }) {
-			all = append(all, node)
-		}
-	}
-	return all
+func (e Episode) has(kinds ...Kind) bool {
+	return slices.ContainsFunc(e, func(f Fault) bool { return slices.Contains(kinds, f.Kind) })
 }
 
-// allowedGap is the liveness bound while a quorum is unharmed: the sum of what each fault
-// may cost. It also returns the most disruptive kind.
-func (e Episode) allowedGap() (gap time.Duration, worst Kind) {
+// only reports whether the episode is a single fault of one of the kinds.
+func (e Episode) only(kinds ...Kind) bool { return len(e) == 1 && e.has(kinds...) }
+
+func (e Episode) without(kinds ...Kind) Episode {
+	return slices.DeleteFunc(slices.Clone(e), func(f Fault) bool { return slices.Contains(kinds, f.Kind) })
+}
+
+// length is the time until the last fault ends.
+func (e Episode) length() (d time.Duration) {
 	for _, f := range e {
-		gap += kinds[f.Kind].gap
-		if f.Kind == SlowDisk && e.stallsCommits() { // a reconnect takes several commits, and no transfer succeeds
-			gap += time.Duration(f.For) * time.Millisecond
-		}
-		if f.Kind == LinkStopsEvents {
-			gap += min(time.Duration(f.For)*time.Millisecond, stoppedEventsGap)
-		}
-		if worst == "" || kinds[f.Kind].gap > kinds[worst].gap {
-			worst = f.Kind
-		}
+		d = max(d, milliseconds(f.At+f.For))
 	}
-	return gap, worst
+	return d
 }
 
-// Generate draws episodes of the given kinds. In most of them the harmful faults strike a
-// minority of the nodes, so that no event may be lost. In the others they strike any node,
-// but destroy no data and step no clock.
-func Generate(seed uint64, nodes, episodes int, from []Kind) (all []Episode) {
-	rnd := rand.New(rand.NewPCG(seed, 1))
-	for len(all) < episodes {
-		victims := rnd.Perm(nodes)
-		if rnd.IntN(3) > 0 {
-			victims = append([]int{0}, slices.DeleteFunc(victims, func(n int) bool { return n == 0 })...)
-		}
-		minority := rnd.IntN(5) > 0
-		if minority {
-			victims = victims[:nodes/2]
-		}
-		var e Episode
-		for range []int{1, 3, 6, 9, 12}[rnd.IntN(5)] {
-			f := Fault{Kind: from[rnd.IntN(len(from))], Node: victims[rnd.IntN(len(victims))], At: rnd.IntN(1 + 500*len(e)), Variant: rnd.IntN(100)}
-			f.For = 100 + rnd.IntN([]int{500, 2000, 5000, 5000, 15000}[rnd.IntN(5)])
-			if len(e) == 0 {
-				f.prolong(rnd)
-			}
-			if f.Kind == QuorumLoss {
-				f.For += int(longQuorumLoss.Milliseconds())
-			}
-			kind := kinds[f.Kind]
-			if kind.harmless {
-				f.Node = rnd.IntN(nodes)
-			}
-			if minority && !kind.shared || !minority && !kind.minority {
-				e = append(e, f)
-			}
-		}
-		if slices.SortFunc(e, func(a, b Fault) int { return a.At - b.At }); len(e) > 0 {
-			all = append(all, e)
+// lengthOf adds up the durations of the faults of some kinds.
+func (e Episode) lengthOf(kinds ...Kind) (d time.Duration) {
+	for _, f := range e {
+		if slices.Contains(kinds, f.Kind) {
+			d += milliseconds(f.For)
 		}
 	}
-	return all
+	return d
+}
+
+// slowSyncs adds up the times that the episode's slow disks take for one sync.
+func (e Episode) slowSyncs() (d time.Duration) {
+	for _, f := range e {
+		switch f.Kind {
+		case SlowDisk, SlowStorage:
+			d += diskDelay(f.Variant)
+		case SlowFollower:
+			d += followerSync(f.Variant)
+		}
+	}
+	return d
+}
+
+// worst returns the kind that may interrupt the events for longest.
+func (e Episode) worst() Kind {
+	return slices.MaxFunc(e, func(a, b Fault) int { return int(kinds[a.Kind].gap - kinds[b.Kind].gap) }).Kind
+}
+
+// laterPauses is how much longer than the worst fault's own pause the pauses of all faults can last, if each
+// starts with its fault.
+func (e Episode) laterPauses() time.Duration {
+	var longest, from, until time.Duration
+	for _, f := range slices.SortedFunc(slices.Values(e), func(a, b Fault) int { return a.At - b.At }) {
+		start := milliseconds(f.At)
+		if start > until || until == 0 {
+			from = start
+		}
+		until = max(until, start+kinds[f.Kind].gap)
+		longest = max(longest, until-from)
+	}
+	return longest - kinds[e.worst()].gap
 }

@@ -42,7 +42,7 @@ var schedules = map[string][]Episode{
 	"a client reconnects while its session is being claimed": {{{"silence", 0, 0, 5000, 0}, {"full-disk", 0, 83, 587, 0}, {"torn-write", 0, 1125, 3899, 0}, {"reconnect", 2, 1622, 100, 0}}},
 }
 
-// Goroutine scheduling differs from run to run, so each schedule runs several times.
+// Without the overlay, the order of goroutines differs from run to run, so each schedule runs several times.
 func TestSchedules(t *testing.T) {
 	for name, episodes := range short.FirstNamed(schedules) {
 		t.Run(name, func(t *testing.T) {

@@ -76,41 +76,23 @@ func readsAllServers(sw *fsm.Switch) bool {
 	return len(sw.Servers) == 2 && !slices.ContainsFunc(sw.Servers, func(s *fsmpb.Server) bool { return !s.Reachable || s.Gap })
 }
 
-// lostServers lists the links whose servers an episode takes from all nodes.
-func (w *world) lostServers(e Episode, target func(node int) *machine) (links []string) {
-	if !w.o.has(Servers) {
-		return nil
-	}
-	for _, f := range e {
-		switch f.Kind {
-		case LinkDrop, LinkRefuses, LinkStopsEvents:
-			links = append(links, w.linkName(f.Variant%2))
-		case LinkMute, ServerSilent, SwitchRestart:
-			links = append(links, w.linkName(0))
-		case SiteReset, SiteSilent:
-			if site := slices.Index(w.machines, target(f.Node)); site < len(w.servers) {
-				links = append(links, w.linkName(site))
-			}
-		}
-	}
-	return links
-}
-
+// isLost reports whether the last episode takes a server from all nodes.
 func (d *domain) isLost(s *switchsim.Switch) bool {
-	links := d.lostLinks.Load()
-	return links != nil && slices.Contains(*links, d.linkName(slices.Index(d.servers, s)))
+	h := d.w.hearing.Load()
+	return h != nil && slices.Contains(h.plans[d].lostServers(), slices.Index(d.servers, s))
 }
 
 // watchSparedServers fails the run if the loss of one server causes a gap on the other, until stop is called.
-func (w *world) watchSparedServers(want *expectation) (stop func()) {
+func (w *world) watchSparedServers(h *hearing) (stop func()) {
+	lost := h.plans[w.domain].lostServers()
 	ctx, stop := context.WithCancel(context.Background())
-	if len(want.lostServers) == 0 || len(want.episode) > 1 {
+	if len(lost) == 0 || len(h.episode) > 1 {
 		return stop
 	}
 	go func() {
 		for ; ctx.Err() == nil && !w.failed(); clock.Sleep(ctx, step) {
 			if v := w.leadersView(); v != nil {
-				w.checkSparedServers(v, want.lostServers[0])
+				w.checkSparedServers(v, w.linkName(lost[0]))
 			}
 		}
 	}()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
@@ -45,11 +46,22 @@ func (w *world) status() (*apipb.StatusResponse, error) {
 	return r.Msg, nil
 }
 
+// coveringVoters lists the leader and the nodes that cover every device. The switch cannot see whether a node
+// has paired its events, so that comes from status.
+func (d *domain) coveringVoters() []*machine {
+	status, _ := d.w.status() // without one, no node counts
+	return slices.DeleteFunc(slices.Clone(d.w.machines), func(m *machine) bool {
+		return !slices.ContainsFunc(status.GetLinks(), func(l *apipb.LinkInfo) bool {
+			return l.Switch == d.name && l.Node == m.id && (l.CoversAll || l.State == "active")
+		})
+	})
+}
+
 // loss is a node, link or site, as status names it.
 type loss struct{ kind, name string }
 
-// losses lists the losses that together are at least as bad as a fault on a machine.
-func (w *world) losses(f Fault, m, leader *machine) []loss {
+// lossesOf lists the losses that together are at least as bad as a fault on a machine.
+func (w *world) lossesOf(f Fault, m, leader *machine) []loss {
 	switch f.Kind {
 	case SiteReset, SiteSilent:
 		return []loss{{"site", m.site()}}
@@ -65,14 +77,13 @@ func (w *world) losses(f Fault, m, leader *machine) []loss {
 
 // promisesToSurvive reports whether status promises that an episode will lose no event. It makes no
 // promise for overlapping faults.
-func (w *world) promisesToSurvive(e Episode, target func(node int) *machine) bool {
-	if !e.oneFailure() || kinds[e[0].Kind].shared {
+func (w *world) promisesToSurvive(h *hearing) bool {
+	f := h.episode[0]
+	isOneLoss := len(h.episode) == 1 && !kinds[f.Kind].shared && !h.episode.has(Firewall, SwitchRestart, ChannelFault, ServerSilent)
+	if !isOneLoss || f.Kind == Cut && !h.plans[w.domain].isSingle() {
 		return false
 	}
-	if e.has(Comeback) && w.o.limited() { // it forces leadership on a node whose standby the switch may refuse
-		return false
-	}
-	promised, _ := w.promises(w.losses(e[0], target(e[0].Node), target(0)))
+	promised, _ := w.promises(w.lossesOf(f, w.target(h, f), w.target(h, Fault{})))
 	return promised
 }
 
@@ -102,6 +113,12 @@ func (w *world) requirePromise() {
 		return
 	}
 	s, err := w.survival()
+	needs := make(promise.Needs)
+	calm := &situation{plan: plan{o: &w.o, e: Episode{{Kind: Nothing}}}}
+	if !s.GetSurvives() && promise.NewTerms(needs, calm.allowances()...).Waives(promise.StatusPromises) {
+		w.countExceptions(needs)
+		return
+	}
 	for end := time.Now().Add(promiseLimit); !s.GetSurvives() && time.Now().Before(end); {
 		time.Sleep(5 * step)
 		s, err = w.survival()

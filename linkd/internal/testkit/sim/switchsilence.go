@@ -18,8 +18,12 @@ const (
 )
 
 const (
-	// longestSilence is the longest of these faults that must cost no event.
-	longestSilence = 25 * time.Second
+	// longestSilence is how long the leader reads on while no link works.
+	longestSilence = 30 * time.Second
+	// softswitchTolerance is how long it does so on Asterisk and FreeSWITCH while another link works.
+	softswitchTolerance = 5 * time.Second
+	// briefOutage is how long an outage may last, and yet end before a lost leader's successor has claimed a link.
+	briefOutage = 2500 * time.Millisecond
 	// timelyRequest is the longest outage after which TCP delivers a request within requestLife.
 	timelyRequest = 6 * time.Second
 )
@@ -59,38 +63,43 @@ func silenceServer(ctx context.Context, m *machine, _ int) {
 
 func (e Episode) silencesSwitch() bool { return e.has(SwitchPause, SwitchUnreachable) }
 
-// outlastsSilence reports whether an episode with a silent switch must cost no event. It may have one
-// failover too, if a hot standby covers that.
-func (d *domain) outlastsSilence(e Episode) bool {
-	silence, rest := e[0], e[1:]
-	length := time.Duration(silence.For) * time.Millisecond
-	covered := d.o.hot() && d.lag == 0 && len(d.w.machines) > 1 && !d.o.Hurried
-	switch {
-	case !e[:1].silencesSwitch(), length > longestSilence, d.o.Protocol == BroadWorks, d.o.Island:
-		return false
-	case len(rest) > 0:
-		return covered && rest.only(Crash, Restart, Isolation, Transfer)
-	}
-	return covered || silence.Kind == SwitchPause || length <= timelyRequest // a late request resets the active link
+// silentFor is how long an episode's silences leave a busy link without a response. TCP's retransmissions
+// prolong an outage, over a path with a delay.
+func (e Episode) silentFor(delay time.Duration) time.Duration {
+	return e.silence(func(outage time.Duration) time.Duration { return retransmittedAfter(outage, retransmit+2*delay) })
 }
 
-// mayLeaveNoLink reports whether a silent switch may lose its active link, which no new one can replace.
-func (e Episode) mayLeaveNoLink() bool { return e.silencesSwitch() && !e.only(SwitchPause) }
-
-// withdrawsRequests reports whether no request may reach the switch after its client has received an error.
-func (d *domain) withdrawsRequests(e Episode) bool {
-	return e.only(SwitchUnreachable) && d.o.Protocol != BroadWorks && !d.o.has(Edge)
+// heldFor bounds how long they can delay an event on any connection. One that was sent late in an outage can
+// wait for as long again.
+func (e Episode) heldFor() time.Duration {
+	return e.silence(func(outage time.Duration) time.Duration { return 2*outage + inFlight })
 }
 
-// heldFor bounds how long an episode's silences and narrow lines delay an event, with TCP's backoff.
-func (e Episode) heldFor() (d time.Duration) {
+// silence is the time from the start of the first silence to the end of the last one.
+func (e Episode) silence(prolong func(outage time.Duration) time.Duration) time.Duration {
+	var starts, ends []time.Duration
 	for _, f := range e {
-		switch length := time.Duration(f.For) * time.Millisecond; f.Kind {
-		case SwitchPause, Bandwidth:
-			d += length
+		held := milliseconds(f.For)
+		switch f.Kind {
+		case SwitchPause:
 		case SwitchUnreachable:
-			d += 2*length + retransmit
+			held = prolong(held)
+		default:
+			continue
 		}
+		starts = append(starts, milliseconds(f.At))
+		ends = append(ends, milliseconds(f.At)+held)
 	}
-	return d
+	if len(starts) == 0 {
+		return 0
+	}
+	return slices.Max(ends) - slices.Min(starts)
+}
+
+// retransmittedAfter bounds when a packet gets through that was sent early in an outage. TCP doubles its timeout.
+func retransmittedAfter(outage, timeout time.Duration) (wait time.Duration) {
+	for ; wait < outage; timeout *= 2 {
+		wait += timeout
+	}
+	return wait + min(outage, requestEvery)
 }

@@ -95,23 +95,4 @@ func (o *Options) limited() bool { return o.has(OneAssociation, OneMonitor, TwoM
 // hot reports whether every standby can have all monitors.
 func (o *Options) hot() bool { return !o.Gaps && !o.has(Warm, Cold) && !o.limited() }
 
-// switchKinds lists the faults of the switch and its links that the traits allow.
-func (o *Options) switchKinds() (all []Kind) {
-	all = append(all, LinkReset)
-	if o.links() > 1 {
-		all = append(all, LinkDrop, LinkMute, LinkRefuses)
-	}
-	if o.has(Sites) {
-		all = append(all, SiteReset, SiteSilent)
-	}
-	if o.Protocol == BroadWorks {
-		all = append(all, ChannelFault, ChannelFault, ChannelFault)
-	}
-	if o.Protocol != BroadWorks {
-		all = append(all, SwitchPause, SwitchPause, SwitchUnreachable, SwitchUnreachable)
-	}
-	if o.has(Restarts) {
-		all = append(all, SwitchRestart, SwitchRestart)
-	}
-	return all
-}
+func (t Trait) preventsHotStandby() bool { return !(&Options{Traits: []Trait{t}}).hot() }

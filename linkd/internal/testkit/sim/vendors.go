@@ -22,7 +22,7 @@ import (
 )
 
 // The name of a switch profile is a trait too. The switch then has that product's habits, and the
-// cluster only the profile, the address and a login. Such traits are never drawn.
+// cluster only the profile, the address and a login.
 
 // VendorTraits lists them.
 func VendorTraits() (all []Trait) {

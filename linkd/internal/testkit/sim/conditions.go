@@ -1,0 +1,302 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
+)
+
+// This file has the conditions, amounts and reaches that the table in exceptions.go names.
+
+const (
+	// inFlight is how long an event may take from the switch to a client.
+	inFlight = 500 * time.Millisecond
+	// linger is the default of that setting.
+	linger = 30 * time.Second
+	// isolationTime is how long a node serves without a leader.
+	isolationTime = 4500 * time.Millisecond
+	// clockError is how far the leader's clock may be off before the majority's clocks apply.
+	clockError = 10 * time.Second
+	// contested is how long a switchover may wait for a monitor or association that another node has.
+	contested = 7 * time.Second
+	// failoverTrips bounds the round trips between sites from an election to a returning client's first event.
+	failoverTrips = 15
+	// confirmationSyncs bounds the syncs until a position is committed. It waits for the commit of the last
+	// one, and each commit for two entries in flight.
+	confirmationSyncs = 6
+	// together is the time within which two sessions of one name both resume from the older position.
+	together = 10 * time.Second
+)
+
+func always(*situation) bool            { return true }
+func hasLateMonitors(s *situation) bool { return s.lag > 0 }
+func hasNamesake(s *situation) bool     { return s.client.namesake }
+func islandFormed(s *situation) bool    { return s.islandFormed }
+
+func hasFault(kinds ...Kind) func(*situation) bool {
+	return func(s *situation) bool { return s.e.has(kinds...) }
+}
+
+func fixed(d time.Duration) func(*situation) time.Duration {
+	return func(*situation) time.Duration { return d }
+}
+
+// lacksLinkage reports whether events may have no linkage IDs. The simulated switch sends them only in the
+// edition that runs with the relay use.
+func lacksLinkage(s *situation) bool {
+	return s.o.has(NoLinkage) || !s.o.has(Relayed) || s.o.Switch != nil
+}
+
+func lagAndTransit(s *situation) time.Duration { return s.lag + inFlight }
+
+func (s *situation) modelsLateCopies() bool { return s.lag > 0 && !s.o.has(Relayed) }
+
+func (c conduct) mayMissEvents() bool { return c.expired || c.noReplay || c.namesake }
+
+// Conditions for a loss.
+
+// replacesEveryKeeper reports whether planned moves of the leader can give each keeper a new connection, just
+// before a failure.
+func (s *situation) replacesEveryKeeper() bool {
+	return s.o.hot() && !s.o.Strict && s.keepsQuorum() && s.overlaps() && s.keepers() > 0 && s.moves() >= s.keepers()
+}
+
+// losesLinkAfterAFailover reports whether a link fails after the leader or its link may have changed. The standbys
+// are then no longer on the links that the plan has for them.
+func (s *situation) losesLinkAfterAFailover() bool {
+	first := slices.IndexFunc(s.e, func(f Fault) bool {
+		return s.strikesAnyLink(f) || s.isMove(f) || f.Node == 0 && !kinds[f.Kind].harmless
+	})
+	return s.o.hot() && s.keepsQuorum() && first >= 0 && slices.ContainsFunc(s.e[first+1:], s.strikesAnyLink)
+}
+
+// losesCoverUnnoticed reports whether a loss leaves no quorum or no keeper, so soon after an impairment that
+// status still promises to survive it.
+func (s *situation) losesCoverUnnoticed() bool {
+	isSoon := s.e.impaired() && milliseconds(s.e[1].At-s.e[0].At) < noticedImpairment
+	return isSoon && (s.keepers() == 0 || !s.keepsQuorum())
+}
+
+// resetsTheOnlyCopy reports whether a request can expire in an outage of the switch, while no standby has the events.
+func (s *situation) resetsTheOnlyCopy() bool {
+	hasStandby := s.o.hot() && !s.o.Island && s.o.Nodes > 1
+	return !hasStandby && s.e.lengthOf(SwitchUnreachable) > timelyRequest
+}
+
+// failsOverInAnOutage reports whether a node may open a connection while the old ones still wait for TCP's
+// retransmission after an outage of the switch, and then leave them for it.
+func (s *situation) failsOverInAnOutage() bool {
+	others := s.disturbances().without(SwitchUnreachable, SwitchPause, PacketLoss, ClockStep)
+	return s.e.has(SwitchUnreachable) && len(others) > 0 && (len(s.e) > 2 || s.e.lengthOf(SwitchUnreachable) < briefOutage)
+}
+
+// disturbsIsland reports whether a fault takes the island's node, or needs a standby on another node. So does a
+// switchover while the link is silent, because no new connection can overlap the old one.
+func (s *situation) disturbsIsland() bool {
+	if !s.o.Island || s.e.only(Cut) {
+		return false
+	}
+	isSilent := s.e.silencesSwitch() || s.o.Protocol == FreeSWITCH && s.e.has(SlowResponse)
+	return s.harms(islandVoter) || s.harms(s.leader) || s.overlaps() || isSilent && s.moves() > 0
+}
+
+// outlastsRedelivery reports whether BroadWorks may give up on an event before a lost path is replaced.
+// A short heartbeat prevents it, unless an XSP is lost: no other one can delete the dead channels.
+func (s *situation) outlastsRedelivery() bool {
+	if !s.o.sharesChannels() {
+		return false
+	}
+	return s.e.has(SiteSilent, ServerSilent, LinkStopsEvents) || s.o.has(SlowHeartbeat) && s.cutsPathToSwitch()
+}
+
+// cutsPathToSwitch reports whether a node's connections to the switch may fall silent.
+func (s *situation) cutsPathToSwitch() bool {
+	return s.e.has(SwitchCut, LinkMute, Isolation, Cut, CutLine, Blip, ProcessStall, TornWrite, Firewall)
+}
+
+// mayOutlastLinger reports whether the switch may be without a link for linger.
+func (s *situation) mayOutlastLinger() bool {
+	return s.mayLose() && max(s.e.length(), s.e.heldFor())+reconnectLimit >= linger
+}
+
+// endangersMajority reports whether a fault that is survived only by a minority meets a loss of the quorum.
+func (s *situation) endangersMajority() bool {
+	return !s.keepsQuorum() && slices.ContainsFunc(s.e, func(f Fault) bool { return kinds[f.Kind].minority })
+}
+
+// BroadWorks' shared channel set.
+
+// losesPathToBroadWorks reports whether events may have gone from channel to channel for seconds.
+func (s *situation) losesPathToBroadWorks() bool {
+	struckLink := s.e.has(SwitchCut, LinkMute, LinkStopsEvents, ServerSilent, SiteSilent)
+	return s.o.sharesChannels() && (struckLink || s.leaderStayed && s.cutsPathToSwitch())
+}
+
+// delaysSomeUsers reports whether BroadWorks may have delivered several steps of a call with its users
+// in another order. That changes which events the call has: a hold can precede the answer.
+func (s *situation) delaysSomeUsers() bool {
+	if s.o.Protocol == BroadWorks && s.e.has(Bandwidth) { // a narrow line stretches the delays of its subscriptions
+		return true
+	}
+	return s.losesPathToBroadWorks() || s.o.sharesChannels() && (!s.keepsQuorum() || s.stallsElections())
+}
+
+// maySwapUsers reports whether BroadWorks may have interleaved its subscriptions differently for the control node.
+func (s *situation) maySwapUsers() bool {
+	return s.o.has(LeastHelpful) || s.o.Protocol == BroadWorks && len(s.e.without(Nothing, Reconnect)) > 0
+}
+
+// leavesDeadChannel reports whether a channel stays until the server's timeout or the heartbeat ends it.
+func (s *situation) leavesDeadChannel() bool {
+	return s.o.sharesChannels() && s.e.has(SiteSilent, ServerSilent) || s.o.Protocol == BroadWorks && s.e.has(CutLine)
+}
+
+// refusalGrace is how much longer than refusalGap a leader without a spare keeps an XSP that refuses work.
+func (s *situation) refusalGrace() time.Duration {
+	if s.o.Protocol == BroadWorks && s.lacksSpare {
+		return 10*time.Second - refusalGap
+	}
+	return 0
+}
+
+// Delays.
+
+// stallsElections reports whether a failover may take so many slow syncs that requests expire.
+func (s *situation) stallsElections() bool {
+	return len(s.e) > 1 && failoverSyncs*s.e.slowestFollower() >= requestLife/2
+}
+
+// stallsCommits reports whether commits may wait for seconds.
+func (s *situation) stallsCommits() bool {
+	return !s.keepsQuorum() || s.stallsElections() || len(s.e) > 1 && s.e.slowSyncs() >= time.Second
+}
+
+// mayDelayElections reports whether an unharmed node may be without a leader for the isolation time.
+func (s *situation) mayDelayElections() bool {
+	return s.stallsCommits() || s.overlaps() || s.e.has(Partial, Cut, Firewall)
+}
+
+// mayLackLinkForASecond reports whether the switch may be without an active link for long enough to be reported.
+func (s *situation) mayLackLinkForASecond() bool {
+	slowFailover := len(s.e) > 1 && failoverSyncs*s.e.slowestFollower() >= time.Second
+	losesSilentLink := s.e.silencesSwitch() && !s.e.only(SwitchPause)
+	return s.mayLose() || !s.isSingle() || slowFailover || losesSilentLink || s.losesPathToBroadWorks() || s.e.has(QuorumLoss, Firewall)
+}
+
+// awaitsNewLink reports whether events wait until the leader has found its link dead and has opened another. A
+// dead node may also hold the switch's last association or monitor.
+func (s *situation) awaitsNewLink() bool {
+	switch {
+	case s.e.has(SwitchRestart, ChannelFault), s.mayLoseAllLinks(), s.o.hot() && s.overlaps() && s.keepers() == 0:
+		return true
+	case s.e.silencesSwitch() && s.mayLose(), s.disturbsIsland():
+		return true
+	case s.o.limited():
+		return !s.e.only(Drain, Transfer)
+	}
+	return s.o.has(Warm, Cold, SlowHeartbeat) && kinds[s.e.worst()].gap > detected
+}
+
+// slowFailover is how long slow disks may delay a failover and a client's return.
+func (s *situation) slowFailover() time.Duration {
+	delay := failoverSyncs * s.e.slowestFollower()
+	if !s.statusWarned { // status notices a slow disk only after some seconds, or from 100 ms a sync
+		delay = min(delay, timedOut)
+	}
+	if s.stallsCommits() { // a reconnect takes several commits, and no transfer succeeds
+		delay += s.e.lengthOf(SlowDisk)
+	}
+	return delay
+}
+
+// unconfirmedFor is how long a node may deliver events while it cannot commit its clients' positions.
+func (s *situation) unconfirmedFor() time.Duration {
+	var delay time.Duration
+	if s.e.has(Latency) {
+		delay = kinds[Latency].gap / 2
+	}
+	return delay + min(s.e.lengthOf(Silence, OneWay, Partial, Bandwidth), isolationTime)
+}
+
+// commitDelay is how much later than promise.CommitTime a position may be committed.
+func (s *situation) commitDelay() time.Duration {
+	if !s.keepsQuorum() {
+		return s.e.length() + timedOut
+	}
+	delay := confirmationSyncs * s.e.slowSyncs()
+	for _, f := range s.e {
+		if f.Kind != Crash && f.Kind != Restart && !kinds[f.Kind].harmless || f.Kind == PacketLoss {
+			return delay + kinds[s.e.worst()].gap + s.e.laterPauses()
+		}
+	}
+	return delay
+}
+
+// receiptDelay is how much later than the control node the cluster may have received an event.
+func (s *situation) receiptDelay() time.Duration {
+	delay := s.e.heldFor() + s.e.lengthOf(Bandwidth, ProcessStall) + s.e.slowResponses() + 2*s.e.lengthOf(Blip)
+	if s.leaderStayed { // its path was cut too briefly for a failover
+		delay += s.e.lengthOf(SwitchCut, Isolation, Cut, TornWrite)
+	}
+	return delay
+}
+
+// datingError is how far the old leader's view of the cluster's time may lag when it forwards its last events.
+func (s *situation) datingError() time.Duration {
+	if s.isSingle() {
+		return 0
+	}
+	return 2 * s.e.slowSyncs()
+}
+
+// withdrawsRequests reports whether the leader resets its link before an expired request can arrive.
+func (s *situation) withdrawsRequests() bool {
+	return s.e.only(SwitchUnreachable) && s.o.Protocol != BroadWorks && !s.o.has(Edge)
+}
+
+// Reaches.
+
+// earliestLoss is the time of the oldest event that may still have been on its way at the first fault.
+func (s *situation) earliestLoss() time.Time { return s.firstFault().Add(-inFlight - s.lag) }
+
+func fromFirstFault(s *situation, a *promise.Allowance) { a.From = s.earliestLoss() }
+
+// onStruckNodes reaches the clients of the nodes that a fault harms, drains or disconnects.
+func onStruckNodes(s *situation, a *promise.Allowance) {
+	if s.e.has(Reconnect, Firewall) {
+		return
+	}
+	a.Subjects = s.addresses(func(k Kind) bool { return !kinds[k].harmless || k == Drain })
+}
+
+func onStruckNodesAndEdge(s *situation, a *promise.Allowance) {
+	onStruckNodes(s, a)
+	if a.Subjects != nil {
+		a.Subjects = append(a.Subjects, edgeIP)
+	}
+}
+
+func onIsolatedNodes(s *situation, a *promise.Allowance) {
+	a.Subjects = append([]string{}, s.isolated...)
+}
+
+// untilRefusalIsKnown reaches the requests that may have gone to a refusing server before that was noticed.
+func untilRefusalIsKnown(s *situation, a *promise.Allowance) {
+	a.To = s.firstFault().Add(refusalGap + s.refusalGrace())
+}
+
+// whilePending reaches the requests that the leader may have sent on a link that then failed. If a single fault
+// strikes at once, only those from before it are such.
+func whilePending(s *situation, a *promise.Allowance) {
+	if s.e.only(Crash, Wipe, Isolation, Partition, LinkDrop, LinkReset) {
+		a.To = s.firstFault().Add(5*time.Millisecond + 2*s.o.Delay)
+	}
+}
+
+// untilRouterIsBack reaches the callers who waited during the episode. Leadership can also move between two.
+func untilRouterIsBack(s *situation, a *promise.Allowance) {
+	if !s.leaderMoved {
+		a.From = s.began
+	}
+}

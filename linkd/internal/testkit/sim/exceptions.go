@@ -1,0 +1,198 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
+)
+
+// exception relaxes one of the checks in package promise. The judges consult no other.
+type exception struct {
+	name   string
+	check  promise.Check
+	reason reason
+	// when says whether it applies to an episode. For promise.NoLoss and promise.Drawn, it reads only the plan.
+	when func(*situation) bool
+	// by is how far it extends the check's bound. If it is nil, the check is waived.
+	by func(*situation) time.Duration
+	// reach limits it to a time, or to some devices or nodes. It may be nil.
+	reach func(*situation, *promise.Allowance)
+	// despiteStatus lets it allow a loss or a report even if status has promised to survive the fault.
+	despiteStatus bool
+}
+
+// reason is why an exception exists.
+type reason struct {
+	class string
+	// page is a file under docs/reference, and text is a passage of it. For a limit, page is empty.
+	page, text string
+}
+
+// withheld is a guarantee that the manual does not give.
+func withheld(page, passage string) reason { return reason{"not guaranteed", page, passage} }
+
+// knownFault is a passage of the known faults.
+func knownFault(passage string) reason { return reason{"known fault", "known-faults.md", passage} }
+
+// limit is a limit of the simulation or its judges.
+func limit(text string) reason { return reason{"limit of the simulation", "", text} }
+
+// exceptions is the table. It continues in exceptions_events.go and exceptions_service.go, and conditions.go
+// has the longer conditions and amounts.
+var exceptions = slices.Concat(lossExceptions, reports, streamsAndCalls, comparisons, pauses, service, undrawn)
+
+// lossExceptions are the episodes that are not under the promise. A loss in them must be reported and listed.
+var lossExceptions = []exception{
+	{
+		name: "no-quorum", check: promise.NoLoss, reach: fromFirstFault,
+		when:   func(s *situation) bool { return !s.keepsQuorum() && !s.outlastsQuorumLoss() },
+		reason: withheld("guarantees.md", "while a quorum and a link remain"),
+	},
+	{
+		name: "no-hot-standby", check: promise.NoLoss, reach: fromFirstFault,
+		when:   func(s *situation) bool { return !s.o.hot() && !s.keepsActiveLink() && !s.outlastsQuorumLoss() },
+		reason: withheld("links.md", "events are reconstructed, with `messagesLost`"),
+	},
+	{
+		name: "every-standby-struck", check: promise.NoLoss, reach: fromFirstFault,
+		when:   func(s *situation) bool { return s.o.hot() && s.keepsQuorum() && s.overlaps() && s.keepers() == 0 },
+		reason: withheld("guarantees.md", "Other failures can cause a [gap]"),
+	},
+	{
+		name: "every-standby-young", check: promise.NoLoss, reach: fromFirstFault,
+		when:   (*situation).replacesEveryKeeper,
+		reason: knownFault("A new standby needs about a second"),
+	},
+	{
+		name: "late-monitors-in-a-switchover", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when: func(s *situation) bool {
+			return s.lag > 0 && s.moves() > 0 && !s.disturbances().only(Transfer, Drain, Pause)
+		},
+		reason: knownFault("With late monitors, a planned switchover to a standby that is only seconds old"),
+	},
+	{
+		name: "standbys-change-links", check: promise.NoLoss, reach: fromFirstFault,
+		when:   (*situation).losesLinkAfterAFailover,
+		reason: knownFault("After a failover, standbys can change links"),
+	},
+	{
+		name: "unnoticed-impairment", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when:   (*situation).losesCoverUnnoticed,
+		reason: knownFault("Status needs a few seconds to notice"),
+	},
+	{
+		name: "forced-switchover", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when:   func(s *situation) bool { return s.e.has(Comeback) && s.o.limited() },
+		reason: limit("The fault forces leadership on a node whose standby the switch may refuse."),
+	},
+	{
+		name: "switch-restart", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when:   hasFault(SwitchRestart),
+		reason: withheld("gaps.md", "The switch hung, restarted or reported a loss"),
+	},
+	{
+		name: "long-silence", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when:   func(s *situation) bool { return s.e.silentFor(s.o.Delay) > longestSilence },
+		reason: withheld("links.md", "reads on for 30 s"),
+	},
+	{
+		name: "expired-request", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when:   (*situation).resetsTheOnlyCopy,
+		reason: knownFault("Without hot standby, the reset of a link for an expired request"),
+	},
+	{
+		name: "failover-in-an-outage", check: promise.NoLoss, reach: fromFirstFault,
+		when:   (*situation).failsOverInAnOutage,
+		reason: knownFault("If the leader or its link changes while the switch is unreachable"),
+	},
+	{
+		name: "refusal-hidden-by-a-pause", check: promise.NoLoss, reach: fromFirstFault,
+		when: func(s *situation) bool {
+			return s.e.has(LinkRefuses) && s.e.silencesSwitch() && (s.harms(s.leader) || s.moves() > 0)
+		},
+		reason: knownFault("If a link begins to refuse work while the switch pauses"),
+	},
+	{
+		name: "island", check: promise.NoLoss, reach: fromFirstFault,
+		when:   (*situation).disturbsIsland,
+		reason: withheld("sites.md", "Only the island's node keeps a standby link"),
+	},
+	{
+		name: "lost-server", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when:   func(s *situation) bool { return len(s.lostServers()) > 0 },
+		reason: withheld("gaps.md", "One of a switch's separate servers was unreachable"),
+	},
+	{
+		name: "broadworks-loses-events", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when: func(s *situation) bool {
+			return s.o.Protocol == BroadWorks && s.e.has(ChannelFault, SwitchPause, SwitchUnreachable)
+		},
+		reason: withheld("broadworks.md", "A loss shows in the user's sequence numbers"),
+	},
+	{
+		name: "broadworks-lost-path", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when:   (*situation).outlastsRedelivery,
+		reason: knownFault("a lost path to BroadWorks can cause a gap"),
+	},
+}
+
+// reports relax how a loss is reported and listed.
+var reports = []exception{
+	{
+		name: "firewall", check: promise.NoReport,
+		when:   hasFault(Firewall),
+		reason: withheld("guarantees.md", "Other failures can cause a [gap]"),
+	},
+	{
+		name: "cisco-client-of-an-isolated-node", check: promise.NoReport, despiteStatus: true,
+		when:   func(s *situation) bool { return s.client.isCisco && len(s.isolated) > 0 },
+		reason: knownFault("A Cisco client that an isolated node has disconnected"),
+	},
+	{
+		name: "client-outlives-its-session", check: promise.Listed,
+		when:   func(s *situation) bool { return !s.client.ownLoss.IsZero() },
+		reach:  func(s *situation, a *promise.Allowance) { a.From, a.To = s.earliestLoss(), s.client.ownLoss },
+		reason: withheld("gaps.md", "A single CSTA or Cisco client's loss is no gap"),
+	},
+	{
+		name: "gap-starts-at-receipt", check: promise.GapStartsInTime,
+		when: always, by: fixed(inFlight),
+		reason: limit("The judge knows when an event has left the switch, and a gap has times of receipt."),
+	},
+	{
+		name: "gap-ends-at-receipt", check: promise.GapEndsInTime,
+		when: always, by: fixed(inFlight),
+		reason: limit("The judge knows when an event has left the switch, and a gap has times of receipt."),
+	},
+	{
+		name: "gap-after-a-backlog", check: promise.GapStartsInTime,
+		when: always, by: func(s *situation) time.Duration { return s.e.heldFor() + s.e.lengthOf(Bandwidth) },
+		reason: knownFault("A gap's times are those of receipt"),
+	},
+	{
+		name: "gap-starts-by-a-wrong-clock", check: promise.GapStartsInTime,
+		when: hasFault(ClockStep), by: fixed(clockError),
+		reason: knownFault("Times are wrong by up to 10 s"),
+	},
+	{
+		name: "gap-ends-by-a-wrong-clock", check: promise.GapEndsInTime,
+		when: hasFault(ClockStep), by: fixed(clockError),
+		reason: knownFault("Times are wrong by up to 10 s"),
+	},
+	{
+		name: "gap-starts-early", check: promise.ShortGap,
+		when: always, by: fixed(time.Minute),
+		reason: withheld("gaps.md", "can be a minute before the failure"),
+	},
+	{
+		name: "report-overtakes-events", check: promise.ReportIsLast,
+		when: hasLateMonitors, by: lagAndTransit,
+		reason: knownFault("The snapshot that repairs a gap overtakes no event"),
+	},
+	{
+		name: "broadworks-redelivers-late", check: promise.Settles,
+		when: func(s *situation) bool { return s.gap && s.losesPathToBroadWorks() }, by: fixed(timedOut + missingEventWait),
+		reason: knownFault("Events that were sent to a silent XSP wait for the server's timeout"),
+	},
+}

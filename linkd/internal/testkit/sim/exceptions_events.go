@@ -1,0 +1,197 @@
+package sim
+
+import (
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
+)
+
+// streamsAndCalls relax the order and legality of a T-Server's events, and the identity of its calls.
+var streamsAndCalls = []exception{
+	{
+		name: "late-monitors-reorder", check: promise.InOrder,
+		when:   (*situation).modelsLateCopies,
+		reason: limit("The call model orders an event by its first copy, which the judge cannot identify."),
+	},
+	{
+		name: "late-copy-is-dropped", check: promise.NoneOvertaken,
+		when: (*situation).modelsLateCopies, by: func(s *situation) time.Duration { return s.lag + time.Millisecond },
+		reason: knownFault("Two actions on a call, such as a consultation and its transfer, are further apart"),
+	},
+	{
+		name: "no-csta-to-compare", check: promise.NoSurplus,
+		when:   func(s *situation) bool { return !s.o.speaksCSTA() },
+		reason: limit("The switch's events do not map one to one to CSTA's. The control node finds duplicates."),
+	},
+	{
+		name: "replay-after-slow-syncs", check: promise.ShortReplay,
+		when: always, by: func(s *situation) time.Duration { return confirmationSyncs * s.e.slowSyncs() },
+		reason: knownFault("duplicates grow by up to six disk syncs"),
+	},
+	{
+		name: "replay-after-a-bad-line", check: promise.ShortReplay,
+		when: always, by: (*situation).unconfirmedFor,
+		reason: knownFault("A node that receives entries but cannot propose"),
+	},
+	{
+		name: "replay-for-a-slow-client", check: promise.ShortReplay,
+		when: always, by: func(s *situation) time.Duration { return s.client.behind },
+		reason: withheld("guarantees.md", "every event that it had not [confirmed]"),
+	},
+	{
+		name: "replay-for-a-namesake", check: promise.ShortReplay,
+		when: hasNamesake, by: fixed(together),
+		reason: knownFault("can receive up to 10 s of duplicates"),
+	},
+	{
+		name: "repair-overtakes-events", check: promise.LegalNearRepair,
+		when: hasLateMonitors, by: lagAndTransit,
+		reason: knownFault("Events can repeat or contradict reconstructed ones"),
+	},
+	{
+		name: "island-restates-calls", check: promise.LegalOnConnecting,
+		when:   islandFormed,
+		reason: withheld("sites.md", "find the island's calls on reconnecting"),
+	},
+	{
+		name: "end-of-an-unseen-call", check: promise.LegalEnd,
+		when:   always,
+		reason: withheld("guarantees.md", "events omit calls that began and ended in the gap"),
+	},
+	{
+		name: "switch-repeats-a-logon", check: promise.LegalLogon,
+		when:   always,
+		reason: limit("The simulated switch itself has sent that device a logon or logoff twice."),
+	},
+	{
+		name: "broadworks-late-snapshot", check: promise.StaysCleared,
+		when:   hasFault(ChannelFault),
+		reason: knownFault("A delayed snapshot can clear a connection"),
+	},
+	{
+		name: "same-caller-again", check: promise.SimilarCallsDiffer,
+		when:   lacksLinkage,
+		reason: knownFault("The earlier call ends in a gap, and the same parties call again"),
+	},
+	{
+		name: "only-initiated", check: promise.InitiatedCallsDiffer,
+		when:   lacksLinkage,
+		reason: knownFault("A new call can also get an earlier call's ID"),
+	},
+	{
+		name: "repair-is-not-paired", check: promise.RepairNamesItsCall,
+		when:   always,
+		reason: limit("The judge cannot tell whether a repair ends the old call or a later one with its ID."),
+	},
+	{
+		name: "new-id-after-a-gap", check: promise.KeepsID,
+		when:   lacksLinkage,
+		reason: knownFault("a call that changes its parties in a gap can get a new ID"),
+	},
+	{
+		name: "merged-in-a-gap", check: promise.KeepsMergedCalls,
+		when:   lacksLinkage,
+		reason: knownFault("a call that changes its parties in a gap can get a new ID"),
+	},
+	{
+		name: "linger-expires", check: promise.KeepsCalls,
+		when:   (*situation).mayOutlastLinger,
+		reach:  func(s *situation, a *promise.Allowance) { a.From = s.firstFault().Add(linger) },
+		reason: withheld("links.md", "Otherwise every connection is cleared"),
+	},
+	{
+		name: "island-clears-calls", check: promise.KeepsCalls, reach: fromFirstFault,
+		when:   islandFormed,
+		reason: withheld("sites.md", "A live call can then get a new ID"),
+	},
+}
+
+// comparisons relax the comparison with the control node.
+var comparisons = []exception{
+	{
+		name: "control-has-no-gap", check: promise.SameMessages, reach: fromFirstFault,
+		when:   func(s *situation) bool { return s.client.reported },
+		reason: limit("The control node has the original events of a reported gap. The T-Server's judge checks the repair."),
+	},
+	{
+		name: "client-misses-events", check: promise.SameMessages,
+		when:   func(s *situation) bool { return s.client.reported && s.client.mayMissEvents() },
+		reach:  func(_ *situation, a *promise.Allowance) { a.From = time.Unix(0, 0) },
+		reason: withheld("guarantees.md", "It receives `messagesLost` instead of a replay"),
+	},
+	{
+		name: "control-loses-events", check: promise.SameMessages, reach: fromFirstFault,
+		when:   func(s *situation) bool { return s.o.has(LeastHelpful) && s.e.has(ChannelFault) },
+		reason: limit("The fault strikes the control node too, which has no hot standby."),
+	},
+	{
+		name: "broadworks-steps-overtake", check: promise.SameMessages, reach: fromFirstFault,
+		when:   (*situation).delaysSomeUsers,
+		reason: knownFault("If one user's events fall behind another's"),
+	},
+	{
+		name: "broadworks-swaps-users", check: promise.SameOrder,
+		when:   (*situation).maySwapUsers,
+		reason: withheld("guarantees.md", "a failover can swap two users' events"),
+	},
+	{
+		name: "late-receipt", check: promise.SameTimes,
+		when: always, by: (*situation).receiptDelay,
+		reason: withheld("guarantees.md", "An event's time is that of its receipt"),
+	},
+	{
+		name: "broadworks-redelivery-time", check: promise.SameTimes,
+		when: func(s *situation) bool { return s.o.sharesChannels() }, by: fixed(timedOut),
+		reason: withheld("broadworks.md", "arrive after its notification timeout"),
+	},
+	{
+		name: "dated-by-a-lagging-node", check: promise.SameTimes,
+		when: always, by: (*situation).datingError,
+		reason: knownFault("If slow disks delay an election, the old leader can date its last events"),
+	},
+	{
+		name: "wrong-clock", check: promise.SameTimes,
+		when: hasFault(ClockStep), by: fixed(clockError),
+		reason: knownFault("Times are wrong by up to 10 s"),
+	},
+	{
+		name: "switch-reported-down", check: promise.SameSwitchStates,
+		when:   (*situation).mayLackLinkForASecond,
+		reason: withheld("links.md", "if no link takes over within 1 s"),
+	},
+	{
+		name: "broadworks-ready-in-passing", check: promise.SamePassingStates,
+		when:   func(s *situation) bool { return s.o.has(OwnSubscriptions) },
+		reason: knownFault("An application can see an agent as `ready` for an instant"),
+	},
+	{
+		name: "agents-of-two-servers", check: promise.SameAgentHistory,
+		when:   func(s *situation) bool { return s.o.has(Servers) },
+		reason: knownFault("can therefore change an agent's passing states"),
+	},
+	{
+		name: "call-ends-by-a-timer", check: promise.SameUnobservedEnds,
+		when:   func(s *situation) bool { return s.o.speaksCSTA() || s.o.Protocol == BroadWorks },
+		reason: limit("A call that has left all DNs ends by a timer, or when the switch reuses its ID."),
+	},
+	{
+		name: "desktop-outside-the-gap", check: promise.SameCallCleared,
+		when:   func(s *situation) bool { return s.client.isDesktop && !s.client.reported && s.gap },
+		reason: knownFault("A Cisco desktop receives no report of a gap that does not include its station"),
+	},
+	{
+		name: "cisco-names", check: promise.SameCiscoNames,
+		when:   always,
+		reason: limit("An opening state may choose another device, and the control node sends no requests."),
+	},
+	{
+		name: "cisco-opening-state", check: promise.SameCiscoOpening,
+		when:   always,
+		reason: withheld("guarantees.md", "its opening state and a replay"),
+	},
+	{
+		name: "secrets-of-a-dead-node", check: promise.SameSecrets,
+		when:   always,
+		reason: knownFault("Passwords and digits that only the dead node held are gone"),
+	},
+}

@@ -1,0 +1,204 @@
+package sim
+
+import (
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
+)
+
+// pauses extend the time without events.
+var pauses = []exception{
+	{
+		name: "pause-without-a-quorum", check: promise.ShortPause,
+		when:   func(s *situation) bool { return !s.keepsQuorum() },
+		reason: withheld("guarantees.md", "Only a majority can commit"),
+	},
+	{
+		name: "pause-without-a-standby", check: promise.ShortPause,
+		when:   (*situation).awaitsNewLink,
+		reason: withheld("links.md", "on CSTA after the keepalives"),
+	},
+	{
+		name: "pause-of-the-switch", check: promise.ShortPause,
+		when: always, by: func(s *situation) time.Duration { return s.e.heldFor() },
+		reason: withheld("links.md", "holds its requests, and reads on"),
+	},
+	{
+		name: "successive-faults", check: promise.ShortPause,
+		when: always, by: func(s *situation) time.Duration { return s.e.laterPauses() },
+		reason: limit("A fault can strike before the pause of an earlier one has ended."),
+	},
+	{
+		name: "distant-sites", check: promise.ShortPause,
+		when: always, by: func(s *situation) time.Duration { return failoverTrips * 2 * s.o.Delay },
+		reason: withheld("sites.md", "round trips between the sites"),
+	},
+	{
+		name: "slow-disks", check: promise.ShortPause,
+		when: always, by: (*situation).slowFailover,
+		reason: withheld("nodes.md", "it also delays the failover and every commit"),
+	},
+	{
+		name: "late-monitors", check: promise.ShortPause,
+		when: always, by: func(s *situation) time.Duration { return s.lag },
+		reason: limit("The pause is measured from the switch's change, and not from its late copy."),
+	},
+	{
+		name: "contested-monitors", check: promise.ShortPause,
+		when: func(s *situation) bool { return s.o.limited() }, by: fixed(contested),
+		reason: withheld("links.md", "If the switch refuses the active link a monitor for a limit"),
+	},
+	{
+		name: "link-without-events", check: promise.ShortPause,
+		when: always, by: func(s *situation) time.Duration { return min(s.e.lengthOf(LinkStopsEvents), stoppedEventsGap) },
+		reason: withheld("links.md", "It takes over with the missed events after 15 s"),
+	},
+	{
+		name: "mute-link-without-csta", check: promise.ShortPause,
+		when: func(s *situation) bool { return !s.o.speaksCSTA() && s.e.has(LinkMute) }, by: fixed(timedOut),
+		reason: withheld("links.md", "after 5 s on Asterisk and FreeSWITCH"),
+	},
+	{
+		name: "broadworks-dead-channel", check: promise.ShortPause,
+		when: (*situation).leavesDeadChannel, by: fixed(timedOut),
+		reason: knownFault("Events that were sent to a silent XSP wait for the server's timeout"),
+	},
+	{
+		name: "broadworks-refusing-xsp", check: promise.ShortPause,
+		when: always, by: (*situation).refusalGrace,
+		reason: withheld("links.md", "treats the link as lost"),
+	},
+	{
+		name: "freeswitch-slow-command", check: promise.ShortPause,
+		when: func(s *situation) bool { return s.o.Protocol == FreeSWITCH }, by: func(s *situation) time.Duration { return s.e.slowResponses() },
+		reason: knownFault("FreeSWITCH sends a connection no events while it runs one of its commands"),
+	},
+}
+
+// service relaxes what clients and operators may expect apart from events.
+var service = []exception{
+	{
+		name: "own-node-fails", check: promise.StaysConnected, reach: onStruckNodes,
+		when:   always,
+		reason: withheld("guarantees.md", "The client's own node fails"),
+	},
+	{
+		name: "switch-is-disabled", check: promise.StaysConnected,
+		when:   (*situation).mayLackLinkForASecond,
+		reason: withheld("links.md", "T-Servers abandon a link with any other status"),
+	},
+	{
+		name: "node-has-no-leader", check: promise.StaysConnected, reach: onIsolatedNodes,
+		when:   (*situation).mayDelayElections,
+		reason: withheld("guarantees.md", "or has no leader for the [isolation time]"),
+	},
+	{
+		name: "island-ends-sessions", check: promise.KeepsMonitors,
+		when:   func(s *situation) bool { return s.o.Island },
+		reason: withheld("sites.md", "receive `disabled` and are disconnected"),
+	},
+	{
+		name: "monitor-in-an-outage", check: promise.AcceptsMonitors,
+		when:   func(s *situation) bool { return s.mayLose() || s.mayLackLinkForASecond() || s.stallsCommits() },
+		reason: withheld("guarantees.md", "MonitorStart is refused during an outage"),
+	},
+	{
+		name: "no-replay-for-the-client", check: promise.Resumes,
+		when:   func(s *situation) bool { return s.client.mayMissEvents() },
+		reason: withheld("guarantees.md", "It gets new cross-reference IDs and `messagesLost`"),
+	},
+	{
+		name: "no-replay-without-a-quorum", check: promise.Resumes,
+		when:   func(s *situation) bool { return !s.keepsQuorum() || s.o.Island },
+		reason: limit("The client may be away for longer than its listener's session_life."),
+	},
+	{
+		name: "confirmation-is-not-committed", check: promise.ConfirmedOnce,
+		when: always, by: (*situation).commitDelay,
+		reason: withheld("guarantees.md", "a replay, with about 1 s of duplicates"),
+	},
+	{
+		name: "confirmation-of-a-namesake", check: promise.ConfirmedOnce,
+		when: hasNamesake, by: fixed(together + promise.ReplayTime),
+		reason: knownFault("can receive up to 10 s of duplicates"),
+	},
+	{
+		name: "island-summarises-calls", check: promise.StreamContinues,
+		when:   func(s *situation) bool { return s.o.Island },
+		reason: withheld("sites.md", "After healing, event streams and webhooks receive a [summary"),
+	},
+	{
+		name: "request-on-a-failing-node", check: promise.RequestSucceeds, reach: onStruckNodesAndEdge,
+		when:   always,
+		reason: withheld("guarantees.md", "The client's own node fails"),
+	},
+	{
+		name: "request-without-a-link", check: promise.RequestSucceeds, reach: fromFirstFault,
+		when:   (*situation).mayLackLinkForASecond,
+		reason: withheld("guarantees.md", "They are rejected once the switch has been without a link for 1 s"),
+	},
+	{
+		name: "request-times-out", check: promise.RequestSucceeds,
+		when:   func(s *situation) bool { return s.stallsCommits() || s.e.silencesSwitch() },
+		reason: withheld("guarantees.md", "Requests wait for a failover, within [`timers.request`]"),
+	},
+	{
+		name: "request-on-a-refusing-link", check: promise.RequestSucceeds, reach: untilRefusalIsKnown,
+		when:   hasFault(LinkRefuses),
+		reason: withheld("links.md", "A CTI server that has lost its PBX can stay connected"),
+	},
+	{
+		name: "pending-at-the-failure", check: promise.OutcomeKnown, reach: whilePending,
+		when:   always,
+		reason: withheld("guarantees.md", "A request that was pending when the leader failed"),
+	},
+	{
+		name: "request-arrives-late", check: promise.RequestNotLate,
+		when:   func(s *situation) bool { return !s.withdrawsRequests() },
+		reason: knownFault("can carry out a request that it has acknowledged after the request has expired"),
+	},
+	{
+		name: "csta-dialogue-ends", check: promise.Routed,
+		when:   func(s *situation) bool { return s.o.speaksCSTA() },
+		reach:  untilRouterIsBack,
+		reason: withheld("guarantees.md", "a failover ends an open routing dialogue"),
+	},
+	{
+		name: "switch-stops-waiting", check: promise.Routed,
+		when: func(s *situation) bool { return s.e.length() > routeWait/2 },
+		reach: func(s *situation, a *promise.Allowance) {
+			a.From = s.began.Add(routeWait - maxThinking - 2*time.Second)
+		},
+		reason: limit("The simulated switch waits a minute for the router."),
+	},
+	{
+		name: "broadworks-beside-a-witness", check: promise.StatusPromises,
+		when:   func(s *situation) bool { return s.o.Witness && s.o.has(OwnSubscriptions) },
+		reason: knownFault("With a witness, each of the two other nodes can end up at the other site's XSP"),
+	},
+	{
+		name: "disk-fails", check: promise.KeepsRunning,
+		when:   always,
+		reach:  func(s *situation, a *promise.Allowance) { a.Subjects = s.addresses(Kind.strikesDisk) },
+		reason: withheld("nodes.md", "A node exits if its disk fails or is full"),
+	},
+}
+
+// undrawn are the episodes that random runs leave out, because no check could tell a fault from a documented result.
+var undrawn = []exception{
+	{
+		name: "no-link-has-the-events", check: promise.Drawn,
+		when:   func(s *situation) bool { return s.e.has(LinkStopsEvents) && s.strikes(0) && s.strikes(1) },
+		reason: knownFault("If the active link's server omits events"),
+	},
+	{
+		name: "ids-reused-without-events", check: promise.Drawn,
+		when:   func(s *situation) bool { return s.e.has(LinkStopsEvents) && len(s.e) > 1 && s.o.has(LowestIDs) },
+		reason: knownFault("A failover takes a link that has just stopped its events, and the switch reuses IDs"),
+	},
+	{
+		name: "majority-loses-data-or-time", check: promise.Drawn,
+		when:   (*situation).endangersMajority,
+		reason: knownFault("The clocks of a majority are not wrong together"),
+	},
+}

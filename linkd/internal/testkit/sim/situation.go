@@ -1,0 +1,148 @@
+package sim
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
+)
+
+// hearing is the state of one episode from its first fault to its verdict. Where a function takes one, nil
+// stands for the start of the run.
+type hearing struct {
+	episode Episode
+	began   time.Time
+	plans   map[*domain]plan
+	// needs is used by the goroutine that judges, and by no other.
+	needs promise.Needs
+
+	mu     sync.Mutex
+	course course
+}
+
+// course is what the simulator has seen during an episode. Only statusPromised affects promise.NoLoss.
+type course struct {
+	// statusPromised says that status has promised to survive the fault, and statusWarned that it had a warning.
+	statusPromised, statusWarned bool
+	// leaderStayed says that no other node than a fault's own led when that fault ended.
+	leaderStayed bool
+	// leaderMoved says that the term has changed since the last check.
+	leaderMoved bool
+	// isolated has the addresses of the nodes that had no leader for the isolation time.
+	isolated []string
+	// lacksSpare says that the leader had no other connection when a link began to refuse work.
+	lacksSpare bool
+}
+
+// conduct is what one client has done and received during an episode.
+type conduct struct {
+	reported  bool          // it has received a report of a loss
+	behind    time.Duration // how far it may have been behind when a connection ended
+	expired   bool          // its session or monitors may have expired, or it has confirmed nothing
+	noReplay  bool          // its listener promises no replay, or it is a Cisco client that has reset its connection
+	namesake  bool          // a second session has its name
+	isCisco   bool
+	isDesktop bool      // it is a Cisco client of one station
+	ownLoss   time.Time // when the cluster raised client_lost_events for it; zero if it did not
+}
+
+// situation is all that an exception may consider.
+type situation struct {
+	plan
+	course
+	client conduct
+	began  time.Time
+	gap    bool // the cluster has listed a gap of the switch
+	// islandFormed says that the island's node was partitioned.
+	islandFormed bool
+}
+
+// note records an observation. It does nothing before the first episode.
+func (h *hearing) note(change func(*course)) {
+	if h == nil {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	change(&h.course)
+}
+
+// situation returns that of a switch's client.
+func (d *domain) situation(h *hearing, client conduct) *situation {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return &situation{
+		plan: h.plans[d], course: h.course, client: client, began: h.began,
+		gap: len(d.losses.gaps) > 0, islandFormed: d.w.islandFormed.Load(),
+	}
+}
+
+// terms returns what the exceptions allow a switch's client.
+func (d *domain) terms(h *hearing, client conduct) *promise.Terms {
+	return promise.NewTerms(h.needs, d.situation(h, client).allowances()...)
+}
+
+func (s *situation) allowances() (all []promise.Allowance) {
+	for _, x := range exceptions {
+		isOverruled := s.statusPromised && !x.despiteStatus && (x.check == promise.NoLoss || x.check == promise.NoReport)
+		if isOverruled || !x.when(s) {
+			continue
+		}
+		a := promise.Allowance{Exception: x.name, Check: x.check}
+		if x.by != nil {
+			a.Slack = x.by(s)
+		}
+		if x.reach != nil {
+			x.reach(s, &a)
+		}
+		if x.by == nil || a.Slack > 0 {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// mayLose reports whether the episode may have a gap.
+func (s *situation) mayLose() bool {
+	return slices.ContainsFunc(lossExceptions, func(x exception) bool {
+		return (x.despiteStatus || !s.statusPromised) && x.when(s)
+	})
+}
+
+// at returns the time of an offset in the schedule.
+func (s *situation) at(ms int) time.Time { return s.began.Add(milliseconds(ms)) }
+
+// firstFault returns when the first fault strikes, other than one of clients.
+func (s *situation) firstFault() time.Time {
+	faults := s.e.without(Nothing, Reconnect)
+	if len(faults) == 0 {
+		faults = s.e
+	}
+	return s.at(slices.MinFunc(faults, func(a, b Fault) int { return a.At - b.At }).At)
+}
+
+// addresses returns those of the nodes that faults of the kinds strike.
+func (s *situation) addresses(strikes func(Kind) bool) []string {
+	all := []string{}
+	for _, f := range s.e {
+		for voter := range s.o.Nodes {
+			if strikes(f.Kind) && (kinds[f.Kind].shared || voter == s.voter(f)) {
+				all = append(all, voterIP(voter))
+			}
+		}
+	}
+	return all
+}
+
+// deviation is one that a client or node has shown while the episode ran. It is judged at the end.
+type deviation struct {
+	promise.Deviation
+	text string
+}
+
+func (c *course) noteIsolated(ip string) {
+	if !slices.Contains(c.isolated, ip) {
+		c.isolated = append(c.isolated, ip)
+	}
+}
