@@ -176,6 +176,13 @@ func (src *Source) ReportUnrepairedGap(d *fsmpb.Device, reason string) {
 	src.ReportGap(d, reason)
 }
 
+// isLateRepair reports whether the snapshot has added to the feed after a position, for a gap that has been
+// reported already.
+func (r *resync) isLateRepair(since state.Position) bool {
+	d := r.current()
+	return d.Unrepaired && !d.EventsLost && since.Before(r.Feed.Last())
+}
+
 // noteLoss notes that a device's clients lack an event although its Asterisk or BroadWorks link has
 // seen no gap: the model needed a correction, or had to drop an event that others had overtaken.
 func (src *Source) noteLoss(device string) {
@@ -220,8 +227,6 @@ func (r *resync) report(d *fsmpb.Device) {
 	switch {
 	case r.conflict && !complete:
 		r.ReportGap(d, "device "+d.Id+" could not be compared with the switch")
-	case d.Unrepaired && !d.EventsLost && !r.conflict:
-		r.ReportGap(d, "the gap of device "+d.Id+" is repaired")
 	case !d.EventsLost || !r.Reported(d):
 	case r.TracksGaps() && !r.HasClients(d):
 		r.devices.Edit(d, func(d *fsmpb.Device) { d.EventsLost = false })

@@ -81,11 +81,15 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	if believed {
 		r.features(s)
 	}
+	isLate := r.isLateRepair(before)
 	switch {
 	case !featuresOnly:
 		r.conclude()
 	case r.conflict:
 		src.RequestSnapshots(d.Id)
+	}
+	if isLate {
+		src.ReportGap(r.current(), "the gap of device "+d.Id+" was repaired late")
 	}
 }
 

@@ -416,7 +416,7 @@ const (
 	// restart, and can be local.
 	LevelMonitorRestarts = 18
 
-	// LevelLateRepair: a CSTA gap that was reported without its snapshot is reported again after its repair.
+	// LevelLateRepair: a CSTA gap that was reported without its snapshot is reported again if a later one repairs it.
 	LevelLateRepair = 18
 )
 

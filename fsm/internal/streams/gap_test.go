@@ -116,18 +116,20 @@ func TestGapIsReportedWhenNoRepairCanFollow(t *testing.T) {
 	}
 }
 
-func TestGapIsReportedAgainAfterALateRepair(t *testing.T) {
+func TestGapIsReportedAgainOnlyAfterALateRepair(t *testing.T) {
 	r := newGapRig(t, fsmtest.RelayedRinging).reclaim(nil)
-	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "200", Unrepaired: true}}})
-	r.want("200: messagesLost")
+	for _, device := range []string{"200", "300"} {
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: device, Unrepaired: true}}})
+	}
+	r.want("200: messagesLost", "300: messagesLost")
+	r.Snapshot("300", r.Ordinal)
+	r.want()
 	r.Snapshot("200", r.Ordinal, "x:connected far=100")
 	if fsmtest.AtHighest() {
 		r.want("200: established* 1/200", "200: messagesLost")
 	} else {
 		r.want("200: established* 1/200")
 	}
-	r.Snapshot("200", r.Ordinal, "x:connected far=100")
-	r.want()
 }
 
 func TestEventAfterAGapIsPrecededByWhatItNeeds(t *testing.T) {
