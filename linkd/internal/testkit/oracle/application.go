@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/promise"
@@ -62,21 +61,36 @@ func (t *Transcript) AddApplicationEvent(body string) {
 	t.Add(1, m)
 }
 
-// passingState is how soon the next state follows if an agent is ready only in passing.
+// passingState is how soon the next state follows if an agent is in one only in passing.
 const passingState = 250 * time.Millisecond
 
-// isReadyInPassing reports whether the first of an application's messages about an agent is such a state.
-func isReadyInPassing(messages []receipt) bool {
-	return len(messages) > 1 && strings.Contains(messages[0].text, `"state":"ready"`) && messages[1].times[0]-messages[0].times[0] < passingState
+// isPassing reports whether the first of an application's messages about an agent is such a state.
+func isPassing(messages []receipt) bool {
+	return len(messages) > 1 && len(messages[0].times) > 0 && messages[1].times[0]-messages[0].times[0] < passingState
+}
+
+// onlyPassesIn reports whether one side starts with a passing state that the other lacks. An equal state of
+// the other side may be the one in which the first side settles.
+func onlyPassesIn(side, other []receipt) bool {
+	if !isPassing(side) {
+		return false
+	}
+	if side[0].text != other[0].text {
+		return true
+	}
+	for isPassing(side) {
+		side = side[1:]
+	}
+	return !isPassing(other) && side[0].text == other[0].text
 }
 
 // withoutPassingStates drops the passing states that only one side of an agent's stream has.
 func withoutPassingStates(got, want []receipt) (keptGot, keptWant []receipt) {
 	for len(got) > 0 && len(want) > 0 {
-		switch differ := got[0].text != want[0].text; {
-		case differ && isReadyInPassing(got):
+		switch {
+		case onlyPassesIn(got, want):
 			got = got[1:]
-		case differ && isReadyInPassing(want):
+		case onlyPassesIn(want, got):
 			want = want[1:]
 		default:
 			keptGot, got = append(keptGot, got[0]), got[1:]

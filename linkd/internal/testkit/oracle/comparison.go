@@ -244,7 +244,23 @@ func (r *round) agreesInAnyOrder(got, want, fresh []receipt, counterpart Stream)
 	return false
 }
 
-func haveSameKinds(a, b []receipt) bool { return slices.Equal(sortedKinds(a), sortedKinds(b)) }
+// haveSameKinds allows one further event for each single-step transfer. If the target's Delivered precedes the
+// transfer, both devices are in the call for a moment, and each receives the other's event too.
+func haveSameKinds(a, b []receipt) bool {
+	onlyA, onlyB := difference(sortedKinds(a), sortedKinds(b))
+	surplus := slices.Concat(onlyA, onlyB)
+	isOtherKind := func(kind string) bool { return kind != "<DeliveredEvent>" && kind != "<TransferedEvent>" }
+	return !slices.ContainsFunc(surplus, isOtherKind) && len(surplus) <= max(singleStepTransfers(a), singleStepTransfers(b))
+}
+
+func singleStepTransfers(messages []receipt) (n int) {
+	for _, m := range messages {
+		if m.name == "<TransferedEvent>" && strings.Contains(m.text, "singleStepTransfer") {
+			n++
+		}
+	}
+	return n
+}
 
 // sortedKinds omits exits, because a party that leaves first receives none of the others'.
 func sortedKinds(messages []receipt) (kinds []string) {

@@ -172,7 +172,7 @@ func (x *identities) checkCaller(p pairing, got *message) string {
 }
 
 // sameIDs checks that all monitors have one ID for a call, in the events that equal the switch's.
-func (h hearing) sameIDs(reviews []*review) (problems []string) {
+func (rv reviewer) sameIDs(reviews []*review) (problems []string) {
 	ids := map[string]string{}
 	for _, r := range reviews {
 		for _, got := range r.events[len(r.known):] {
@@ -180,11 +180,11 @@ func (h hearing) sameIDs(reviews []*review) (problems []string) {
 			if sent == nil || sent.call == "" || sent.merger != nil {
 				continue
 			}
-			if precedesReport := got.notices < len(h.notices); precedesReport && r.excuses(promise.KeepsID, got.at) {
+			if precedesReport := got.notices < len(rv.notices); precedesReport && r.excuses(promise.KeepsID, got.at) {
 				continue
 			}
 			if first, known := ids[sent.call]; known && first != got.call {
-				return []string{fmt.Sprintf("%s: two IDs for one call: %s and %s stand for the switch's call %s%s", r.view.device, first, got.call, sent.call, h.excerpt(r.monitor, got.at))}
+				return []string{fmt.Sprintf("%s: two IDs for one call: %s and %s stand for the switch's call %s%s", r.view.device, first, got.call, sent.call, rv.excerpt(r.monitor, got.at))}
 			}
 			ids[sent.call] = got.call
 		}

@@ -176,7 +176,7 @@ func (j *Judge) Counts() (sent, received int) {
 func (j *Judge) Review(terms *promise.Terms, gaps Gaps) Verdict {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	h := hearing{j, terms, gaps}
+	rv := reviewer{j, terms, gaps}
 	v := Verdict{Notices: len(j.reports())}
 	if v.Notices > 0 && !terms.AllowsReport() {
 		v.Problems = append(v.Problems, "messagesLost under the promise, at "+j.clock(j.reports()[0]))
@@ -184,7 +184,7 @@ func (j *Judge) Review(terms *promise.Terms, gaps Gaps) Verdict {
 	var reviews []*review
 	paired := j.pairing
 	for _, device := range j.devices {
-		r := h.bestReview(j.monitors[device], paired)
+		r := rv.bestReview(j.monitors[device], paired)
 		reviews = append(reviews, r)
 		paired = r.paired
 		v.Compared += r.compared
@@ -196,7 +196,7 @@ func (j *Judge) Review(terms *promise.Terms, gaps Gaps) Verdict {
 	if j.fidelity == Relayed && !v.Lost && j.Lag == 0 {
 		v.Problems = append(v.Problems, changedIDs(reviews)...)
 	} else {
-		v.Problems = append(v.Problems, h.sameIDs(reviews)...)
+		v.Problems = append(v.Problems, rv.sameIDs(reviews)...)
 	}
 	v.Problems = append(v.Problems, j.sameState(reviews)...)
 	v.Accept = func() { j.accept(reviews, paired) }

@@ -9,8 +9,8 @@ import (
 	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
-// hearing is one call of Judge.Review.
-type hearing struct {
+// reviewer has the arguments of one call of Judge.Review.
+type reviewer struct {
 	*Judge
 	terms *promise.Terms
 	gaps  Gaps
@@ -19,7 +19,7 @@ type hearing struct {
 // review judges one reading of a monitor's events since the last check. completeness.go compares them with
 // the switch's, listed.go with the gaps, and legality.go with each other.
 type review struct {
-	hearing
+	reviewer
 	*monitor
 	events    []receipt // all, without replays
 	view      *view
@@ -43,11 +43,11 @@ func (r *review) excuses(check promise.Check, at time.Time) bool {
 }
 
 // bestReview reviews the most favourable reading of a monitor's replays. Identical events can make them ambiguous.
-func (h hearing) bestReview(m *monitor, paired pairing) (best *review) {
-	window := promise.ReplayTime + h.terms.Slack(promise.ShortReplay)
-	floor := func(connection int) time.Time { return replayFloor(h.spans, connection, window) }
+func (rv reviewer) bestReview(m *monitor, paired pairing) (best *review) {
+	window := promise.ReplayTime + rv.terms.Slack(promise.ShortReplay)
+	floor := func(connection int) time.Time { return replayFloor(rv.spans, connection, window) }
 	for events := range withoutReplays(m.known, m.received, floor) {
-		r := &review{hearing: h, monitor: m, events: events, view: m.belief.clone(), paired: maps.Clone(paired), matches: map[*message]*message{}}
+		r := &review{reviewer: rv, monitor: m, events: events, view: m.belief.clone(), paired: maps.Clone(paired), matches: map[*message]*message{}}
 		fresh := events[len(m.known):]
 		// Holdline reports the service state of its own monitor, which the switch does not send.
 		r.checkCompleteness(slices.DeleteFunc(slices.Clone(fresh), func(e receipt) bool { return e.setting == service }))

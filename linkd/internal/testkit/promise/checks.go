@@ -7,11 +7,12 @@ import "time"
 //   - A term has one leader. All nodes commit the same entries, and reach byte-identical states.
 //   - A counted vote is on its voter's disk, and no node votes with a damaged log.
 //   - The cluster is whole within 90 s of the last repair. Every client then has the switch's calls and states.
-//   - A client that has lost an event receives messagesLost, and each gap is both listed and reported.
+//   - A T-Server that has lost an event in a gap receives messagesLost. Each gap is both listed and reported.
 //   - A request reaches the switch at most once. One that succeeded was executed, and one that was rejected was not.
 //   - An edge's client keeps its connection while the edge runs, and receives each committed event once.
 
-// Check is a promise that can have exceptions.
+// Check is a promise that can have exceptions. A few are waived in every episode. They exist so that the table
+// names, and a run counts, all that a judge lets pass.
 type Check string
 
 // The events of a T-Server, compared with those that the switch has sent.
@@ -90,7 +91,7 @@ const (
 	// These checks are SameMessages for one kind of message or field.
 
 	SameSwitchStates   Check = "same switch states"   // an application's reports that the switch is down or up
-	SamePassingStates  Check = "same passing states"  // an agent's state ready, if the next one follows at once
+	SamePassingStates  Check = "same passing states"  // an agent's state, if the next one follows at once
 	SameAgentHistory   Check = "same agent history"   // with separate servers, an agent's states before its last
 	SameUnobservedEnds Check = "same unobserved ends" // the end of a call that has left all DNs
 	SameCallCleared    Check = "same CALL_CLEARED"    // that Cisco event

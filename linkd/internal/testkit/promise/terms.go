@@ -82,10 +82,15 @@ func (t *Terms) AllowsReport() bool { return t.Waives(NoLoss) || t.Waives(NoRepo
 
 // Slack returns by how much a check's bound is extended. Only a judge under Decide may call it, because it
 // relies on all of that check's exceptions.
-func (t *Terms) Slack(c Check) (sum time.Duration) {
+func (t *Terms) Slack(c Check) time.Duration {
+	t.rely(t.of(c)...)
+	return t.PeekSlack(c)
+}
+
+// PeekSlack is Slack without relying on any exception.
+func (t *Terms) PeekSlack(c Check) (sum time.Duration) {
 	for _, a := range t.of(c) {
 		sum += a.Slack
-		t.rely(a)
 	}
 	return sum
 }

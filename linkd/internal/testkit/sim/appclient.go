@@ -369,16 +369,16 @@ func (d *domain) callsWithoutStations() (n int) {
 func (a *appClient) disturb() {}
 
 // check requires a reset after a gap, and none under the promise.
-func (a *appClient) check(h *hearing) {
+func (a *appClient) check(ep *episodeRun) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	resets := a.outages
 	a.outages = 0
 	switch {
-	case h == nil:
+	case ep == nil:
 	case resets == 0 && len(a.w.losses.gaps) > 0 && a.w.losses.feedIsWhole:
 		a.w.fail("the stream has no reset, but %s", a.w.domain.describeGaps())
-	case resets > 0 && !a.w.terms(h, conduct{}).AllowsReport():
+	case resets > 0 && !a.w.terms(ep, conduct{}).AllowsReport():
 		a.w.fail("the stream has a reset under the promise")
 	}
 }

@@ -33,7 +33,7 @@ type attachment interface {
 	// disagreement says how it differs from the switch while the traffic is paused; empty: it does not.
 	disagreement() string
 	// check verifies a settled episode, and starts the next.
-	check(h *hearing)
+	check(ep *episodeRun)
 }
 
 var attachments = map[ClientKind]func(*world) attachment{

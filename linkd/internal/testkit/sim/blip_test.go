@@ -20,8 +20,8 @@ func TestBlipCostsLittleMoreThanADeadHost(t *testing.T) {
 			t.Run(fmt.Sprint(name, "/", length), func(t *testing.T) {
 				o := Options{Seed: 1, Brief: true, Delay: c.delay, Episodes: onTheLeader(Blip, length, setting(t, "SIM_FAULTS", 3))}
 				r := mustHold(t, o)
-				t.Log("gap", r.LongestGap[Blip], "elections", r.Failovers)
-				if gap := r.LongestGap[Blip]; gap > c.most {
+				t.Log("gap", r.LongestPause[Blip], "elections", r.Failovers)
+				if gap := r.LongestPause[Blip]; gap > c.most {
 					t.Errorf("events paused for %v, want at most %v:\n%s", gap, c.most, strings.Join(r.History, "\n"))
 				}
 			})

@@ -124,7 +124,7 @@ func (c *ciscoClient) disagreement() string {
 	return c.w.differs(c.Name(), known)
 }
 
-func (c *ciscoClient) check(*hearing) {
+func (c *ciscoClient) check(*episodeRun) {
 	report := c.Report()
 	for _, fault := range report.Faults[c.faults:] {
 		c.w.fail("protocol violation: %s", fault)

@@ -90,9 +90,9 @@ func (f *feedEvents) read(feed *fsm.Feed) (fresh map[string]int, gap bool) {
 }
 
 // checkClients verifies the further clients' events of a settled episode.
-func (w *world) checkClients(h *hearing) {
+func (w *world) checkClients(ep *episodeRun) {
 	for _, a := range w.attached {
-		a.check(h)
+		a.check(ep)
 	}
 	if len(w.clients) == 0 {
 		return
@@ -109,10 +109,10 @@ func (w *world) checkClients(h *hearing) {
 		client.namesake = client.namesake || c.leg.twins
 		c.host.locked(func() {
 			switch {
-			case h == nil:
+			case ep == nil:
 			case lost == c.leg.lost:
-				w.compareClient(c, fresh, w.terms(h, client))
-			case !switchGap && !w.terms(h, client).Waives(promise.Resumes):
+				w.compareClient(c, fresh, w.terms(ep, client))
+			case !switchGap && !w.terms(ep, client).Waives(promise.Resumes):
 				w.fail("%s received messagesLost although its events could be replayed", c.Name())
 			}
 			c.leg.lost = lost

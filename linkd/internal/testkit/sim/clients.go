@@ -80,10 +80,13 @@ type extraClient struct {
 	observed     observed
 }
 
-// conduct must be called by the goroutine that judges. A session that a half-open connection leaves behind is
-// a namesake from that moment, although it is counted only at the next check.
+// conduct must be called by the goroutine that judges.
 func (c *extraClient) conduct() conduct {
-	return conduct{behind: longestStall, expired: c.mayLose, noReplay: c.listener.lossy, namesake: c.leg.twins || c.leftHalfOpen}
+	client := conduct{behind: longestStall, expired: c.mayLose, noReplay: c.listener.lossy, namesake: c.leg.twins}
+	if c.leftHalfOpen { // its node delivers to the abandoned connection meanwhile
+		client.behind += together
+	}
+	return client
 }
 
 const firstClientPort = 1041

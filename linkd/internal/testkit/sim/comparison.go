@@ -12,8 +12,8 @@ import (
 )
 
 // termsOf returns what the exceptions allow an observed client.
-func (c *control) termsOf(o *observed, h *hearing) *promise.Terms {
-	return c.w.terms(h, o.conductSoFar())
+func (c *control) termsOf(o *observed, ep *episodeRun) *promise.Terms {
+	return c.w.terms(ep, o.conductSoFar())
 }
 
 func (o *observed) conductSoFar() (client conduct) {
@@ -25,13 +25,13 @@ func (o *observed) conductSoFar() (client conduct) {
 }
 
 // disagreement says how a client differs from its counterpart; empty: none does.
-func (c *control) disagreement(h *hearing) string {
-	if c == nil || h == nil {
+func (c *control) disagreement(ep *episodeRun) string {
+	if c == nil || ep == nil {
 		return ""
 	}
 	c.outcomes = nil
 	for _, o := range c.observed {
-		terms := c.termsOf(o, h)
+		terms := c.termsOf(o, ep)
 		if o.HasGap() && !(o.conductSoFar().mayMissEvents() && terms.Waives(promise.Resumes)) && !terms.AllowsReport() {
 			return o.name + " received a report of a gap under the promise"
 		}
@@ -49,12 +49,12 @@ func (c *control) disagreement(h *hearing) string {
 
 // staysInStep reports whether the calls that go on after an episode can still equal the control node's. One
 // that has met a gap, a delay or another order differs to its end.
-func (c *control) staysInStep(h *hearing) bool {
-	if h == nil || slices.ContainsFunc(c.outcomes, func(o streams.Outcome) bool { return o.Reordered }) {
+func (c *control) staysInStep(ep *episodeRun) bool {
+	if ep == nil || slices.ContainsFunc(c.outcomes, func(o streams.Outcome) bool { return o.Reordered }) {
 		return false
 	}
-	s := c.w.situation(h, conduct{})
-	mayDiffer := c.w.terms(h, conduct{}).Relaxes(promise.SameMessages)
+	s := c.w.situation(ep, conduct{})
+	mayDiffer := c.w.terms(ep, conduct{}).Relaxes(promise.SameMessages)
 	return !s.gap && !c.w.observed.HasGap() && !mayDiffer && s.receiptDelay()+s.datingError() == 0 && !s.e.has(ClockStep)
 }
 
@@ -67,14 +67,14 @@ type resumption struct {
 }
 
 // check ends an episode without a disagreement.
-func (c *control) check(h *hearing) resumption {
+func (c *control) check(ep *episodeRun) resumption {
 	if c == nil {
 		return resumption{}
 	}
-	next := resumption{restarts: !c.staysInStep(h), awaitsConfirmation: slices.ContainsFunc(c.observed, (*observed).HasGap)}
+	next := resumption{restarts: !c.staysInStep(ep), awaitsConfirmation: slices.ContainsFunc(c.observed, (*observed).HasGap)}
 	for i, o := range c.observed {
-		c.checkConnection(o, h)
-		if h != nil {
+		c.checkConnection(o, ep)
+		if ep != nil {
 			c.accept(o, c.outcomes[i])
 			next.restarts = next.restarts || o.HasGap() && !o.conductSoFar().mayMissEvents()
 		}
@@ -94,12 +94,12 @@ func (c *control) accept(o *observed, outcome streams.Outcome) {
 }
 
 // checkConnection requires a client to have the connection that it had at the last check.
-func (c *control) checkConnection(o *observed, h *hearing) {
+func (c *control) checkConnection(o *observed, ep *episodeRun) {
 	if o.connection == nil {
 		return
 	}
 	address, number := o.connection()
-	if h != nil && number != o.number && !c.termsOf(o, h).Excuses(promise.Deviation{Check: promise.StaysConnected, Subject: o.node}) {
+	if ep != nil && number != o.number && !c.termsOf(o, ep).Excuses(promise.Deviation{Check: promise.StaysConnected, Subject: o.node}) {
 		c.w.fail("%s lost its connection to %s, which was unharmed", o.name, o.node)
 	}
 	o.node, _, _ = net.SplitHostPort(address)

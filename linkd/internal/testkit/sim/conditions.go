@@ -42,8 +42,8 @@ func fixed(d time.Duration) func(*situation) time.Duration {
 	return func(*situation) time.Duration { return d }
 }
 
-// lacksLinkage reports whether events may have no linkage IDs. The simulated switch sends them only in the
-// edition that runs with the relay use.
+// lacksLinkage reports whether events may have no linkage IDs. The simulated switch sends them only
+// in runs with the relay.
 func lacksLinkage(s *situation) bool {
 	return s.o.has(NoLinkage) || !s.o.has(Relayed) || s.o.Switch != nil
 }
@@ -65,10 +65,11 @@ func (s *situation) replacesEveryKeeper() bool {
 // losesLinkAfterAFailover reports whether a link fails after the leader or its link may have changed. The standbys
 // are then no longer on the links that the plan has for them.
 func (s *situation) losesLinkAfterAFailover() bool {
-	first := slices.IndexFunc(s.e, func(f Fault) bool {
+	faults := s.e.without(ClockStep)
+	first := slices.IndexFunc(faults, func(f Fault) bool {
 		return s.strikesAnyLink(f) || s.isMove(f) || f.Node == 0 && !kinds[f.Kind].harmless
 	})
-	return s.o.hot() && s.keepsQuorum() && first >= 0 && slices.ContainsFunc(s.e[first+1:], s.strikesAnyLink)
+	return s.o.hot() && s.keepsQuorum() && first >= 0 && slices.ContainsFunc(faults[first+1:], s.strikesAnyLink)
 }
 
 // losesCoverUnnoticed reports whether a loss leaves no quorum or no keeper, so soon after an impairment that
@@ -87,7 +88,7 @@ func (s *situation) resetsTheOnlyCopy() bool {
 // failsOverInAnOutage reports whether a node may open a connection while the old ones still wait for TCP's
 // retransmission after an outage of the switch, and then leave them for it.
 func (s *situation) failsOverInAnOutage() bool {
-	others := s.disturbances().without(SwitchUnreachable, SwitchPause, PacketLoss, ClockStep)
+	others := s.disturbances().without(SwitchUnreachable, SwitchPause, PacketLoss, ClockStep, Latency, Bandwidth)
 	return s.e.has(SwitchUnreachable) && len(others) > 0 && (len(s.e) > 2 || s.e.lengthOf(SwitchUnreachable) < briefOutage)
 }
 
@@ -181,7 +182,8 @@ func (s *situation) mayDelayElections() bool {
 func (s *situation) mayLackLinkForASecond() bool {
 	slowFailover := len(s.e) > 1 && failoverSyncs*s.e.slowestFollower() >= time.Second
 	losesSilentLink := s.e.silencesSwitch() && !s.e.only(SwitchPause)
-	return s.mayLose() || !s.isSingle() || slowFailover || losesSilentLink || s.losesPathToBroadWorks() || s.e.has(QuorumLoss, Firewall)
+	overlapTookLong := !s.isSingle() && !s.e.impaired() && s.withoutLink >= time.Second-2*step
+	return s.mayLose() || overlapTookLong || slowFailover || losesSilentLink || s.losesPathToBroadWorks() || s.e.has(QuorumLoss, Firewall)
 }
 
 // awaitsNewLink reports whether events wait until the leader has found its link dead and has opened another. A
@@ -195,7 +197,7 @@ func (s *situation) awaitsNewLink() bool {
 	case s.o.limited():
 		return !s.e.only(Drain, Transfer)
 	}
-	return s.o.has(Warm, Cold, SlowHeartbeat) && kinds[s.e.worst()].gap > detected
+	return s.o.has(Warm, Cold, SlowHeartbeat) && kinds[s.e.worst()].maxPause > detected
 }
 
 // slowFailover is how long slow disks may delay a failover and a client's return.
@@ -214,7 +216,7 @@ func (s *situation) slowFailover() time.Duration {
 func (s *situation) unconfirmedFor() time.Duration {
 	var delay time.Duration
 	if s.e.has(Latency) {
-		delay = kinds[Latency].gap / 2
+		delay = kinds[Latency].maxPause / 2
 	}
 	return delay + min(s.e.lengthOf(Silence, OneWay, Partial, Bandwidth), isolationTime)
 }
@@ -227,7 +229,7 @@ func (s *situation) commitDelay() time.Duration {
 	delay := confirmationSyncs * s.e.slowSyncs()
 	for _, f := range s.e {
 		if f.Kind != Crash && f.Kind != Restart && !kinds[f.Kind].harmless || f.Kind == PacketLoss {
-			return delay + kinds[s.e.worst()].gap + s.e.laterPauses()
+			return delay + kinds[s.e.worst()].maxPause + s.e.laterPauses()
 		}
 	}
 	return delay
@@ -294,8 +296,8 @@ func whilePending(s *situation, a *promise.Allowance) {
 	}
 }
 
-// untilRouterIsBack reaches the callers who waited during the episode. Leadership can also move between two.
-func untilRouterIsBack(s *situation, a *promise.Allowance) {
+// fromEpisodeStart reaches the callers who waited during the episode. Leadership can also move between two.
+func fromEpisodeStart(s *situation, a *promise.Allowance) {
 	if !s.leaderMoved {
 		a.From = s.began
 	}

@@ -152,7 +152,7 @@ func TestSilentLinkIsLeftWithoutARelease(t *testing.T) {
 			o.Strict, o.Relay, o.Episodes = true, true, []Episode{{{LinkMute, 0, 0, 10000, 0}}}
 			var gap time.Duration
 			for o.Seed = 1; gap == 0 && o.Seed <= 30; o.Seed++ { // the silent link may be the spare
-				gap = mustHold(t, o).LongestGap[LinkMute]
+				gap = mustHold(t, o).LongestPause[LinkMute]
 			}
 			if gap == 0 || gap > 2200*time.Millisecond {
 				t.Errorf("events paused for %s, want a pause of up to 2.2 s", gap)

@@ -66,7 +66,7 @@ func newDesk(w *world) attachment { return &desk{w: w, rnd: rand.New(rand.NewPCG
 func (k *desk) settings(*machine) string { return "" }
 func (k *desk) disagreement() string     { return "" }
 func (k *desk) disturb()                 {}
-func (k *desk) check(*hearing)           {}
+func (k *desk) check(*episodeRun)        {}
 
 func (k *desk) lacks() string {
 	if why := k.refused.Load(); why != nil {

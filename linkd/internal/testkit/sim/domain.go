@@ -59,7 +59,7 @@ type domain struct {
 	cue       *pendingCue // the switch's mutex guards it
 	faults    int         // of the client, at the last check
 
-	longest        atomic.Int64 // gap in the event flow in this episode
+	longest        atomic.Int64 // pause in the event flow in this episode
 	notified       atomic.Int64 // when the client last received messagesLost, in Unix milliseconds
 	sent, received int          // at the last measurement
 	waiting        time.Time    // since when the switch has sent an event, and the client got none
@@ -257,8 +257,8 @@ func (d *domain) differs(client string, known []tserver.Part) string {
 // disagreement says how the client, with its snapshots, differs from the switch.
 func (d *domain) disagreement() string { return d.differs(d.client.Name(), d.client.Told()) }
 
-// measureGap samples the event flow.
-func (d *domain) measureGap() {
+// measurePause samples the event flow.
+func (d *domain) measurePause() {
 	sent, received := d.judge.Counts()
 	switch {
 	case received != d.received || d.paused():
@@ -272,22 +272,22 @@ func (d *domain) measureGap() {
 }
 
 // check verifies a settled episode apart from the T-Server's events, and starts the next.
-func (d *domain) check(h *hearing, v streams.Verdict) {
+func (d *domain) check(ep *episodeRun, v streams.Verdict) {
 	pause := time.Duration(d.longest.Swap(0))
 	complaints := d.client.Report().Faults[d.faults:]
 	d.faults += len(complaints)
-	if h == nil {
+	if ep == nil {
 		return
 	}
-	terms := d.terms(h, conduct{})
+	terms := d.terms(ep, conduct{})
 	for _, complaint := range complaints {
 		if !terms.Waives(checkOf(complaint)) {
 			d.w.fail("protocol violation: %s", complaint)
 		}
 	}
-	d.checkRequests(h, terms)
-	d.checkGaps(h, v)
-	d.checkPause(h.episode.worst(), pause, terms)
+	d.checkRequests(ep, terms)
+	d.checkGaps(ep, v)
+	d.checkPause(ep.episode.worst(), pause, terms)
 	d.w.count(func(r *Result) {
 		r.Events += v.Compared
 		switch {
@@ -313,9 +313,9 @@ func checkOf(complaint string) promise.Check {
 }
 
 func (d *domain) checkPause(worst Kind, pause time.Duration, terms *promise.Terms) {
-	bound := kinds[worst].gap
+	bound := kinds[worst].maxPause
 	if pause > bound && !terms.Excuses(promise.Deviation{Check: promise.ShortPause, By: pause - bound}) {
 		d.w.fail("no event of %s for %s; the bound for %s is %s, and the exceptions do not cover the rest", d.name, pause, worst, bound)
 	}
-	d.w.count(func(r *Result) { r.LongestGap[worst] = max(r.LongestGap[worst], pause) })
+	d.w.count(func(r *Result) { r.LongestPause[worst] = max(r.LongestPause[worst], pause) })
 }

@@ -147,7 +147,7 @@ func (e *edgeClient) lacks() string {
 
 func (e *edgeClient) disagreement() string { return e.w.differs(e.Name(), e.Told()) }
 
-func (e *edgeClient) check(h *hearing) {
+func (e *edgeClient) check(ep *episodeRun) {
 	w, leader := e.w, e.w.leader().running()
 	if slices.ContainsFunc(leader.Configuration().Servers, func(s raft.Server) bool { return s.ID == edgeID && s.Suffrage == raft.Voter }) {
 		w.fail("the edge was promoted")
@@ -162,7 +162,7 @@ func (e *edgeClient) check(h *hearing) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch {
-	case h == nil || e.killed:
+	case ep == nil || e.killed:
 	case e.Connections() != e.connections:
 		w.fail("the edge's client reconnected")
 	default:

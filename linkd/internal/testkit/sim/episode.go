@@ -19,48 +19,51 @@ const (
 
 // episode injects the faults, repairs them, and judges the outcome.
 func (w *world) episode(e Episode) {
-	h := w.open(e)
-	defer w.watchSparedServers(h)()
+	ep := w.open(e)
+	defer w.watchSparedServers(ep)()
 	before := w.injected()
 	var faults sync.WaitGroup
 	for i, f := range e {
-		m := w.target(h, f)
+		m := w.target(ep, f)
 		if kinds[f.Kind].destroys {
 			m.doomed.Store(true)
 		}
 		faults.Go(func() {
 			time.Sleep(milliseconds(f.At))
 			if e.impaired() && i == 1 {
-				w.askBeforeLoss(h)
+				w.askBeforeLoss(ep)
 			}
 			w.inject(f, m)
 			if leader := w.leader(); leader == m || leader == nil {
-				h.note(func(c *course) { c.leaderStayed = true })
+				ep.note(func(c *course) { c.leaderStayed = true })
 			}
 		})
 	}
 	faults.Go(w.playScript)
-	w.disturbClients(w.situation(h, conduct{}).firstFault(), &faults)
+	w.disturbClients(w.situation(ep, conduct{}).firstFault(), &faults)
 	faults.Wait()
-	w.countFaults(h.plans[w.domain], w.injected()-before)
-	w.settle(h)
+	w.countFaults(ep.plans[w.domain], w.injected()-before)
+	w.settle(ep)
 }
 
 // open notes what is known before the first fault of an episode.
-func (w *world) open(e Episode) *hearing {
-	h := &hearing{episode: e, plans: make(map[*domain]plan), needs: make(promise.Needs)}
+func (w *world) open(e Episode) *episodeRun {
+	ep := &episodeRun{episode: e, plans: make(map[*domain]plan), needs: make(promise.Needs)}
 	leader := max(0, slices.Index(w.machines, w.leader()))
 	for _, d := range w.domains {
-		h.plans[d] = plan{o: d.o, e: e, leader: leader, links: d.linksOfVoters(), lag: d.lag}
+		ep.plans[d] = plan{o: d.o, e: e, leader: leader, links: d.linksOfVoters(), lag: d.lag}
 	}
-	h.course.statusPromised = w.promisesToSurvive(h)
-	h.course.lacksSpare = slices.ContainsFunc(e, func(f Fault) bool {
+	ep.course.statusPromised = w.promisesToSurvive(ep)
+	ep.course.lacksSpare = slices.ContainsFunc(e, func(f Fault) bool {
 		return f.Kind == LinkRefuses && !w.machines[leader].connectedTo(1-f.Variant%2)
 	})
-	h.began = time.Now()
-	w.hearing.Store(h)
+	if n := w.machines[leader].running(); n == nil || n.Raft().CurrentTerm() != w.oracle.term {
+		ep.course.leaderMoved = true
+	}
+	ep.began = time.Now()
+	w.lastEpisode.Store(ep)
 	w.settled.Store(nil)
-	return h
+	return ep
 }
 
 // linksOfVoters returns plan.links.
@@ -90,7 +93,9 @@ func (d *domain) readsLink(m *machine, link int) bool {
 	return m.connectedToAddress(d.linkAddress(link))
 }
 
-func (w *world) target(h *hearing, f Fault) *machine { return w.machines[h.plans[w.domain].voter(f)] }
+func (w *world) target(ep *episodeRun, f Fault) *machine {
+	return w.machines[ep.plans[w.domain].voter(f)]
+}
 
 func (w *world) inject(f Fault, m *machine) {
 	busy := len(w.connections()) > 0

@@ -104,7 +104,7 @@ var lossExceptions = []exception{
 	{
 		name: "failover-in-an-outage", check: promise.NoLoss, reach: fromFirstFault,
 		when:   (*situation).failsOverInAnOutage,
-		reason: knownFault("If the leader or its link changes while the switch is unreachable"),
+		reason: knownFault("If a node opens a connection during an outage of the switch"),
 	},
 	{
 		name: "refusal-hidden-by-a-pause", check: promise.NoLoss, reach: fromFirstFault,

@@ -55,7 +55,7 @@ var streamsAndCalls = []exception{
 	},
 	{
 		name: "end-of-an-unseen-call", check: promise.LegalEnd,
-		when:   always,
+		when:   func(s *situation) bool { return s.client.everReported },
 		reason: withheld("guarantees.md", "events omit calls that began and ended in the gap"),
 	},
 	{
@@ -110,7 +110,7 @@ var streamsAndCalls = []exception{
 var comparisons = []exception{
 	{
 		name: "control-has-no-gap", check: promise.SameMessages, reach: fromFirstFault,
-		when:   func(s *situation) bool { return s.client.reported },
+		when:   func(s *situation) bool { return s.client.reported && (s.gap || s.mayLose()) },
 		reason: limit("The control node has the original events of a reported gap. The T-Server's judge checks the repair."),
 	},
 	{
@@ -160,9 +160,9 @@ var comparisons = []exception{
 		reason: withheld("links.md", "if no link takes over within 1 s"),
 	},
 	{
-		name: "broadworks-ready-in-passing", check: promise.SamePassingStates,
+		name: "broadworks-passing-states", check: promise.SamePassingStates,
 		when:   func(s *situation) bool { return s.o.has(OwnSubscriptions) },
-		reason: knownFault("An application can see an agent as `ready` for an instant"),
+		reason: knownFault("An application can see an agent in another state for an instant"),
 	},
 	{
 		name: "agents-of-two-servers", check: promise.SameAgentHistory,
@@ -191,7 +191,7 @@ var comparisons = []exception{
 	},
 	{
 		name: "secrets-of-a-dead-node", check: promise.SameSecrets,
-		when:   always,
+		when:   func(s *situation) bool { return len(s.harmed()) > 0 },
 		reason: knownFault("Passwords and digits that only the dead node held are gone"),
 	},
 }

@@ -143,6 +143,11 @@ var service = []exception{
 		reason: withheld("guarantees.md", "Requests wait for a failover, within [`timers.request`]"),
 	},
 	{
+		name: "request-held-for-all-servers", check: promise.RequestSucceeds, reach: fromFirstFault,
+		when:   func(s *situation) bool { return s.o.has(Servers) && s.cutsPathToSwitch() },
+		reason: knownFault("If the leader loses its path to all separate servers"),
+	},
+	{
 		name: "request-on-a-refusing-link", check: promise.RequestSucceeds, reach: untilRefusalIsKnown,
 		when:   hasFault(LinkRefuses),
 		reason: withheld("links.md", "A CTI server that has lost its PBX can stay connected"),
@@ -160,7 +165,7 @@ var service = []exception{
 	{
 		name: "csta-dialogue-ends", check: promise.Routed,
 		when:   func(s *situation) bool { return s.o.speaksCSTA() },
-		reach:  untilRouterIsBack,
+		reach:  fromEpisodeStart,
 		reason: withheld("guarantees.md", "a failover ends an open routing dialogue"),
 	},
 	{

@@ -65,8 +65,8 @@ const (
 type kind struct {
 	// inject starts the fault and returns once it is repaired, which is when ctx ends.
 	inject func(ctx context.Context, m *machine, variant int)
-	// gap is how long it may interrupt the event flow while a quorum is unharmed.
-	gap      time.Duration
+	// maxPause is how long it may interrupt the event flow while a quorum is unharmed.
+	maxPause time.Duration
 	harmless bool // the node stays healthy
 	shared   bool // it strikes all voters
 	destroys bool // the node's data may be lost
@@ -83,60 +83,60 @@ const (
 )
 
 var kinds = map[Kind]kind{
-	Nothing:     {inject: func(ctx context.Context, _ *machine, _ int) { <-ctx.Done() }, gap: planned, harmless: true, apart: true},
-	Crash:       {inject: crash, gap: detected},
-	Restart:     {inject: restart, gap: detected},
+	Nothing:     {inject: func(ctx context.Context, _ *machine, _ int) { <-ctx.Done() }, maxPause: planned, harmless: true, apart: true},
+	Crash:       {inject: crash, maxPause: detected},
+	Restart:     {inject: restart, maxPause: detected},
 	Outage:      {inject: onAllVoters(crash), shared: true},
-	Pause:       {inject: pauseAtLine, gap: timedOut},
-	Partition:   {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, m.peers()...) }), gap: timedOut},
-	Isolation:   {inject: cutting(func(m *machine, _ int) []route { return m.allRoutes() }), gap: timedOut},
-	OneWay:      {inject: cutting(oneWay), gap: timedOut},
-	Partial:     {inject: cutting(func(m *machine, v int) []route { return both(m.ip, m.peers()[v%len(m.peers())]) }), gap: timedOut},
-	SwitchCut:   {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, switchIP) }), gap: timedOut},
-	Cut:         {inject: cutPaths, gap: timedOut, apart: true},
-	Firewall:    {inject: firewall, gap: timedOut, apart: true},
-	Latency:     {inject: latency, gap: time.Second},
-	Silence:     {inject: silence, gap: timedOut},
-	SlowDisk:    {inject: slowDisk, gap: timedOut},
-	FullDisk:    {inject: fullDisk, gap: detected},
-	TornWrite:   {inject: tornWrite, gap: timedOut},
-	BitFlip:     {inject: bitFlip, gap: detected, destroys: true, minority: true},
-	Wipe:        {inject: wipe, gap: detected, destroys: true, minority: true},
-	Join:        {inject: join, gap: detected, destroys: true, minority: true},
-	ClockStep:   {inject: clockStep, gap: planned, minority: true},
-	Drain:       {inject: drain, gap: planned, harmless: true},
-	Transfer:    {inject: transfer, gap: planned, harmless: true},
-	LinkDrop:    {inject: dropLink, gap: detected, harmless: true, apart: true},
-	LinkMute:    {inject: muteLink, gap: 3 * time.Second, harmless: true, apart: true},
-	LinkRefuses: {inject: refuseWork, gap: refusalGap, harmless: true, impairs: true, apart: true},
-	LinkReset:   {inject: resetLinks, gap: detected, apart: true},
-	Reconnect:   {inject: reconnect, gap: planned, harmless: true},
+	Pause:       {inject: pauseAtLine, maxPause: timedOut},
+	Partition:   {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, m.peers()...) }), maxPause: timedOut},
+	Isolation:   {inject: cutting(func(m *machine, _ int) []route { return m.allRoutes() }), maxPause: timedOut},
+	OneWay:      {inject: cutting(oneWay), maxPause: timedOut},
+	Partial:     {inject: cutting(func(m *machine, v int) []route { return both(m.ip, m.peers()[v%len(m.peers())]) }), maxPause: timedOut},
+	SwitchCut:   {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, switchIP) }), maxPause: timedOut},
+	Cut:         {inject: cutPaths, maxPause: timedOut, apart: true},
+	Firewall:    {inject: firewall, maxPause: timedOut, apart: true},
+	Latency:     {inject: latency, maxPause: time.Second},
+	Silence:     {inject: silence, maxPause: timedOut},
+	SlowDisk:    {inject: slowDisk, maxPause: timedOut},
+	FullDisk:    {inject: fullDisk, maxPause: detected},
+	TornWrite:   {inject: tornWrite, maxPause: timedOut},
+	BitFlip:     {inject: bitFlip, maxPause: detected, destroys: true, minority: true},
+	Wipe:        {inject: wipe, maxPause: detected, destroys: true, minority: true},
+	Join:        {inject: join, maxPause: detected, destroys: true, minority: true},
+	ClockStep:   {inject: clockStep, maxPause: planned, minority: true},
+	Drain:       {inject: drain, maxPause: planned, harmless: true},
+	Transfer:    {inject: transfer, maxPause: planned, harmless: true},
+	LinkDrop:    {inject: dropLink, maxPause: detected, harmless: true, apart: true},
+	LinkMute:    {inject: muteLink, maxPause: 3 * time.Second, harmless: true, apart: true},
+	LinkRefuses: {inject: refuseWork, maxPause: refusalGap, harmless: true, impairs: true, apart: true},
+	LinkReset:   {inject: resetLinks, maxPause: detected, apart: true},
+	Reconnect:   {inject: reconnect, maxPause: planned, harmless: true},
 
-	StalledDisk:    {inject: stalledDisk, gap: timedOut},
+	StalledDisk:    {inject: stalledDisk, maxPause: timedOut},
 	SlowStorage:    {inject: onAllVoters(slowDisk), shared: true},
 	StalledStorage: {inject: onAllVoters(stalledDisk), shared: true},
 
-	SiteReset:  {inject: loseSite(resetting), gap: detected, apart: true},
-	SiteSilent: {inject: loseSite(silent), gap: timedOut, apart: true},
+	SiteReset:  {inject: loseSite(resetting), maxPause: detected, apart: true},
+	SiteSilent: {inject: loseSite(silent), maxPause: timedOut, apart: true},
 
-	SlowFollower: {inject: slowFollower, gap: planned, harmless: true, impairs: true, apart: true},
-	CutLine:      {inject: cutLine, gap: 3 * time.Second, harmless: true, impairs: true, apart: true},
+	SlowFollower: {inject: slowFollower, maxPause: planned, harmless: true, impairs: true, apart: true},
+	CutLine:      {inject: cutLine, maxPause: 3 * time.Second, harmless: true, impairs: true, apart: true},
 
-	HostPause:    {inject: pauseHost, gap: toleratedPause + planned, apart: true},
-	ProcessStall: {inject: stallProcess, gap: timedOut, apart: true},
-	Blip:         {inject: blip, gap: timedOut, apart: true},
-	PacketLoss:   {inject: losePackets, gap: detected, harmless: true, apart: true},
+	HostPause:    {inject: pauseHost, maxPause: toleratedPause + planned, apart: true},
+	ProcessStall: {inject: stallProcess, maxPause: timedOut, apart: true},
+	Blip:         {inject: blip, maxPause: timedOut, apart: true},
+	PacketLoss:   {inject: losePackets, maxPause: detected, harmless: true, apart: true},
 
-	LinkStopsEvents: {inject: stopEvents, gap: detected, harmless: true, apart: true},
-	SlowResponse:    {inject: slowResponse, gap: planned, harmless: true, apart: true},
+	LinkStopsEvents: {inject: stopEvents, maxPause: detected, harmless: true, apart: true},
+	SlowResponse:    {inject: slowResponse, maxPause: planned, harmless: true, apart: true},
 	QuorumLoss:      {inject: loseQuorum, shared: true, apart: true},
 
-	SwitchPause:       {inject: pauseSwitch, gap: planned, harmless: true, apart: true},
-	SwitchUnreachable: {inject: cutOffSwitch, gap: detected, harmless: true, apart: true},
-	ServerSilent:      {inject: silenceServer, gap: timedOut, harmless: true, apart: true},
+	SwitchPause:       {inject: pauseSwitch, maxPause: planned, harmless: true, apart: true},
+	SwitchUnreachable: {inject: cutOffSwitch, maxPause: detected, harmless: true, apart: true},
+	ServerSilent:      {inject: silenceServer, maxPause: timedOut, harmless: true, apart: true},
 
-	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},
-	Comeback:  {inject: comeback, gap: detected + planned, apart: true},
+	Bandwidth: {inject: bandwidth, maxPause: timedOut, apart: true},
+	Comeback:  {inject: comeback, maxPause: detected + planned, apart: true},
 
 	ChannelFault:  {inject: disturbChannels, harmless: true, apart: true},
 	SwitchRestart: {inject: restartSwitch, harmless: true, apart: true},

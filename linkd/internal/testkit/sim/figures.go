@@ -39,10 +39,10 @@ func (a *appClient) checkSince(e *appevent.Event) {
 
 // figuresDisagreement says how the queue figures of two nodes differ; empty: they do not. Reading them
 // takes time, in which a request can change them.
-func (w *world) figuresDisagreement(h *hearing) string {
+func (w *world) figuresDisagreement(ep *episodeRun) string {
 	for _, a := range w.attached {
 		if app, ok := a.(*appClient); ok {
-			return app.figuresDisagreement(h)
+			return app.figuresDisagreement(ep)
 		}
 	}
 	return ""
@@ -50,18 +50,15 @@ func (w *world) figuresDisagreement(h *hearing) string {
 
 // figuresDisagreement requires the same queue figures from all nodes while traffic is paused, and those of the
 // control node since the last episode that allowed a difference.
-func (a *appClient) figuresDisagreement(h *hearing) string {
+func (a *appClient) figuresDisagreement(ep *episodeRun) string {
 	w := a.w
 	if leader := w.leader().running(); leader == nil || leader.Replica().View().Level() < fsm.LevelVisits {
 		return ""
 	}
 	var skew time.Duration
-	compared := a.observed.comparison != nil && !a.figuresFrom.IsZero() && w.control.staysInStep(h)
+	compared := a.observed.comparison != nil && !a.figuresFrom.IsZero() && w.control.staysInStep(ep)
 	if compared {
-		skew = promise.MaxSkew
-		if w.o.sharesChannels() { // see the exception broadworks-redelivery-time
-			skew += timedOut
-		}
+		skew = promise.MaxSkew + w.terms(ep, conduct{}).PeekSlack(promise.SameTimes)
 	}
 	if !compared {
 		// The cluster's wall time can lag after a failover, so the period begins within the quiet that has preceded.

@@ -111,7 +111,7 @@ func (h *hotDesk) disagreement() string {
 	return ""
 }
 
-func (h *hotDesk) check(episode *hearing) {
+func (h *hotDesk) check(episode *episodeRun) {
 	lost := h.lost.Swap(false)
 	if lost && episode != nil && !h.w.terms(episode, conduct{}).AllowsReport() {
 		h.w.fail("the hot desk's client received messagesLost")

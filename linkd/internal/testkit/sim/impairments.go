@@ -62,11 +62,11 @@ func (e Episode) slowestFollower() (sync time.Duration) {
 
 // askBeforeLoss records what status says about the loss of an impaired episode. Once the cluster has had
 // time to notice the impairment, status must promise neither too much nor too little.
-func (w *world) askBeforeLoss(h *hearing) {
-	impairment, f := h.episode[0], h.episode[1]
-	lost, p := w.target(h, f), h.plans[w.domain]
+func (w *world) askBeforeLoss(ep *episodeRun) {
+	impairment, f := ep.episode[0], ep.episode[1]
+	lost, p := w.target(ep, f), ep.plans[w.domain]
 	promised, warned := w.promises(w.lossesOf(f, lost, lost))
-	h.note(func(c *course) { c.statusPromised, c.statusWarned = promised, warned })
+	ep.note(func(c *course) { c.statusPromised, c.statusWarned = promised, warned })
 	survivable := p.keepsQuorum() && !p.mayLoseAllLinks()
 	age := milliseconds(f.At - impairment.At)
 	switch {

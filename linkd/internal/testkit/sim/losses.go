@@ -70,8 +70,8 @@ func lastClientLoss(v *fsm.State) (last *fsmpb.Alarm) {
 	return last
 }
 
-// listedGaps gives each gap its devices. The list only counts them, so they are those with a report in the
-// feed after the gap's start.
+// listedGaps gives each gap its devices. The list only counts them, so they are those that the feed has
+// reported during the gap.
 func (d *domain) listedGaps() (all streams.Gaps) {
 	for i, g := range d.losses.gaps {
 		listed := streams.Gap{From: time.UnixMilli(g.FromMs), To: time.UnixMilli(g.ToMs)}
@@ -86,8 +86,10 @@ func (d *domain) listedGaps() (all streams.Gaps) {
 }
 
 func (l lossRecord) isReported(device string, gap int) bool {
+	g, isLast := l.gaps[gap], gap == len(l.gaps)-1
 	return slices.ContainsFunc(l.reports, func(r gapReport) bool {
-		return (r.device == "" || r.device == device) && r.at.UnixMilli() >= l.gaps[gap].FromMs
+		isInGap := r.at.UnixMilli() >= g.FromMs && (isLast || r.at.Add(-reportLag).UnixMilli() <= g.ToMs)
+		return isInGap && (r.device == "" || r.device == device)
 	})
 }
 
@@ -105,8 +107,8 @@ func (d *domain) gapDisagreement() string {
 
 // checkGaps requires a record of each messagesLost in a settled episode, and that each gap is allowed and no
 // longer than its cause.
-func (d *domain) checkGaps(h *hearing, verdict streams.Verdict) {
-	l, terms := d.losses, d.terms(h, conduct{})
+func (d *domain) checkGaps(ep *episodeRun, verdict streams.Verdict) {
+	l, terms := d.losses, d.terms(ep, conduct{})
 	if verdict.Notices > 0 && len(l.gaps) == 0 && l.ownLoss.IsZero() {
 		d.w.fail("the client of %s received messagesLost, but the cluster has recorded neither a gap nor its loss", d.name)
 	}
@@ -114,7 +116,7 @@ func (d *domain) checkGaps(h *hearing, verdict streams.Verdict) {
 		d.w.fail("a gap was listed under the promise: %s", d.describeGaps())
 	}
 	for _, g := range l.gaps {
-		if excess := d.excessOf(g, h); excess > 0 && !terms.Excuses(promise.Deviation{Check: promise.ShortGap, By: excess}) {
+		if excess := d.excessOf(g, ep); excess > 0 && !terms.Excuses(promise.Deviation{Check: promise.ShortGap, By: excess}) {
 			d.w.fail("a gap is %s longer than its cause: %s", excess, d.describeGaps())
 		}
 	}
@@ -122,10 +124,10 @@ func (d *domain) checkGaps(h *hearing, verdict streams.Verdict) {
 }
 
 // excessOf returns how far a gap reaches beyond the last calls before the episode, and beyond the last report.
-func (d *domain) excessOf(g *fsmpb.Outage, h *hearing) (excess time.Duration) {
+func (d *domain) excessOf(g *fsmpb.Outage, ep *episodeRun) (excess time.Duration) {
 	continues := slices.ContainsFunc(d.checked.gaps, func(old *fsmpb.Outage) bool { return old.FromMs == g.FromMs })
 	if !continues {
-		excess = max(0, h.began.Add(-quietBefore).Sub(time.UnixMilli(g.FromMs)))
+		excess = max(0, ep.began.Add(-quietBefore).Sub(time.UnixMilli(g.FromMs)))
 	}
 	if reports := d.losses.reports; d.losses.feedIsWhole && len(reports) > 0 {
 		excess += max(0, time.UnixMilli(g.ToMs).Sub(reports[len(reports)-1].at)-reportLag)

@@ -29,10 +29,11 @@ type oracle struct {
 	committed map[uint64]entry // as first seen on any node
 }
 
-// watch compares committed logs and measures gaps in the event flow, until ctx ends.
+// watch compares committed logs and measures pauses in the event flow, until ctx ends.
 func (w *world) watch(ctx context.Context) {
 	w.oracle.committed = map[uint64]entry{}
 	compared := map[*machine]uint64{}
+	served := time.Now()
 	for ; ctx.Err() == nil; clock.Sleep(ctx, step) {
 		for _, m := range w.members() {
 			if n := m.running(); n != nil {
@@ -40,15 +41,28 @@ func (w *world) watch(ctx context.Context) {
 					w.islandFormed.Store(true)
 				}
 				if n.Role().Isolated() {
-					w.hearing.Load().note(func(c *course) { c.noteIsolated(m.ip) })
+					w.lastEpisode.Load().note(func(c *course) { c.noteIsolated(m.ip) })
 				}
 				compared[m] = w.compareLog(m, compared[m], n.Raft().CommitIndex())
 			}
 		}
 		for _, d := range w.domains {
-			d.measureGap()
+			d.measurePause()
 		}
+		if w.hasActiveLink() {
+			served = time.Now()
+		}
+		w.lastEpisode.Load().note(func(c *course) { c.withoutLink = max(c.withoutLink, time.Since(served)) })
 	}
+}
+
+func (w *world) hasActiveLink() bool {
+	v := w.leadersView()
+	if v == nil {
+		return false
+	}
+	sw, _ := v.Switch(firstSwitch)
+	return sw.GetLinkUp() && sw.Status == fsm.StatusNormal
 }
 
 // elected checks that a term has one leader.
@@ -118,11 +132,11 @@ func (w *world) sameStates() bool {
 }
 
 // checkCluster verifies the nodes' data, time and elections after a settled episode.
-func (w *world) checkCluster(h *hearing) {
+func (w *world) checkCluster(ep *episodeRun) {
 	leader := w.leader().running()
 	elections := leader.Raft().CurrentTerm() - w.oracle.term
 	w.oracle.term += elections
-	if h == nil {
+	if ep == nil {
 		return
 	}
 	for _, m := range w.machines {
@@ -134,9 +148,8 @@ func (w *world) checkCluster(h *hearing) {
 	if off := time.Since(time.UnixMilli(leader.Replica().NowMS())); off.Abs() > maxTimeError {
 		w.fail("log time is off by %s", off)
 	}
-	if h.episode[0].Kind == Cut && elections > termsPerCut {
+	if ep.episode[0].Kind == Cut && elections > termsPerCut {
 		w.fail("leadership went back and forth: %d terms", elections)
 	}
-	h.note(func(c *course) { c.leaderMoved = elections > 0 })
 	w.count(func(r *Result) { r.Failovers += int(elections) })
 }

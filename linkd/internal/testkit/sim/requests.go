@@ -97,7 +97,7 @@ func (d *domain) hangUp(device string) {
 }
 
 // checkRequests compares every response so far with the switch's request log.
-func (d *domain) checkRequests(h *hearing, terms *promise.Terms) {
+func (d *domain) checkRequests(ep *episodeRun, terms *promise.Terms) {
 	arrived := d.arrivedRequests()
 	q := &d.requests
 	q.mu.Lock()
@@ -108,7 +108,7 @@ func (d *domain) checkRequests(h *hearing, terms *promise.Terms) {
 			unknown++
 		}
 		problem := o.contradiction(arrived[number])
-		if problem == "" && o.sent.After(h.began) {
+		if problem == "" && o.sent.After(ep.began) {
 			problem = o.failure(arrived[number], terms)
 		}
 		if problem != "" {

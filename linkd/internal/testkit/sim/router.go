@@ -44,7 +44,7 @@ func (r *router) settings(*machine) string {
 
 func (r *router) disagreement() string { return "" }
 func (r *router) disturb()             {}
-func (r *router) check(*hearing)       {}
+func (r *router) check(*episodeRun)    {}
 
 func (r *router) lacks() string {
 	r.mu.Lock()

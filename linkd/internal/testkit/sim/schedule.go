@@ -77,7 +77,7 @@ func (e Episode) slowSyncs() (d time.Duration) {
 
 // worst returns the kind that may interrupt the events for longest.
 func (e Episode) worst() Kind {
-	return slices.MaxFunc(e, func(a, b Fault) int { return int(kinds[a.Kind].gap - kinds[b.Kind].gap) }).Kind
+	return slices.MaxFunc(e, func(a, b Fault) int { return int(kinds[a.Kind].maxPause - kinds[b.Kind].maxPause) }).Kind
 }
 
 // laterPauses is how much longer than the worst fault's own pause the pauses of all faults can last, if each
@@ -89,8 +89,8 @@ func (e Episode) laterPauses() time.Duration {
 		if start > until || until == 0 {
 			from = start
 		}
-		until = max(until, start+kinds[f.Kind].gap)
+		until = max(until, start+kinds[f.Kind].maxPause)
 		longest = max(longest, until-from)
 	}
-	return longest - kinds[e.worst()].gap
+	return longest - kinds[e.worst()].maxPause
 }

@@ -78,15 +78,15 @@ func readsAllServers(sw *fsm.Switch) bool {
 
 // isLost reports whether the last episode takes a server from all nodes.
 func (d *domain) isLost(s *switchsim.Switch) bool {
-	h := d.w.hearing.Load()
-	return h != nil && slices.Contains(h.plans[d].lostServers(), slices.Index(d.servers, s))
+	ep := d.w.lastEpisode.Load()
+	return ep != nil && slices.Contains(ep.plans[d].lostServers(), slices.Index(d.servers, s))
 }
 
 // watchSparedServers fails the run if the loss of one server causes a gap on the other, until stop is called.
-func (w *world) watchSparedServers(h *hearing) (stop func()) {
-	lost := h.plans[w.domain].lostServers()
+func (w *world) watchSparedServers(ep *episodeRun) (stop func()) {
+	lost := ep.plans[w.domain].lostServers()
 	ctx, stop := context.WithCancel(context.Background())
-	if len(lost) == 0 || len(h.episode) > 1 {
+	if len(lost) == 0 || len(ep.episode) > 1 {
 		return stop
 	}
 	go func() {

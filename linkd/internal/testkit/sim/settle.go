@@ -25,7 +25,7 @@ const (
 // settling is the wait from the last repair of an episode until it can be judged.
 type settling struct {
 	w        *world
-	h        *hearing
+	ep       *episodeRun
 	repaired time.Time
 	whole    time.Time // since when the cluster has been
 	paused   time.Time // since when the traffic has been; zero before
@@ -38,12 +38,12 @@ type settling struct {
 
 // settle waits until the cluster has been whole for standbyTime, pauses the traffic until nothing is in flight,
 // and judges. A check that fails is repeated for repairLimit.
-func (w *world) settle(h *hearing) {
+func (w *world) settle(ep *episodeRun) {
 	for _, d := range w.domains {
 		defer d.eachModel((*model.Model).Resume)
 	}
 	now := time.Now()
-	s := &settling{w: w, h: h, repaired: now, whole: now, quiet: now, lacks: "the switch is never quiet", verdicts: map[*domain]streams.Verdict{}}
+	s := &settling{w: w, ep: ep, repaired: now, whole: now, quiet: now, lacks: "the switch is never quiet", verdicts: map[*domain]streams.Verdict{}}
 	for ; time.Since(s.repaired) < settleLimit && !w.failed(); time.Sleep(step) {
 		if !s.isStill() {
 			continue
@@ -59,7 +59,7 @@ func (w *world) settle(h *hearing) {
 		}
 		problems := s.judge(differs)
 		if len(problems) == 0 {
-			w.close(h, s.verdicts)
+			w.close(ep, s.verdicts)
 			return
 		}
 		if isLate {
@@ -105,7 +105,7 @@ func (s *settling) isStill() bool {
 // awaitsLateEvents reports whether an exception lets events of the episode follow yet.
 func (s *settling) awaitsLateEvents() bool {
 	late := promise.Deviation{Check: promise.Settles, By: time.Since(s.repaired)}
-	return s.h != nil && s.w.terms(s.h, conduct{}).Excuses(late)
+	return s.ep != nil && s.w.terms(s.ep, conduct{}).Excuses(late)
 }
 
 // disagreement says how a client, the call model or the list of gaps differs from the switch; empty: none does.
@@ -117,7 +117,7 @@ func (s *settling) disagreement() string {
 	if differs != "" {
 		return differs
 	}
-	return s.w.control.disagreement(s.h)
+	return s.w.control.disagreement(s.ep)
 }
 
 // judge checks the events of each switch's T-Server, and then the queue figures.
@@ -132,21 +132,22 @@ func (s *settling) judge(differs string) (problems []string) {
 	if len(problems) > 0 {
 		return problems
 	}
-	figures := w.figuresDisagreement(s.h)
+	figures := w.figuresDisagreement(s.ep)
 	w.control.awaitSilence(step) // reading the figures takes time, so the control node is compared again
-	if differs := cmp.Or(figures, w.control.disagreement(s.h)); differs != "" {
+	if differs := cmp.Or(figures, w.control.disagreement(s.ep)); differs != "" {
 		return []string{differs}
 	}
 	return nil
 }
 
 func (s *settling) judgeEvents(d *domain) (problems []string) {
-	if s.h == nil {
+	if s.ep == nil {
 		d.judge.Begin(d.devices[:agents])
 		return nil
 	}
 	gaps := d.listedGaps()
-	v := promise.Decide(d.terms(s.h, conduct{ownLoss: d.losses.ownLoss}), func(t *promise.Terms) (streams.Verdict, bool) {
+	client := conduct{ownLoss: d.losses.ownLoss, everReported: d.notified.Load() != 0}
+	v := promise.Decide(d.terms(s.ep, client), func(t *promise.Terms) (streams.Verdict, bool) {
 		v := d.judge.Review(t, gaps)
 		return v, len(v.Problems) == 0
 	})
@@ -159,17 +160,17 @@ func (s *settling) judgeEvents(d *domain) (problems []string) {
 }
 
 // close makes the checks that need not wait for anything, counts the exceptions, and starts the next episode.
-func (w *world) close(h *hearing, verdicts map[*domain]streams.Verdict) {
+func (w *world) close(ep *episodeRun, verdicts map[*domain]streams.Verdict) {
 	view := w.leader().running().Replica().View()
-	w.checkCluster(h)
+	w.checkCluster(ep)
 	for _, d := range w.domains {
-		d.check(h, verdicts[d])
+		d.check(ep, verdicts[d])
 	}
-	w.checkClients(h)
-	w.checkDeviations(h)
-	next := w.control.check(h)
-	if h != nil {
-		w.countExceptions(h.needs)
+	w.checkClients(ep)
+	w.checkDeviations(ep)
+	next := w.control.check(ep)
+	if ep != nil {
+		w.countExceptions(ep.needs)
 	}
 	for _, d := range w.domains {
 		d.acceptLosses(view)
@@ -189,15 +190,15 @@ func (w *world) deviate(d promise.Deviation, text string) {
 }
 
 // checkDeviations judges those since the last check.
-func (w *world) checkDeviations(h *hearing) {
+func (w *world) checkDeviations(ep *episodeRun) {
 	w.mu.Lock()
 	all := w.deviations
 	w.deviations = nil
 	w.mu.Unlock()
-	if h == nil {
-		return
+	var terms *promise.Terms
+	if ep != nil {
+		terms = w.terms(ep, conduct{})
 	}
-	terms := w.terms(h, conduct{})
 	for _, d := range all {
 		if !terms.Excuses(d.Deviation) {
 			w.fail("%s, at %.3f", d.text, d.At.Sub(w.began).Seconds())

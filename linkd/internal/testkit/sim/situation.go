@@ -8,9 +8,9 @@ import (
 	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
 
-// hearing is the state of one episode from its first fault to its verdict. Where a function takes one, nil
+// episodeRun is the state of one episode from its first fault to its verdict. Where a function takes one, nil
 // stands for the start of the run.
-type hearing struct {
+type episodeRun struct {
 	episode Episode
 	began   time.Time
 	plans   map[*domain]plan
@@ -27,8 +27,10 @@ type course struct {
 	statusPromised, statusWarned bool
 	// leaderStayed says that no other node than a fault's own led when that fault ended.
 	leaderStayed bool
-	// leaderMoved says that the term has changed since the last check.
+	// leaderMoved says that the term has changed between the last check and the episode.
 	leaderMoved bool
+	// withoutLink is the longest time in which no leader had an active link with the status normal.
+	withoutLink time.Duration
 	// isolated has the addresses of the nodes that had no leader for the isolation time.
 	isolated []string
 	// lacksSpare says that the leader had no other connection when a link began to refuse work.
@@ -37,14 +39,15 @@ type course struct {
 
 // conduct is what one client has done and received during an episode.
 type conduct struct {
-	reported  bool          // it has received a report of a loss
-	behind    time.Duration // how far it may have been behind when a connection ended
-	expired   bool          // its session or monitors may have expired, or it has confirmed nothing
-	noReplay  bool          // its listener promises no replay, or it is a Cisco client that has reset its connection
-	namesake  bool          // a second session has its name
-	isCisco   bool
-	isDesktop bool      // it is a Cisco client of one station
-	ownLoss   time.Time // when the cluster raised client_lost_events for it; zero if it did not
+	reported     bool          // it has received a report of a loss
+	everReported bool          // it has received one since the run began
+	behind       time.Duration // how far it may have been behind when a connection ended
+	expired      bool          // its session or monitors may have expired, or it has confirmed nothing
+	noReplay     bool          // its listener promises no replay, or it is a Cisco client that has reset its connection
+	namesake     bool          // a second session has its name
+	isCisco      bool
+	isDesktop    bool      // it is a Cisco client of one station
+	ownLoss      time.Time // when the cluster raised client_lost_events for it; zero if it did not
 }
 
 // situation is all that an exception may consider.
@@ -59,34 +62,33 @@ type situation struct {
 }
 
 // note records an observation. It does nothing before the first episode.
-func (h *hearing) note(change func(*course)) {
-	if h == nil {
+func (ep *episodeRun) note(change func(*course)) {
+	if ep == nil {
 		return
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	change(&h.course)
+	ep.mu.Lock()
+	defer ep.mu.Unlock()
+	change(&ep.course)
 }
 
 // situation returns that of a switch's client.
-func (d *domain) situation(h *hearing, client conduct) *situation {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+func (d *domain) situation(ep *episodeRun, client conduct) *situation {
+	ep.mu.Lock()
+	defer ep.mu.Unlock()
 	return &situation{
-		plan: h.plans[d], course: h.course, client: client, began: h.began,
+		plan: ep.plans[d], course: ep.course, client: client, began: ep.began,
 		gap: len(d.losses.gaps) > 0, islandFormed: d.w.islandFormed.Load(),
 	}
 }
 
 // terms returns what the exceptions allow a switch's client.
-func (d *domain) terms(h *hearing, client conduct) *promise.Terms {
-	return promise.NewTerms(h.needs, d.situation(h, client).allowances()...)
+func (d *domain) terms(ep *episodeRun, client conduct) *promise.Terms {
+	return promise.NewTerms(ep.needs, d.situation(ep, client).allowances()...)
 }
 
 func (s *situation) allowances() (all []promise.Allowance) {
 	for _, x := range exceptions {
-		isOverruled := s.statusPromised && !x.despiteStatus && (x.check == promise.NoLoss || x.check == promise.NoReport)
-		if isOverruled || !x.when(s) {
+		if !s.meets(x) {
 			continue
 		}
 		a := promise.Allowance{Exception: x.name, Check: x.check}
@@ -103,12 +105,20 @@ func (s *situation) allowances() (all []promise.Allowance) {
 	return all
 }
 
-// mayLose reports whether the episode may have a gap.
-func (s *situation) mayLose() bool {
-	return slices.ContainsFunc(lossExceptions, func(x exception) bool {
-		return (x.despiteStatus || !s.statusPromised) && x.when(s)
-	})
+// meets reports whether an exception applies. A promise of status overrules those that allow a loss or a report.
+func (s *situation) meets(x exception) bool {
+	allowsLoss := x.check == promise.NoLoss || x.check == promise.NoReport
+	if allowsLoss && s.statusPromised && !x.despiteStatus {
+		return false
+	}
+	if x.check == promise.NoLoss { // it must not see how the episode has gone
+		return x.when(&situation{plan: s.plan})
+	}
+	return x.when(s)
 }
+
+// mayLose reports whether the episode may have a gap.
+func (s *situation) mayLose() bool { return slices.ContainsFunc(lossExceptions, s.meets) }
 
 // at returns the time of an offset in the schedule.
 func (s *situation) at(ms int) time.Time { return s.began.Add(milliseconds(ms)) }

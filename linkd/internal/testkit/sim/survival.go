@@ -77,13 +77,13 @@ func (w *world) lossesOf(f Fault, m, leader *machine) []loss {
 
 // promisesToSurvive reports whether status promises that an episode will lose no event. It makes no
 // promise for overlapping faults.
-func (w *world) promisesToSurvive(h *hearing) bool {
-	f := h.episode[0]
-	isOneLoss := len(h.episode) == 1 && !kinds[f.Kind].shared && !h.episode.has(Firewall, SwitchRestart, ChannelFault, ServerSilent)
-	if !isOneLoss || f.Kind == Cut && !h.plans[w.domain].isSingle() {
+func (w *world) promisesToSurvive(ep *episodeRun) bool {
+	f := ep.episode[0]
+	isOneLoss := len(ep.episode) == 1 && !kinds[f.Kind].shared && !ep.episode.has(Firewall, SwitchRestart, ChannelFault, ServerSilent)
+	if !isOneLoss || f.Kind == Cut && !ep.plans[w.domain].isSingle() {
 		return false
 	}
-	promised, _ := w.promises(w.lossesOf(f, w.target(h, f), w.target(h, Fault{})))
+	promised, _ := w.promises(w.lossesOf(f, w.target(ep, f), w.target(ep, Fault{})))
 	return promised
 }
 
