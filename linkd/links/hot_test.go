@@ -123,12 +123,13 @@ func TestHotStandby_WaitsForTheState(t *testing.T) {
 		b := r.Nodes["b"]
 		b.Kill()
 		time.Sleep(time.Second)
-		before := len(r.Sim.Associations())
 		b.Boot = "2"
 		r.Revive("b")
 		time.Sleep(mirror.Quiet)
-		if opened := len(r.Sim.Associations()) - before; opened != 0 {
-			t.Errorf("before it knows itself, it has opened %d associations", opened)
+		for _, a := range r.Sim.Associations() { // the leader may open a spare meanwhile
+			if a.Peer == "node:b" {
+				t.Errorf("before it knows itself, it has opened an association on link %d", a.Link)
+			}
 		}
 		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "b", BootId: "2"}}}})
 		time.Sleep(mirror.Quiet)
