@@ -84,6 +84,7 @@ func (r *Ring) add(s *Source, now time.Time, flags byte, parts ...[]byte) {
 // pack closes the open segment, and begins another one in the same memory.
 func (r *Ring) pack() {
 	done := r.open
+	//lint:ignore SA1019 the segments never leave memory, and the successor of S2 is another module
 	r.packing = s2.Encode(r.packing, done.octets)
 	r.open = segment{number: done.number + 1, octets: done.octets[:0]}
 	done.octets = bytes.Clone(r.packing)
