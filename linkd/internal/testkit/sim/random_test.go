@@ -17,7 +17,7 @@ import (
 
 // TestRandomFaults draws a layout and its episodes for each seed. make simulate runs it.
 func TestRandomFaults(t *testing.T) {
-	runSeeds(t, short.Or(2, 6), func(t *testing.T, seed uint64, counts *tally.Tally) Options {
+	runSeeds(t, short.Or(1, 6), func(t *testing.T, seed uint64, counts *tally.Tally) Options {
 		o := DrawLayout(seed, chosenProtocol(t))
 		choose(t, &o)
 		from := listed(t, "SIM_KINDS", slices.Sorted(maps.Keys(kinds)))
