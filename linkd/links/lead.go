@@ -105,12 +105,15 @@ type switchLeader struct {
 
 // run selects one link after the other.
 func (s *switchLeader) run(ctx context.Context) {
+	var expiring sync.WaitGroup
+	expiring.Go(func() { s.requests.RefuseExpiring(ctx) })
 	for ctx.Err() == nil {
 		t := s.choose(ctx)
 		if t != nil {
 			t.run(ctx)
 		}
 	}
+	expiring.Wait()
 	s.requests.End(s.m.run)
 }
 

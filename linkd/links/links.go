@@ -68,7 +68,7 @@ func New(o Options) *Manager {
 		Advancing: o.Advancing, Detoured: o.Detoured, Ended: o.Ended, Unheard: o.Unheard, Votes: o.Votes,
 	})
 	m.active = &active.Node{
-		Replica: o.Replica, Propose: m.propose, HandOn: m.handOn, Secrets: o.Secrets, Clock: o.Clock,
+		Replica: o.Replica, Propose: m.propose, HandOn: m.handOn, Secrets: o.Secrets, Clock: o.Clock, LogMS: localLinks{m}.LogMS,
 		Overloaded: m.placer.Overloaded, LastEvent: m.placer.LastEvent, Release: m.releaseMonitors,
 		Tasks: &m.wg, Logger: m.log, Metrics: m.metrics, Mark: o.Mark, SkipResync: o.SkipResync,
 	}

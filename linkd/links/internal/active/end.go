@@ -14,6 +14,8 @@ func (l *Link) TakeBackRequests() {
 	l.halted.Store(true)
 	l.c.Conn.Halt()
 	l.c.Mailbox.Run()
+	l.term.mu.Lock()
+	defer l.term.mu.Unlock()
 	for _, d := range l.term.deliveries {
 		if d.attempt != nil && d.attempt.takeBack() {
 			d.attempt = nil
@@ -47,8 +49,8 @@ func (l *Link) AwaitResponses(ctx context.Context) {
 func (l *Link) AbandonRequests(ctx context.Context) {
 	l.c.Mailbox.Run()
 	v := l.node.Replica.View()
-	for _, id := range l.unanswered() {
-		l.term.deliveries[id].attempt.finish()
+	for id, t := range l.unanswered() {
+		t.finish()
 		if i, ok := v.Intent(id); ok {
 			l.term.reportSent(ctx, i)
 		}
@@ -67,12 +69,15 @@ func (l *Link) CancelRoutes() {
 	}
 }
 
-// unanswered lists the intents that may have reached the switch, and have no response.
-func (l *Link) unanswered() (ids []uint64) {
+// unanswered returns the attempts that may have reached the switch and have no response, by intent.
+func (l *Link) unanswered() map[uint64]*attempt {
+	l.term.mu.Lock()
+	defer l.term.mu.Unlock()
+	all := make(map[uint64]*attempt)
 	for id, d := range l.term.deliveries {
 		if d.attempt != nil && d.attempt.awaitsResponse() {
-			ids = append(ids, id)
+			all[id] = d.attempt
 		}
 	}
-	return ids
+	return all
 }

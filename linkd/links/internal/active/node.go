@@ -22,6 +22,8 @@ type Node struct {
 	HandOn  func(context.Context, *fsmpb.Command, *fsmpb.Secret)
 	Secrets proposer.Secrets
 	Clock   interface{ Boottime() time.Duration }
+	// LogMS returns the present log time; 0: unknown.
+	LogMS func() int64
 	// Overloaded reports whether events or returning clients wait on any node.
 	Overloaded func() bool
 	// LastEvent returns when any node's link last received an event of a switch; zero: unknown.

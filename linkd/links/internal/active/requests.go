@@ -43,6 +43,8 @@ type requests struct {
 // which no other leader may have sent.
 func (r *requests) step(ctx context.Context, v *fsm.State) {
 	term := r.link.term
+	term.mu.Lock()
+	defer term.mu.Unlock()
 	for i := range v.Intents() {
 		if !term.isToSend(i) {
 			continue
@@ -147,6 +149,8 @@ func (r *requests) send(ctx context.Context, id uint64, d *delivery, execute fun
 
 // sent takes the connection's result. A request that was written but has no response is left to its deadline.
 func (r *requests) sent(ctx context.Context, d *delivery, t *attempt, id uint64, err error) {
+	r.link.term.mu.Lock()
+	defer r.link.term.mu.Unlock()
 	var refused *refusal
 	r.forgetQuery(t, driver.Written(err))
 	switch {

@@ -7,14 +7,20 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clock"
 )
 
+// expiryLead is how long before its deadline an unwritten request is rejected, at most.
+const expiryLead = 500 * time.Millisecond
+
 // Term has the requests for one switch during one leader's term. Each is written at most once, to one
-// link. One goroutine at a time may use a Term and its links.
+// link. One goroutine at a time may use a Term and its links, apart from the one of RefuseExpiring.
 type Term struct {
 	node   *Node
 	sw     string
 	number uint64
+	// mu guards deliveries and their fields. It is not held while a mailbox runs.
+	mu sync.Mutex
 	// deliveries has the term's pending requests, by intent.
 	deliveries map[uint64]*delivery
 	// proposals are the commands under way.
@@ -80,6 +86,8 @@ func (t *Term) refuse(ctx context.Context, intent uint64, d *delivery, why *refu
 
 // RefuseWaiting rejects the requests that have waited RequestWait for an active link.
 func (t *Term) RefuseWaiting(ctx context.Context, v *fsm.State) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for i := range v.Intents() {
 		if !t.isToSend(i) {
 			continue
@@ -90,8 +98,29 @@ func (t *Term) RefuseWaiting(ctx context.Context, v *fsm.State) {
 	}
 }
 
-// End waits for the term's commands. In the background, it then passes the unwritten requests to the next
-// leader, which could not know that they are unwritten. ctx must outlast the term.
+// RefuseExpiring rejects each request that is still unwritten just before its deadline, until ctx ends. Only
+// this node knows that it was not sent. At the deadline, its outcome would be unknown.
+func (t *Term) RefuseExpiring(ctx context.Context) {
+	for ; ctx.Err() == nil; clock.Sleep(ctx, expiryLead/2) {
+		t.refuseDueBy(ctx, t.node.LogMS()+expiryLead.Milliseconds())
+	}
+}
+
+func (t *Term) refuseDueBy(ctx context.Context, logMS int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for i := range t.node.Replica.View().Intents() {
+		if !t.isToSend(i) || i.DueMs > logMS {
+			continue
+		}
+		if d := t.delivery(i.Id); d.attempt == nil || d.attempt.takeBack() {
+			t.refuse(ctx, i.Id, d, errTooLate)
+		}
+	}
+}
+
+// End follows the end of RefuseExpiring, and waits for the term's commands. In the background, it then passes
+// the unwritten requests to the next leader, which could not know that they are unwritten. ctx must outlast the term.
 func (t *Term) End(ctx context.Context) {
 	t.proposals.Wait()
 	t.node.Tasks.Go(func() {
