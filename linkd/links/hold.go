@@ -16,6 +16,7 @@ func (l *link) hold(ctx context.Context, c *connection) error {
 	l.connected(c)
 	defer l.disconnect(c)
 	if c.silence != nil {
+		c.silence.ResetIf(c.isCovered)
 		l.m.wg.Go(func() { c.followSilences(ctx) })
 	}
 	stopComparing := c.compareByID()

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/budget"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 )
 
 // A scout is a new connection that only shows whether the switch works, while no open one does. It is
@@ -33,7 +34,7 @@ type scouts struct {
 type scout struct {
 	done     chan struct{}
 	works    bool
-	instance string
+	instance silence.Instance
 }
 
 // join returns a route's scout. The caller must run a new one, and then forget it.
@@ -93,38 +94,59 @@ func (l *link) ways() []string {
 	return []string{l.m.requiredTunnel(c.sw)}
 }
 
+// scoutUntilItWorks goes on along the connection's own route for as long as its Watch asks for that.
 func (c *connection) scoutUntilItWorks(ctx context.Context, l *link, via string) {
-	for ; ctx.Err() == nil; clock.Sleep(ctx, scoutEvery) {
+	for pause := scoutEvery; pause > 0 && ctx.Err() == nil; clock.Sleep(ctx, pause) {
 		r := route{l.config.Load().Address, via}
-		s, isNew := l.m.scouts.join(r)
-		if isNew {
-			s.works, s.instance = l.scout(ctx, via)
-			close(s.done)
-			time.AfterFunc(scoutEvery/2, func() { l.m.scouts.forget(r) })
-		}
-		select {
-		case <-s.done:
-		case <-ctx.Done():
+		s := l.awaitScout(ctx, r)
+		if ctx.Err() != nil {
 			return
 		}
-		switch {
-		case !s.works:
-			continue
-		case r.address == c.config.Address:
-			c.silence.Scouted(s.instance)
-		default:
-			c.silence.Scouted("")
-		}
-		return
+		pause = c.noteScout(r, s)
 	}
 }
 
+// awaitScout runs or joins a route's scout. Its result is valid unless ctx has ended.
+func (l *link) awaitScout(ctx context.Context, r route) *scout {
+	s, isNew := l.m.scouts.join(r)
+	if isNew {
+		s.works, s.instance = l.scout(ctx, r.via)
+		close(s.done)
+		time.AfterFunc(scoutEvery/2, func() { l.m.scouts.forget(r) })
+	}
+	select {
+	case <-s.done:
+	case <-ctx.Done():
+	}
+	return s
+}
+
+// noteScout returns the pause before the route's next scout, or 0 if none is needed.
+func (c *connection) noteScout(r route, s *scout) time.Duration {
+	isOwn := r == route{c.config.Address, c.via}
+	switch {
+	case !s.works && isOwn:
+		c.silence.RouteFails()
+		return scoutEvery
+	case !s.works:
+		return scoutEvery
+	case r.address != c.config.Address:
+		c.silence.Scouted(silence.Instance{})
+		return 0
+	}
+	c.silence.Scouted(s.instance)
+	if !isOwn {
+		return 0
+	}
+	return c.silence.RouteWorks()
+}
+
 // scout opens and closes one connection. A rejected login is a response too, and must not be repeated.
-func (l *link) scout(ctx context.Context, via string) (works bool, instance string) {
+func (l *link) scout(ctx context.Context, via string) (works bool, instance silence.Instance) {
 	c := l.config.Load()
 	d, err := l.m.driverOf(c)
 	if err != nil {
-		return false, ""
+		return false, instance
 	}
 	own := l.driverLink(c, via)
 	own.Shared, own.Siblings, own.Memory, own.Relay = nil, nil, nil, nil
@@ -140,7 +162,7 @@ func (l *link) scout(ctx context.Context, via string) (works bool, instance stri
 	defer cancel()
 	conn, err := d.Open(ctx, own)
 	if err != nil {
-		return errors.Is(err, driver.ErrDenied), ""
+		return errors.Is(err, driver.ErrDenied), instance
 	}
 	defer conn.Close()
 	return conn.Usable(), contract.ConnOf(conn).Abilities().Silence.State().Instance

@@ -101,8 +101,32 @@ func (c *connection) linksToAwait() (names []string) {
 	if c.composite() != nil || c.proof.Continues(c.link.m.o.Replica.View()) { // each server waits by itself
 		return nil
 	}
-	for _, l := range c.link.config.Load().siblings {
-		names = append(names, l.Name)
+	return c.link.siblingNames()
+}
+
+// siblingNames lists the links of the switch, including this one.
+func (l *link) siblingNames() (names []string) {
+	for _, sibling := range l.config.Load().siblings {
+		names = append(names, sibling.Name)
 	}
 	return names
+}
+
+// isCovered reports whether a standby has all of the connection's events, or will have them when it resumes.
+// While a voter is missing, the switch may be partitioned with it. That node then has the only safe copy, which
+// the next claim would discard.
+func (c *connection) isCovered() bool {
+	own, m := c.link, c.link.m
+	switch {
+	case m.placer.MissesVoter():
+		return false
+	case own.isServer:
+		return m.placer.CoversServer(c.config.Switch, own.name)
+	}
+	for _, l := range m.linksTo(c.config.Switch) {
+		if s := l.status(health.WithCover); l != own && (s.Covers || s.CoversIfResumed) {
+			return true
+		}
+	}
+	return m.placer.CoversSwitch(c.config.Switch, own.siblingNames())
 }

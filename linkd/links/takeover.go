@@ -13,6 +13,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
 	"github.com/holdline/holdline/linkd/links/internal/health"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
 	"github.com/holdline/holdline/linkd/links/internal/placer"
 	"github.com/holdline/holdline/linkd/links/internal/selection"
@@ -78,15 +79,19 @@ func (t *tenure) young() bool {
 	return t.settings.Standby == Hot && t.c.health.Status(health.Brief).Path.Standby < standbyproof.Trusted
 }
 
-// mayLose is phase.Observation.MayLose. Only a hot standby can have events that this node lacks. The proof
-// of a link with an overdue probe shows nothing about the events since it fell silent.
+// mayLose is phase.Observation.MayLose. Only a hot standby or the previous link can have events that this node
+// lacks. The proof of a link with an overdue probe shows nothing about the events since it fell silent.
 func (t *tenure) mayLose(v *fsm.State) bool {
 	sw, _ := v.Switch(t.leader.sw)
-	if !t.m.placer.Leads() || sw.GetEpoch() == 0 || t.settings.Standby != Hot {
+	if !t.m.placer.Leads() || sw.GetEpoch() == 0 {
 		return false
 	}
-	s := t.c.health.Status(health.WithBacklog)
-	return s.Probe == health.Overdue || s.Silent || t.c.proof.MayLose(v, t.handover(v), s.Path)
+	s, handover := t.c.health.Status(health.WithBacklog), t.handover(v)
+	inDoubt := s.Probe == health.Overdue || s.Silent
+	if t.settings.Standby != Hot {
+		return inDoubt && handover.StillRead
+	}
+	return inDoubt || t.c.proof.MayLose(v, handover, s.Path)
 }
 
 // handover describes the end of the previous link to the proof.
@@ -107,16 +112,29 @@ func (t *tenure) consult(ctx context.Context) error {
 	if !configured { // the claim fails with the reason
 		return nil
 	}
-	// A link with an overdue probe is not claimed: the surveys close it if the switch responds on another.
-	// If the switch responds on none, no other node has events that this one lacks.
-	for end := time.Now().Add(t.settings.ConnectTimeout); ; clock.Sleep(ctx, placement.SurveyEvery) {
+	for began := time.Now(); ; clock.Sleep(ctx, placement.SurveyEvery) {
 		if err := t.m.placer.Consult(ctx, sw, t.state.Handover == phase.Overlapped, t.c.linksToAwait()); err != nil {
 			return err
 		}
-		if t.c.health.Status(health.Brief).Probe != health.Overdue || time.Now().After(end) {
-			return t.c.conn.Err()
+		if err := t.c.conn.Err(); err != nil {
+			return err
+		}
+		if !t.awaitsResponse(time.Since(began)) {
+			return nil
 		}
 	}
+}
+
+// awaitsResponse reports whether the claim must wait for the switch. The surveys close a link without a response
+// if the switch responds on another.
+//
+// A claim ends the previous link. While that may be read, as by a node that is partitioned together with the
+// switch, it can have the only copy of the events. Otherwise the claim comes soon, because it ends linger.
+func (t *tenure) awaitsResponse(waited time.Duration) bool {
+	if t.c.silence.State().Holding && t.handover(t.m.o.Replica.View()).StillRead {
+		return waited < silence.Longest
+	}
+	return t.c.health.Status(health.Brief).Probe == health.Overdue && waited < t.settings.ConnectTimeout
 }
 
 // claim starts the connection's epoch, and commits the events that the Raft log lacks.

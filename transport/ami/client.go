@@ -54,6 +54,8 @@ const denied = "Authentication failed"
 type Client struct {
 	// Version is that of the interface, as the greeting has it.
 	Version string
+	// Started is when the process started, by its own clock and within a second; zero: it does not report that.
+	Started time.Time
 
 	conn   net.Conn
 	reader *Reader
@@ -144,6 +146,7 @@ func (c *Client) login() (err error) {
 			stamped = stamped || !m.Time().IsZero()
 			if m.Event() == "FullyBooted" && !booted {
 				booted = true
+				c.Started = startOf(m)
 				err = c.Fence(func(e error) { fenced = e == nil; fail("set a test variable")(Answer{}, e) })
 			}
 		})
@@ -152,6 +155,14 @@ func (c *Client) login() (err error) {
 		return errors.New("AMI events have no timestamp: set timestampevents = yes in Asterisk's manager.conf")
 	}
 	return err
+}
+
+// startOf returns the start time that a FullyBooted event implies, or zero.
+func startOf(booted *Message) time.Time {
+	if booted.Get("Uptime") == "" || booted.Time().IsZero() {
+		return time.Time{}
+	}
+	return booted.Time().Add(-time.Duration(booted.Int("Uptime")) * time.Second)
 }
 
 // Run reads until the connection is over, and says why. Events, and what came of actions and

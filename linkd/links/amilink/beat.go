@@ -161,7 +161,7 @@ func (c *Conn) awaitHeartbeat(sent time.Time, passed <-chan error) error {
 
 func (c *Conn) watchSilence() {
 	graphlink.WatchSilence(c.link, graphlink.SharedSocket{
-		Socket: silence.Socket{Conn: c.server.socket, Behind: c.isBehind},
+		Socket: silence.Socket{Conn: c.server.socket, Instance: silence.Instance{Started: c.server.client.Started}, Behind: c.isBehind},
 		Retire: c.server.retire,
 		Reset:  func() { c.server.disconnect(silence.ErrUndelivered) },
 	})

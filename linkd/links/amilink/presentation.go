@@ -11,7 +11,7 @@ import (
 // Events carry a caller's number even if it is withheld, and show that only if channelvars in manager.conf
 // lists presentationVariable. Otherwise each connection reads a caller's presentation before the first
 // event that shows it to another party. The stream waits for the response, for one round trip; the
-// heartbeat bounds that by silence.Limit.
+// heartbeat bounds that by silence.Longest.
 const (
 	presentationVariable = "CALLERID(num-pres)"
 	// savedPresentationVariable has the presentation before FreePBX's inbound route has reset it.

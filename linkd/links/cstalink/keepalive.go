@@ -47,12 +47,12 @@ func (s *Settings) tolerance() silence.Tolerance {
 
 func (p *pulse) watchSilence() {
 	p.silence.Establish()
-	p.End(p.silence.Run(p.Context(), silence.Socket{Conn: p.nc, Behind: p.isBehind}))
+	p.End(p.silence.Run(p.Context(), silence.Socket{Conn: p.nc, Behind: p.isBehind, TakesProbes: p.takesProbes.Load}))
 }
 
-// hold is the gate of driver.Queue. Only a request can end the silence of a switch that ignores probes.
+// hold is the gate of driver.Queue.
 func (p *pulse) hold(class driver.Class) time.Duration {
-	if wait := p.silence.Hold(class); wait > 0 && p.takesProbes.Load() {
+	if wait := p.silence.Hold(class); wait > 0 {
 		return wait
 	}
 	return p.window.hold(class)

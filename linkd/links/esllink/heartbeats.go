@@ -28,7 +28,7 @@ func (c *Conn) watchSilence() {
 	s := c.server
 	never := func() bool { return false } // heartbeats do not pass through the inbox
 	graphlink.WatchSilence(c.link, graphlink.SharedSocket{
-		Socket: silence.Socket{Conn: s.socket, Instance: s.client.Core, Behind: never},
+		Socket: silence.Socket{Conn: s.socket, Instance: silence.Instance{ID: s.client.Core}, Behind: never},
 		Retire: s.retire,
 		Reset:  s.client.Close,
 	})

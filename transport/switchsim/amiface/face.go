@@ -43,13 +43,14 @@ type Face struct {
 	book     book
 	verbose  int       // lines in the verbose log
 	last     time.Time // of the last event: no two have the same
+	started  time.Time // of the process
 }
 
 type port struct{ *host.Port }
 
 // New makes the AMI face of a switch. The options have their defaults.
 func New(s *host.Switch, opt Options) *Face {
-	f := &Face{detached: make(map[int]time.Time), s: s, opt: opt, rng: s.Rand(0x414d49)}
+	f := &Face{detached: make(map[int]time.Time), s: s, opt: opt, rng: s.Rand(0x414d49), started: s.Model.Now}
 	f.book = book{f: f, m: s.Model, calls: make(map[model.CallID]*call), tracking: make(map[string]string), versions: make(map[string]uint64)}
 	s.Model.Forgotten = func(id model.CallID) { delete(f.book.calls, id) }
 	if s.Model.RouteWait() > 0 {
@@ -108,6 +109,9 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 	switch x.Kind {
 	case "drop", "crash":
 		f.drop(x.Link)
+		if x.Kind == "crash" && x.Restart {
+			f.started = f.s.Model.Now
+		}
 	case "detach":
 		for _, p := range f.ports {
 			if x.About(p.Number) {

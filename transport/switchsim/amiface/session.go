@@ -121,7 +121,9 @@ func (s *session) take(q map[string]string) {
 		}
 		answer("Authentication accepted", nil)
 		s.booted = true
-		s.write(fmt.Sprintf("Event: FullyBooted\r\nPrivilege: system,all\r\nTimestamp: %d.000000\r\nStatus: Fully Booted\r\nUptime: 1\r\n\r\n", s.f.s.Model.Now.Unix()))
+		now := s.f.s.Model.Now.Unix()
+		uptime := now - s.f.started.Unix()
+		s.write(fmt.Sprintf("Event: FullyBooted\r\nPrivilege: system,all\r\nTimestamp: %d.000000\r\nStatus: Fully Booted\r\nUptime: %d\r\n\r\n", now, uptime))
 	case !s.booted:
 		answer("", fault("Permission denied"))
 	case s.isDetached():

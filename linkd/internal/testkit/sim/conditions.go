@@ -25,6 +25,8 @@ const (
 	// confirmationSyncs bounds the syncs until a position is committed. It waits for the commit of the last
 	// one, and each commit for two entries in flight.
 	confirmationSyncs = 6
+	// noticedSilence is how long a link that carries requests may take to count as silent.
+	noticedSilence = 3 * time.Second
 	// together is the time within which two sessions of one name both resume from the older position.
 	together = 10 * time.Second
 )
@@ -77,19 +79,6 @@ func (s *situation) losesLinkAfterAFailover() bool {
 func (s *situation) losesCoverUnnoticed() bool {
 	isSoon := s.e.impaired() && milliseconds(s.e[1].At-s.e[0].At) < noticedImpairment
 	return isSoon && (s.keepers() == 0 || !s.keepsQuorum())
-}
-
-// resetsTheOnlyCopy reports whether a request can expire in an outage of the switch, while no standby has the events.
-func (s *situation) resetsTheOnlyCopy() bool {
-	hasStandby := s.o.hot() && !s.o.Island && s.o.Nodes > 1
-	return !hasStandby && s.e.lengthOf(SwitchUnreachable) > timelyRequest
-}
-
-// failsOverInAnOutage reports whether a node may open a connection while the old ones still wait for TCP's
-// retransmission after an outage of the switch, and then leave them for it.
-func (s *situation) failsOverInAnOutage() bool {
-	others := s.disturbances().without(SwitchUnreachable, SwitchPause, PacketLoss, ClockStep, Latency, Bandwidth)
-	return s.e.has(SwitchUnreachable) && len(others) > 0 && (len(s.e) > 2 || s.e.lengthOf(SwitchUnreachable) < briefOutage)
 }
 
 // disturbsIsland reports whether a fault takes the island's node, or needs a standby on another node. So does a
@@ -190,6 +179,8 @@ func (s *situation) mayLackLinkForASecond() bool {
 // dead node may also hold the switch's last association or monitor.
 func (s *situation) awaitsNewLink() bool {
 	switch {
+	case s.e.only(SwitchFirewall): // only a scout shows that a CSTA connection is forgotten
+		return s.o.speaksCSTA() && s.o.has(Cold) || s.o.limited()
 	case s.e.has(SwitchRestart, ChannelFault), s.mayLoseAllLinks(), s.o.hot() && s.overlaps() && s.keepers() == 0:
 		return true
 	case s.e.silencesSwitch() && s.mayLose(), s.disturbsIsland():
@@ -252,9 +243,10 @@ func (s *situation) datingError() time.Duration {
 	return 2 * s.e.slowSyncs()
 }
 
-// withdrawsRequests reports whether the leader resets its link before an expired request can arrive.
+// withdrawsRequests reports whether the leader resets its link before an expired request can arrive. It does
+// so only while a standby has the events.
 func (s *situation) withdrawsRequests() bool {
-	return s.e.only(SwitchUnreachable) && s.o.Protocol != BroadWorks && !s.o.has(Edge)
+	return s.e.only(SwitchUnreachable) && s.o.Protocol != BroadWorks && !s.o.has(Edge) && s.keepers() > 1
 }
 
 // Reaches.
@@ -289,10 +281,13 @@ func untilRefusalIsKnown(s *situation, a *promise.Allowance) {
 }
 
 // whilePending reaches the requests that the leader may have sent on a link that then failed. If a single fault
-// strikes at once, only those from before it are such.
+// strikes at once, only those from before it are such. A silent link holds the later ones once that is noticed.
 func whilePending(s *situation, a *promise.Allowance) {
-	if s.e.only(Crash, Wipe, Isolation, Partition, LinkDrop, LinkReset) {
+	switch {
+	case s.e.only(Crash, Wipe, Isolation, Partition, LinkDrop, LinkReset):
 		a.To = s.firstFault().Add(5*time.Millisecond + 2*s.o.Delay)
+	case s.e.only(SwitchPause, SwitchUnreachable) && len(s.e) == 1 && s.o.Protocol != BroadWorks:
+		a.To = s.firstFault().Add(noticedSilence)
 	}
 }
 

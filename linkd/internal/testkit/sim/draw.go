@@ -64,6 +64,7 @@ func DrawLayout(seed uint64, protocol Protocol) Options {
 	case oneIn(6):
 		o.Nodes = 5
 	}
+	o.LongLog = oneIn(3)
 	return o
 }
 
@@ -93,7 +94,10 @@ func (o *Options) Kinds() []Kind {
 	if o.Protocol == BroadWorks {
 		all = append(all, ChannelFault, ChannelFault, ChannelFault)
 	} else {
-		all = append(all, SwitchPause, SwitchPause, SwitchUnreachable, SwitchUnreachable)
+		all = append(all, SwitchPause, SwitchPause, SwitchUnreachable, SwitchUnreachable, SwitchFirewall)
+	}
+	if o.Protocol != BroadWorks && o.LongLog {
+		all = append(all, SwitchSiteCut, SwitchSiteCut, SwitchSiteCut)
 	}
 	if o.has(Restarts) {
 		all = append(all, SwitchRestart, SwitchRestart)
@@ -151,6 +155,9 @@ func (g generator) fault(victims []int, earlier int) Fault {
 	if earlier == 0 {
 		f.prolong(g.Rand)
 	}
+	if earlier == 0 && f.isBrokenLine() && g.IntN(2) == 0 {
+		f.For = 6000 + g.IntN(19001) // it outlasts requests and several retransmissions
+	}
 	if f.Kind == QuorumLoss {
 		f.For += int(longQuorumLoss.Milliseconds())
 	}
@@ -158,6 +165,10 @@ func (g generator) fault(victims []int, earlier int) Fault {
 		f.Node = g.IntN(g.o.Nodes)
 	}
 	return f
+}
+
+func (f *Fault) isBrokenLine() bool {
+	return f.Kind == SwitchUnreachable || f.Kind == SwitchSiteCut || f.Kind == SwitchFirewall
 }
 
 // prolong makes one fault in ten last 15 to 60 s, which outlasts the keepalives and linger.

@@ -93,18 +93,15 @@ var lossExceptions = []exception{
 	},
 	{
 		name: "long-silence", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
-		when:   func(s *situation) bool { return s.e.silentFor(s.o.Delay) > longestSilence },
-		reason: withheld("links.md", "reads on for 30 s"),
+		when: func(s *situation) bool {
+			return s.e.silentFor(s.o.Delay) > longestSilence(s.o.Delay) && !s.isReadAtItsSite()
+		},
+		reason: withheld("links.md", "These are the longest outages that cost no event"),
 	},
 	{
-		name: "expired-request", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
-		when:   (*situation).resetsTheOnlyCopy,
-		reason: knownFault("Without hot standby, the reset of a link for an expired request"),
-	},
-	{
-		name: "failover-in-an-outage", check: promise.NoLoss, reach: fromFirstFault,
-		when:   (*situation).failsOverInAnOutage,
-		reason: knownFault("If a node opens a connection during an outage of the switch"),
+		name: "forgotten-connections", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when:   hasFault(SwitchFirewall),
+		reason: withheld("links.md", "A firewall that forgets its connections causes a gap"),
 	},
 	{
 		name: "refusal-hidden-by-a-pause", check: promise.NoLoss, reach: fromFirstFault,

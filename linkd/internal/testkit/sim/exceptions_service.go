@@ -16,12 +16,12 @@ var pauses = []exception{
 	{
 		name: "pause-without-a-standby", check: promise.ShortPause,
 		when:   (*situation).awaitsNewLink,
-		reason: withheld("links.md", "on CSTA after the keepalives"),
+		reason: withheld("links.md", "and otherwise the keepalives"),
 	},
 	{
 		name: "pause-of-the-switch", check: promise.ShortPause,
 		when: always, by: func(s *situation) time.Duration { return s.e.heldFor() },
-		reason: withheld("links.md", "holds its requests, and reads on"),
+		reason: withheld("links.md", "Holdline reports it and reads on"),
 	},
 	{
 		name: "successive-faults", check: promise.ShortPause,
@@ -56,7 +56,7 @@ var pauses = []exception{
 	{
 		name: "mute-link-without-csta", check: promise.ShortPause,
 		when: func(s *situation) bool { return !s.o.speaksCSTA() && s.e.has(LinkMute) }, by: fixed(timedOut),
-		reason: withheld("links.md", "after 5 s on Asterisk and FreeSWITCH"),
+		reason: withheld("links.md", "5 s on Asterisk and FreeSWITCH"),
 	},
 	{
 		name: "broadworks-dead-channel", check: promise.ShortPause,
@@ -160,7 +160,7 @@ var service = []exception{
 	{
 		name: "request-arrives-late", check: promise.RequestNotLate,
 		when:   func(s *situation) bool { return !s.withdrawsRequests() },
-		reason: knownFault("can carry out a request that it has acknowledged after the request has expired"),
+		reason: knownFault("can be carried out after it has expired, as on a direct link"),
 	},
 	{
 		name: "csta-dialogue-ends", check: promise.Routed,

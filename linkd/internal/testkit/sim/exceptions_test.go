@@ -55,6 +55,11 @@ func TestScheduleAndLayoutDecideThePromise(t *testing.T) {
 		"a crash in a pause":              {Options{}, Episode{fault(SwitchPause, 0, 29000, 0), crash}, ""},
 		"an outage of 25 s":               {Options{}, Episode{fault(SwitchUnreachable, 0, 25000, 0)}, ""},
 		"an outage that TCP makes longer": {Options{}, Episode{fault(SwitchUnreachable, 0, 26000, 0)}, "long-silence"},
+		"a cold outage with requests":     {Options{Traits: []Trait{Cold}}, Episode{fault(SwitchUnreachable, 0, 18000, 0)}, ""},
+		"a lost leader in an outage":      {Options{}, Episode{fault(SwitchUnreachable, 0, 1600, 0), fault(Isolation, 0, 4000, 0)}, ""},
+		"the only link's site":            {Options{}, Episode{fault(SwitchSiteCut, 0, 25000, 0)}, ""},
+		"that site for longer":            {Options{}, Episode{fault(SwitchSiteCut, 0, 45000, 0)}, "long-silence"},
+		"a firewall":                      {Options{}, Episode{fault(SwitchFirewall, 0, 9000, 0)}, "forgotten-connections"},
 		"a cold leader":                   {Options{Traits: []Trait{Cold}}, Episode{crash}, "no-hot-standby"},
 		"a cold follower":                 {Options{Traits: []Trait{Cold}}, Episode{fault(Crash, 1, 100, 0)}, ""},
 	} {

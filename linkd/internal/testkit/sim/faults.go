@@ -58,7 +58,9 @@ const (
 
 	ChannelFault Kind = "channel-fault" // BroadWorks loses, repeats or delays events, or loses channels: see channelFaults
 
-	SwitchRestart Kind = "switch-restart" // it loses its calls, logons and monitors; odd variants keep the links
+	// SwitchRestart loses the switch's calls, logons and monitors. Of four variants, the odd ones keep the links,
+	// and the third resets the host, which closes no connection.
+	SwitchRestart Kind = "switch-restart"
 )
 
 // kind describes a Kind.
@@ -133,6 +135,8 @@ var kinds = map[Kind]kind{
 
 	SwitchPause:       {inject: pauseSwitch, maxPause: planned, harmless: true, apart: true},
 	SwitchUnreachable: {inject: cutOffSwitch, maxPause: detected, harmless: true, apart: true},
+	SwitchSiteCut:     {inject: cutOffSwitchSite, maxPause: timedOut, apart: true},
+	SwitchFirewall:    {inject: forgetSwitchConnections, maxPause: timedOut, harmless: true, apart: true},
 	ServerSilent:      {inject: silenceServer, maxPause: timedOut, harmless: true, apart: true},
 
 	Bandwidth: {inject: bandwidth, maxPause: timedOut, apart: true},

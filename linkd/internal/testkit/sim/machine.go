@@ -121,7 +121,9 @@ func (m *machine) started(p *process, n *node.Node) {
 	}
 	m.diskName = name
 	c := n.Raft().ReloadableConfig()
-	c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = 5*time.Second, 400, 100
+	if !m.w.o.LongLog {
+		c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = 5*time.Second, 400, 100
+	}
 	if err := n.Raft().ReloadConfig(c); err != nil {
 		m.w.fail("configure Raft on %s: %v", m.id, err)
 	}

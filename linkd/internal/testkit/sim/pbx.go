@@ -103,10 +103,17 @@ func muteLink(ctx context.Context, m *machine, _ int) {
 }
 
 func restartSwitch(ctx context.Context, m *machine, variant int) {
-	end, _ := ctx.Deadline()
-	if err := m.w.protocol.restart(m.w.domain, time.Until(end), variant); err != nil {
-		m.w.fail("restart the switch: %v", err)
+	restart := func() {
+		end, _ := ctx.Deadline()
+		if err := m.w.protocol.restart(m.w.domain, time.Until(end), variant); err != nil {
+			m.w.fail("restart the switch: %v", err)
+		}
 	}
+	if m.w.o.resetsHost(variant) {
+		m.w.resetHost(ctx, restart)
+		return
+	}
+	restart()
 	<-ctx.Done()
 }
 

@@ -99,11 +99,26 @@ func (p plan) keepers() (n int) {
 	for voter, links := range p.links {
 		isDrained := slices.ContainsFunc(p.e, func(f Fault) bool { return f.Kind == Drain && p.voter(f) == voter })
 		hasLink := slices.ContainsFunc(links, func(link int) bool { return !p.strikes(link) })
-		if hasLink && !isDrained && !p.isWitness(voter) && !p.harms(voter) {
+		if hasLink && !isDrained && !p.isWitness(voter) && !p.harms(voter) && !p.e.has(SwitchSiteCut) {
 			n++
 		}
 	}
 	return n
+}
+
+// isReadAtItsSite reports whether the only fault partitions the switch together with a standby that has
+// all of its events.
+func (p plan) isReadAtItsSite() bool {
+	faults := p.disturbances()
+	if len(faults) != 1 || faults[0].Kind != SwitchSiteCut || !p.o.hot() || p.o.limited() || p.o.Island {
+		return false
+	}
+	voter := p.voter(faults[0])
+	standbys := len(p.links[voter])
+	if voter == p.leader { // its successor ends the active link's epoch
+		standbys--
+	}
+	return standbys > 0 && !p.isWitness(voter)
 }
 
 // failures counts the losses of a node and of a link. A lost site can be both.
@@ -180,5 +195,5 @@ func (p plan) lostServers() (links []int) {
 
 // mayLoseAllLinks reports whether there may be a time in which no link to the switch works.
 func (p plan) mayLoseAllLinks() bool {
-	return p.e.has(SwitchRestart) || p.overlaps() && p.strikes(0) && p.strikes(p.o.links()-1)
+	return p.e.has(SwitchRestart, SwitchFirewall) || p.overlaps() && p.strikes(0) && p.strikes(p.o.links()-1)
 }

@@ -21,6 +21,7 @@ func TestRandomFaults(t *testing.T) {
 		o := DrawLayout(seed, chosenProtocol(t))
 		choose(t, &o)
 		from := listed(t, "SIM_KINDS", slices.Sorted(maps.Keys(kinds)))
+		o.LongLog = o.LongLog || slices.Contains(from, SwitchSiteCut)
 		if len(from) == 0 {
 			from = o.Kinds()
 		}

@@ -62,9 +62,20 @@ type absentee struct {
 
 // remove takes endpoints off the network until restore is called. Their connections do not return.
 func (n *network) remove(how absence, endpoints []string) (restore func()) {
+	lost, show := n.hide(how, endpoints)
+	if how == resetting {
+		n.reject(lost)
+	}
+	return func() {
+		n.reject(lost)
+		show()
+	}
+}
+
+// hide silences the connections of endpoints for good, and returns their ends. New ones fail until show is called.
+func (n *network) hide(how absence, endpoints []string) (lost []*conn, show func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	var lost []*conn
 	for _, endpoint := range endpoints {
 		n.absent[absentee{endpoint, how}]++
 		for c := range n.conns {
@@ -77,21 +88,19 @@ func (n *network) remove(how absence, endpoints []string) (restore func()) {
 		c.silenced = true
 		c.poke()
 	}
-	if how == resetting {
-		abort(lost)
-	}
-	return func() {
+	return lost, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		abort(lost)
 		for _, endpoint := range endpoints {
 			n.absent[absentee{endpoint, how}]--
 		}
 	}
 }
 
-// abort resets the ends of connections. The caller holds the network's mutex.
-func abort(ends []*conn) {
+// reject resets the ends of connections.
+func (n *network) reject(ends []*conn) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	for _, c := range ends {
 		if c.broken == nil {
 			c.broken = syscall.ECONNRESET

@@ -79,7 +79,7 @@ func (w *world) lossesOf(f Fault, m, leader *machine) []loss {
 // promise for overlapping faults.
 func (w *world) promisesToSurvive(ep *episodeRun) bool {
 	f := ep.episode[0]
-	isOneLoss := len(ep.episode) == 1 && !kinds[f.Kind].shared && !ep.episode.has(Firewall, SwitchRestart, ChannelFault, ServerSilent)
+	isOneLoss := len(ep.episode) == 1 && !kinds[f.Kind].shared && !ep.episode.has(Firewall, SwitchFirewall, SwitchSiteCut, SwitchRestart, ChannelFault, ServerSilent)
 	if !isOneLoss || f.Kind == Cut && !ep.plans[w.domain].isSingle() {
 		return false
 	}

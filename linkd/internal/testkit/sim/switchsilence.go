@@ -13,20 +13,21 @@ const (
 	// SwitchUnreachable drops the packets of all links, as Blip does. Of four variants, the last two drop only
 	// those to the switch, and only those from it.
 	SwitchUnreachable Kind = "switch-unreachable"
+	// SwitchSiteCut partitions the node and the switch from the other nodes, with TCP's back-off.
+	SwitchSiteCut Kind = "switch-site-cut"
+	// SwitchFirewall makes the open connections to the switch carry nothing more. New ones work.
+	SwitchFirewall Kind = "switch-firewall"
 	// ServerSilent takes the active one of two links, or the first of separate servers, off the network. Its connections do not return.
 	ServerSilent Kind = "server-silent"
 )
 
-const (
-	// longestSilence is how long the leader reads on while no link works.
-	longestSilence = 30 * time.Second
-	// softswitchTolerance is how long it does so on Asterisk and FreeSWITCH while another link works.
-	softswitchTolerance = 5 * time.Second
-	// briefOutage is how long an outage may last, and yet end before a lost leader's successor has claimed a link.
-	briefOutage = 2500 * time.Millisecond
-	// timelyRequest is the longest outage after which TCP delivers a request within requestLife.
-	timelyRequest = 6 * time.Second
-)
+// softswitchTolerance is how long the leader reads on a silent Asterisk or FreeSWITCH while another link works.
+const softswitchTolerance = 5 * time.Second
+
+// longestSilence is how long it does so while no link works, over a path with a delay.
+func longestSilence(delay time.Duration) time.Duration {
+	return min(30*time.Second+127*2*delay, 40*time.Second)
+}
 
 // switchRoutes spares the control node.
 func (m *machine) switchRoutes() []route { return both(switchIP, append(m.peers(), m.ip, plainIP)...) }
@@ -41,13 +42,51 @@ func cutOffSwitch(ctx context.Context, m *machine, variant int) {
 	routes := slices.DeleteFunc(m.switchRoutes(), func(r route) bool {
 		return variant%4 == 2 && r.from == switchIP || variant%4 == 3 && r.to == switchIP
 	})
-	heal := m.w.net.cut(routes...)
+	m.w.net.dropPackets(ctx, routes)
+}
+
+func cutOffSwitchSite(ctx context.Context, m *machine, _ int) {
+	m.w.net.dropPackets(ctx, slices.Concat(both(m.ip, m.peers()...), both(switchIP, m.peers()...)))
+}
+
+// dropPackets cuts routes until ctx ends, and returns when TCP has retransmitted on the links that are left.
+func (n *network) dropPackets(ctx context.Context, routes []route) {
+	heal := n.cut(routes...)
 	<-ctx.Done()
-	m.w.net.backOff(routes)
+	n.backOff(routes)
 	heal()
 	var backlog time.Duration
-	m.w.net.each(routes, func(c *conn) { backlog = max(backlog, time.Until(c.retransmission)) })
+	n.each(routes, func(c *conn) {
+		if c.owner.ip == switchIP || c.far.owner.ip == switchIP {
+			backlog = max(backlog, time.Until(c.retransmission))
+		}
+	})
 	time.Sleep(backlog)
+}
+
+func forgetSwitchConnections(ctx context.Context, m *machine, _ int) {
+	defer m.w.net.silence(m.switchRoutes()...)()
+	<-ctx.Done()
+}
+
+// resetsHost reports whether a variant of SwitchRestart closes no connection.
+func (o *Options) resetsHost(variant int) bool { return variant%4 == 2 && o.Protocol != BroadWorks }
+
+// resetHost takes the switch, or the first of separate servers, off the network until ctx ends. Its old
+// connections are rejected only at TCP's next retransmission. restart is called while it is away.
+func (w *world) resetHost(ctx context.Context, restart func()) {
+	endpoints := []string{w.linkAddress(0)}
+	if w.o.links() > 1 && !w.o.has(Servers) {
+		endpoints = append(endpoints, w.linkAddress(1))
+	}
+	began := time.Now()
+	lost, boot := w.net.hide(silent, endpoints)
+	restart()
+	<-ctx.Done()
+	boot()
+	down := time.Since(began)
+	time.Sleep(retransmittedAfter(down, retransmit) - down)
+	w.net.reject(lost)
 }
 
 func silenceServer(ctx context.Context, m *machine, _ int) {
@@ -61,7 +100,7 @@ func silenceServer(ctx context.Context, m *machine, _ int) {
 	<-ctx.Done()
 }
 
-func (e Episode) silencesSwitch() bool { return e.has(SwitchPause, SwitchUnreachable) }
+func (e Episode) silencesSwitch() bool { return e.has(SwitchPause, SwitchUnreachable, SwitchSiteCut) }
 
 // silentFor is how long an episode's silences leave a busy link without a response. TCP's retransmissions
 // prolong an outage, over a path with a delay.
@@ -82,7 +121,7 @@ func (e Episode) silence(prolong func(outage time.Duration) time.Duration) time.
 		held := milliseconds(f.For)
 		switch f.Kind {
 		case SwitchPause:
-		case SwitchUnreachable:
+		case SwitchUnreachable, SwitchSiteCut:
 			held = prolong(held)
 		default:
 			continue

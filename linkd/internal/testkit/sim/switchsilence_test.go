@@ -26,8 +26,10 @@ func onEachSwitch(t *testing.T, cases map[string]Options, check func(*testing.T,
 func TestSilentSwitchCostsNoEvent(t *testing.T) {
 	pause := Fault{SwitchPause, 0, 300, 12000, 0}
 	outage := func(ms, variant int) Episode { return Episode{{SwitchUnreachable, 0, 300, ms, variant}} }
-	brief := []Episode{{pause}, outage(5500, 0), outage(3500, 2), outage(14000, 3)}
+	brief := []Episode{{pause}, outage(5500, 0), outage(3500, 2), outage(14000, 3), outage(8000, 0)}
 	long := []Episode{{pause}, outage(7000, 0), outage(14000, 0), outage(14000, 2)}
+	site := func(node, ms int) Episode { return Episode{{SwitchSiteCut, node, 300, ms, 0}} }
+	sites := []Episode{site(0, 19000), site(1, 19000)}
 	failovers := []Episode{
 		{pause, {Crash, 0, 3000, 2000, 0}}, {pause, {Isolation, 0, 600, 15000, 0}}, {pause, {Transfer, 1, 4000, 100, 0}},
 		append(outage(8000, 0), Fault{Crash, 0, 7000, 500, 0}),
@@ -35,18 +37,40 @@ func TestSilentSwitchCostsNoEvent(t *testing.T) {
 	onEachSwitch(t, map[string]Options{
 		"cold":              {Episodes: brief, Traits: []Trait{Cold, TwoLinks}},
 		"warm":              {Episodes: brief, Traits: []Trait{Warm, TwoLinks}},
+		"cold, long path":   {Episodes: []Episode{outage(18000, 0)}, Traits: []Trait{Cold}, Delay: 24 * time.Millisecond},
+		"warm, long path":   {Episodes: []Episode{outage(18000, 0)}, Traits: []Trait{Warm, TwoLinks}, Delay: 24 * time.Millisecond},
 		"one node":          {Episodes: brief, Nodes: 1},
+		"site":              {Episodes: sites, LongLog: true},
+		"site of two links": {Episodes: append(sites, site(0, 45000)), LongLog: true, Traits: []Trait{TwoLinks}, Delay: betweenSites},
+		"site, warm":        {Episodes: []Episode{site(0, 19000), site(1, 8000)}, Traits: []Trait{Warm}},
 		"one link":          {Episodes: long},
 		"sites":             {Episodes: long, Traits: []Trait{Sites}, Delay: betweenSites},
 		"servers":           {Episodes: long, Traits: []Trait{Servers}},
 		"failovers":         {Episodes: failovers},
 		"failovers, sites":  {Episodes: failovers, Traits: []Trait{Sites}},
 		"failovers, server": {Episodes: failovers, Traits: []Trait{Servers}},
-	}, func(t *testing.T, _ Options, r Result) {
-		if r.Gaps+r.Resynced+r.Needless > 0 {
-			t.Errorf("%d gaps, %d losses, %d needless reports", r.Gaps, r.Resynced, r.Needless)
-		}
-	})
+	}, wantNoGap)
+}
+
+// The figures are those of the manual's table.
+func TestLongestOutageOfEachLayoutCostsNoEvent(t *testing.T) {
+	short.Skip(t)
+	lasting := func(kind Kind, node, seconds int) Episode { return Episode{{kind, node, 300, seconds * 1000, 0}} }
+	pause, unreachable := lasting(SwitchPause, 0, 29), lasting(SwitchUnreachable, 0, 25)
+	withLeader := func(seconds int) Episode { return lasting(SwitchSiteCut, 0, seconds) }
+	withFollower := func(seconds int) Episode { return lasting(SwitchSiteCut, 1, seconds) }
+	onEachSwitch(t, map[string]Options{
+		"hot":            {Episodes: []Episode{pause, unreachable, withLeader(28), withFollower(55)}, LongLog: true},
+		"hot, two links": {Episodes: []Episode{withLeader(55)}, LongLog: true, Traits: []Trait{TwoLinks}},
+		"warm":           {Episodes: []Episode{pause, unreachable, withLeader(25), withFollower(25)}, Traits: []Trait{Warm}},
+		"cold":           {Episodes: []Episode{pause, unreachable, withFollower(25)}, Traits: []Trait{Cold}},
+	}, wantNoGap)
+}
+
+func wantNoGap(t *testing.T, _ Options, r Result) {
+	if r.Gaps+r.Resynced+r.Needless > 0 {
+		t.Errorf("%d gaps, %d losses, %d needless reports", r.Gaps, r.Resynced, r.Needless)
+	}
 }
 
 func TestDeadConnectionIsReplacedInItsTime(t *testing.T) {
@@ -67,6 +91,44 @@ func TestDeadConnectionIsReplacedInItsTime(t *testing.T) {
 			t.Errorf("want one claim within %v", limit)
 		}
 	})
+}
+
+// The switch is unreachable for a moment, as while routes converge, and the leader is lost meanwhile. Its
+// successor opens a connection before the standbys' next retransmission.
+func TestBriefOutageBeforeALostLeaderCostsNoEvent(t *testing.T) {
+	var episodes []Episode
+	for _, ms := range short.Or([]int{1600}, []int{700, 1100, 1500, 1600, 1700, 2500, 3100}) {
+		episodes = append(episodes, Episode{{SwitchUnreachable, 0, 0, ms, 0}, {Isolation, 0, 80, 4000, 0}})
+	}
+	for _, p := range short.Or([]Protocol{XML}, []Protocol{XML, Asterisk, FreeSWITCH}) {
+		r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: p, Traits: []Trait{Sites}, Episodes: episodes, Brief: true})
+		if r.Gaps > 0 {
+			t.Errorf("%s: %d gaps", p, r.Gaps)
+		}
+	}
+}
+
+func TestForgottenConnectionIsReplacedWithinSeconds(t *testing.T) {
+	forgotten := onTheLeader(SwitchFirewall, 35000, 1)
+	onEachSwitch(t, map[string]Options{
+		"hot":  {Episodes: forgotten, Traits: []Trait{Sites}, Delay: betweenSites},
+		"warm": {Episodes: forgotten, Traits: []Trait{Warm}},
+	}, func(t *testing.T, _ Options, r Result) {
+		if times := timesToClaim(t, r); len(times) != 1 || times[0] > 8*time.Second || r.Gaps != 1 {
+			t.Errorf("claims after %v and %d gaps, want one of each within 8 s", times, r.Gaps)
+		}
+	})
+}
+
+func TestRestartEndsTheWaitForAHostThatWasReset(t *testing.T) {
+	const down = 16 * time.Second
+	for _, p := range short.Or([]Protocol{Asterisk}, []Protocol{Asterisk, FreeSWITCH}) {
+		reset := Episode{{SwitchRestart, 0, 0, int(down.Milliseconds()), 2}}
+		r := mustHold(t, Options{Seed: 1, Protocol: p, Traits: []Trait{Restarts}, Episodes: []Episode{reset}, Brief: true})
+		if times := timesToClaim(t, r); len(times) != 1 || times[0] > down+4*time.Second {
+			t.Errorf("%s: claims after %v, want one within 4 s of the return", p, times)
+		}
+	}
 }
 
 // A MonitorStart or a snapshot that times out in a pause is only late. Its retry must start no second monitor,

@@ -26,6 +26,7 @@ func SilenceOf[E, L any, P Picture[E, P]](c *Conn[E, L, P]) *silence.Watch { ret
 // have no other link.
 func WatchSilence[E, L any, P Picture[E, P]](c *Conn[E, L, P], s SharedSocket) {
 	watch := SilenceOf(c)
+	s.TakesProbes = func() bool { return true }
 	err := watch.Run(c.Context(), s.Socket)
 	if errors.Is(err, silence.ErrProbeLost) { // the standbys lack the same events, so a takeover would not show it
 		c.Hear(func() { c.Tell(driver.MissedFact("", "the switch did not respond to a keepalive")) })

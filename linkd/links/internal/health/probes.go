@@ -113,6 +113,7 @@ func (p *Probes) describe(s *Status) {
 	event, heard := p.activity()
 	keepalives := p.silence.State()
 	s.Probe, s.Quiet, s.Silent = p.state(), age(heard), keepalives.Silent > 0
+	s.Undelivered = keepalives.Undelivered
 	s.Path.Activity = placement.Activity{Event: age(event), Heard: age(latest(heard, keepalives.Heard)), Steady: keepalives.Steady}
 	if !p.o.Proof.Traits().CostlyProbes { // those are sent in a failover, whose round trips are not typical
 		s.Path.RTT = p.rtt()

@@ -24,6 +24,8 @@ type Status struct {
 	Quiet time.Duration
 	// Silent is true while package silence waits for the switch.
 	Silent bool
+	// Undelivered is true if a client's request has not reached the switch, which may still send events.
+	Undelivered bool
 	// Eventless is true if the switch sends no events on the link although it does on another. Such a
 	// link covers nothing, and is the last resort.
 	Eventless bool

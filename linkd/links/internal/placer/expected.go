@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/internal/health/silence"
@@ -13,30 +14,62 @@ import (
 // After an outage, a new connection can work before a standby's next retransmission. Only the standby will
 // have the events of the outage, so a claim that would leave a gap waits for it.
 
-// awaitExpected is awaitDecision, repeated while a possible leader expects one of some links to resume.
-func (t *term) awaitExpected(ctx context.Context, links []string) error {
+// lingerLead is how long before the end of linger a claim must be proposed to prevent it.
+const lingerLead = 2 * time.Second
+
+// awaitExpected is awaitDecision, repeated while another node may soon have the missing events.
+func (t *term) awaitExpected(ctx context.Context, expects func() bool) error {
 	for began := time.Now(); ; clock.Sleep(ctx, placement.SurveyEvery) {
-		expected := t.expects(links) // if it resumes during the decision, that may not have seen it
+		expected := expects() // if it resumes during the decision, that may not have seen it
 		if err := t.awaitDecision(ctx); err != nil {
 			return err
 		}
-		expected = expected || t.expects(links)
-		if !expected || time.Since(began) >= silence.Limit {
+		expected = expected || expects()
+		if !expected || time.Since(began) >= silence.Longest {
 			return nil
 		}
 	}
 }
 
+// expectsEvents reports whether a claim of a switch should wait. links is empty if the claim would leave no gap.
+func (t *term) expectsEvents(sw string, links []string) bool {
+	last := t.lastOutage(sw)
+	if len(links) == 0 || last.age() >= silence.Limit && t.lingerEndsSoon(sw) {
+		return false
+	}
+	return t.expects(links) || last.hasJustEnded() && t.placer.MissesVoter()
+}
+
+// lingerEndsSoon reports whether a further wait would have a switch's calls cleared.
+func (t *term) lingerEndsSoon(name string) bool {
+	v := t.o.Local.View()
+	sw, ok := v.Switch(name)
+	if !ok || sw.LinkUp || sw.Lingered || fsm.Linger(sw) <= 0 {
+		return false
+	}
+	lost, _ := v.Link(sw.Link)
+	nowMS := max(v.TimeMS(), t.o.Local.LogMS())
+	return lost.GetSinceMs()+fsm.Linger(sw)-nowMS < lingerLead.Milliseconds()
+}
+
+// expects reports whether a possible leader expects one of some links to resume.
 func (t *term) expects(links []string) bool {
-	for n := range t.o.Local.View().CoreNodes() {
-		if n.Drained || !t.o.Votes(n.Id) {
-			continue
-		}
-		if slices.ContainsFunc(t.expectedAt(n.Id), func(link string) bool { return slices.Contains(links, link) }) {
+	for _, node := range t.possibleLeaders() {
+		if slices.ContainsFunc(t.expectedAt(node), func(link string) bool { return slices.Contains(links, link) }) {
 			return true
 		}
 	}
 	return false
+}
+
+// possibleLeaders lists the other nodes to which leadership could move.
+func (t *term) possibleLeaders() (nodes []string) {
+	for n := range t.o.Local.View().CoreNodes() {
+		if n.Id != t.o.NodeID && !n.Drained && t.o.Votes(n.Id) {
+			nodes = append(nodes, n.Id)
+		}
+	}
+	return nodes
 }
 
 func (t *term) expectedAt(node string) []string {
@@ -46,4 +79,28 @@ func (t *term) expectedAt(node string) []string {
 		return s.expected
 	}
 	return nil
+}
+
+// CoversSwitch reports whether a possible leader has all events of a switch whose active link is in doubt, or
+// will have them when one of some links resumes.
+func (p *Placer) CoversSwitch(sw string, links []string) bool {
+	return p.covers(sw, links, hasAllEvents)
+}
+
+// CoversServer is CoversSwitch for one of a switch's separate servers.
+func (p *Placer) CoversServer(sw, link string) bool {
+	return p.covers(sw, []string{link}, func(path placement.Path) bool { return slices.Contains(path.Servers, link) })
+}
+
+func (p *Placer) covers(sw string, links []string, hasAll func(placement.Path) bool) bool {
+	t := p.term.Load()
+	if t == nil {
+		return false
+	}
+	for _, node := range t.possibleLeaders() {
+		if report, _ := p.lastReport(node); hasAll(report[sw]) {
+			return true
+		}
+	}
+	return t.expects(links)
 }

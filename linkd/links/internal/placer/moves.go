@@ -128,6 +128,7 @@ func (t *term) decide(ctx context.Context, refused []string) (c *placement.Clust
 	if !before.Leader.Drained { // the reports lack the cover by which a drain chooses its successor
 		c.Leader.Drained = false
 	}
+	t.noteOutages(c)
 	t.reclaimAssociations(ctx, c, links)
 	for i, m := range c.Others {
 		c.Others[i].Voter = m.Voter && !slices.Contains(refused, m.ID)

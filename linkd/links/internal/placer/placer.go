@@ -82,14 +82,14 @@ func (p *Placer) Leads() bool { return p.term.Load() != nil }
 
 // Consult returns after a new survey and its consequences, for a switch that is about to be claimed with
 // a gap. ctx has ended if leadership moved. planned is true if the last leader gave leadership away.
-// It waits for silent standbys on the given links.
+// It waits for silent standbys on the given links, and for voters that may return with the switch.
 func (p *Placer) Consult(ctx context.Context, sw *fsm.Switch, planned bool, links []string) error {
 	t := p.term.Load()
 	if t == nil {
 		return ctx.Err()
 	}
 	t.abandoned.Store(sw.Name, abandonment{sw.Epoch, planned})
-	return t.awaitExpected(ctx, links)
+	return t.awaitExpected(ctx, func() bool { return t.expectsEvents(sw.Name, links) })
 }
 
 // ConsultAbout is Consult for one of a switch's separate servers. It reports whether leadership moved.
@@ -100,7 +100,7 @@ func (p *Placer) ConsultAbout(link string) (moved bool) {
 	}
 	t.returning.Store(link, nil)
 	defer t.returning.Delete(link)
-	return t.awaitExpected(t.leading, []string{link}) != nil
+	return t.awaitExpected(t.leading, func() bool { return t.expects([]string{link}) }) != nil
 }
 
 // AwaitedCover returns the node to which leadership will move once its standby covers a switch, or "".

@@ -46,12 +46,15 @@ type term struct {
 	measured time.Time
 	planner  planner
 	tried    attempts
+	missed   map[string]time.Time // when each member last failed to report
 
 	mu      sync.Mutex
 	sources map[route]*source
 	lost    bool // a member has stopped responding since the last survey
 	// lastEvents has the result of Placer.LastEvent, by switch.
 	lastEvents map[string]time.Time
+	// outages has the last one of each switch.
+	outages map[string]outage
 }
 
 // abandonment names an epoch whose node commits no more events, even if it responds.
@@ -89,6 +92,7 @@ func newTerm(ctx context.Context, p *Placer, number uint64) *term {
 	return &term{
 		placer: p, o: &p.o, number: number, leading: ctx, asks: make(chan chan<- verdict),
 		retried: make(map[string]bool), sources: make(map[route]*source), lastEvents: make(map[string]time.Time),
+		outages: make(map[string]outage), missed: make(map[string]time.Time),
 		planner: planner{background: p.o.Tasks}, tried: attempts{warned: make(map[string]bool)},
 	}
 }
@@ -222,6 +226,7 @@ func (t *term) request(c *placement.Cluster, links Links) placement.Survey {
 	s.ServersHeard, s.WithExpected = serversHeard(all), true
 	for _, m := range all {
 		for sw, path := range m.Report {
+			path.Steady = t.steadyAsSeen(m.ID, sw, path)
 			if known, ok := s.Switches[sw]; ok {
 				path.Activity = latest(path.Activity, known)
 			}
@@ -239,7 +244,8 @@ func (t *term) request(c *placement.Cluster, links Links) placement.Survey {
 	for _, sw := range c.Switches {
 		doubted := links.any(sw.Name, func(l Link) bool { return l.Probe != health.Answered || l.Silent && l.Role == health.Selected })
 		// The link may be closed and replaced between two surveys, so the standbys report beforehand.
-		if !sw.Served || doubted || c.Leader.Drained {
+		mayBeReset := links.any(sw.Name, func(l Link) bool { return l.Undelivered })
+		if !sw.Served || doubted || mayBeReset || c.Leader.Drained {
 			s.Needed = append(s.Needed, sw.Name)
 		}
 		// An unanswered probe means nothing until another link's is answered.

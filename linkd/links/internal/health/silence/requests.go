@@ -9,7 +9,8 @@ import (
 )
 
 // A request that TCP still retransmits would be carried out after its client has received an error. Only
-// a reset of the connection withdraws it.
+// a reset of the connection withdraws it, but that also discards the events which are on their way. Events
+// come first: unless another connection has them, the request may arrive late, as on a direct link.
 
 const (
 	// resetLead is how long before a request's deadline the connection is reset.
@@ -22,6 +23,23 @@ const (
 var ErrUndelivered = fmt.Errorf("%w; the connection was reset, so that an expired request cannot arrive late", driver.ErrSilent)
 
 type request struct{ sent, reset time.Time }
+
+// ResetIf sets the test of whether another connection has this one's events. Before that, none has.
+func (w *Watch) ResetIf(covered func() bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.covered = covered
+}
+
+// mustWithdraw reports whether the connection is to be reset now. The test reads other Watches, so it runs
+// without the lock.
+func (w *Watch) mustWithdraw() bool {
+	w.mu.Lock()
+	w.forgetDelivered()
+	isLate, covered := w.hasLateRequest(), w.covered
+	w.mu.Unlock()
+	return isLate && covered()
+}
 
 // Sent notes a request just before it is written. deadline is driver.Order.Deadline. The driver calls
 // answered if the switch responds to it.
@@ -46,6 +64,9 @@ func (w *Watch) Delivered(written time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.forgetBefore(written)
+	if took := max(time.Since(written), 1); w.roundTrip == 0 || took < w.roundTrip {
+		w.roundTrip = took
+	}
 }
 
 // HasUndelivered reports whether TCP may still deliver a request. The end of the link must then reset its socket.
@@ -53,15 +74,19 @@ func (w *Watch) HasUndelivered() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.forgetDelivered()
+	return w.hasUndelivered()
+}
+
+// The caller of the remaining methods holds the lock.
+
+func (w *Watch) hasUndelivered() bool {
 	for r := range w.requests {
-		if time.Since(r.sent) >= inFlight && w.mayRetransmit() {
-			return true
+		if time.Since(r.sent) >= inFlight {
+			return w.mayRetransmit()
 		}
 	}
 	return false
 }
-
-// The caller of the remaining methods holds the lock.
 
 func (w *Watch) forgetBefore(written time.Time) {
 	maps.DeleteFunc(w.requests, func(r *request, _ bool) bool { return written.Sub(r.sent) >= writeTime })

@@ -5,8 +5,10 @@ import "time"
 const (
 	// After is how long a probe is without a response before its connection is silent.
 	After = 1500 * time.Millisecond
-	// Limit is how long a probe may wait while no other connection works.
+	// Limit is how long a probe may wait on a short path while no other connection works.
 	Limit = 30 * time.Second
+	// Longest is how long it may wait for a retransmission that comes after Limit.
+	Longest = 40 * time.Second
 
 	// unnoticed is how long before the first probe the switch may have sent an event that did not arrive.
 	unnoticed = time.Second
@@ -14,8 +16,12 @@ const (
 	inFlight = 500 * time.Millisecond
 	// retransmission is about TCP's first timeout, by which each retransmission exceeds a doubling.
 	retransmission = 300 * time.Millisecond
+	// timeouts is how many first timeouts pass until TCP's seventh retransmission. Each includes a round trip.
+	timeouts = 127
 	// catchUp is how long a response may be behind the backlog, once TCP delivers again.
 	catchUp = 5 * time.Second
+	// forgottenAfter is the least age at which a connection counts as forgotten.
+	forgottenAfter = 5 * time.Second
 )
 
 // others is what is known of the switch's other connections during a wait.
@@ -24,11 +30,11 @@ type others int
 const (
 	// unknown means that there is no evidence yet.
 	unknown others = iota
-	// working means that one has worked during the silence, so the fault is this connection's.
+	// working means that one has worked throughout the silence, so the fault is this connection's.
 	working
 	// failing means that none works, so the switch is paused, unreachable or dead.
 	failing
-	// recovered means that one works again, and that this one may follow at TCP's next retransmission.
+	// recovered means that one works again or is new, and that this one may follow at TCP's next retransmission.
 	recovered
 	// restarted means that another process responds at this connection's address.
 	restarted
@@ -40,15 +46,34 @@ type wait struct {
 	probed time.Time
 	// began is the same, plus the time since then in which this node was not reading.
 	began time.Time
-	// tolerance is the driver's, before which no other connection replaces this one.
+	// tolerance is the driver's, before which no other connection replaces this one unless it is forgotten.
 	tolerance time.Duration
-	others    others
-	// scouted is true once a new connection has worked. Surveys do not know that one.
+	// limit is Limit, extended for the connection's round trip.
+	limit  time.Duration
+	others others
+	// scouted is true while a new connection is known to work. Surveys do not know that one.
 	scouted bool
 	// recovery is when others became recovered.
 	recovery time.Duration
 	// delivery is when TCP was first seen to work in both directions after that; 0: it was not.
 	delivery time.Duration
+	// arrived is true once the probe may have reached the switch's host.
+	arrived bool
+	// reopened is since when scouts have worked on the connection's own route; 0: the last one has not.
+	reopened time.Duration
+	// forgotten is true if that route has worked both before and after a retransmission that did not arrive.
+	forgotten bool
+}
+
+// limitFor returns the wait's limit on a path with a round trip.
+func limitFor(roundTrip time.Duration) time.Duration {
+	return min(Limit+timeouts*roundTrip, Longest)
+}
+
+// retransmittedBy returns by when TCP has tried again after an outage that ended at some age. It doubles its
+// pauses, so that takes as long again.
+func retransmittedBy(recovery time.Duration) time.Duration {
+	return 2*recovery + unnoticed + retransmission
 }
 
 func (w *wait) age() time.Duration { return time.Since(w.began) }
@@ -56,11 +81,11 @@ func (w *wait) age() time.Duration { return time.Since(w.began) }
 // isSilent allows a nil wait.
 func (w *wait) isSilent() bool { return w != nil && w.age() >= After }
 
-func (w *wait) otherResponded() {
-	switch w.others {
-	case unknown:
-		w.others = working
-	case failing:
+// isUndecided reports whether no other connection is known to work.
+func (w *wait) isUndecided() bool { return w.others == unknown || w.others == failing }
+
+func (w *wait) otherRecovered() {
+	if w.isUndecided() {
 		w.others, w.recovery = recovered, w.age()
 	}
 }
@@ -71,28 +96,73 @@ func (w *wait) noneResponds() {
 	}
 }
 
-// expectedBy returns until when the connection may resume with events that no other has. TCP doubles its
-// pauses, so after an outage that takes as long again.
+// isLostOnTheWay reports whether the silence is the network's, which the driver's tolerance is not meant for.
+func (w *wait) isLostOnTheWay() bool { return !w.arrived && w.tolerance < Forever }
+
+// routeWorks returns in how long another scout could show that the connection is forgotten; 0: none is needed.
+func (w *wait) routeWorks() time.Duration {
+	if !w.isLostOnTheWay() {
+		return 0
+	}
+	if w.reopened == 0 {
+		w.reopened = w.age()
+	}
+	due := max(retransmittedBy(w.reopened), forgottenAfter)
+	switch {
+	case w.age() >= due:
+		w.forgotten = true
+		return 0
+	case due >= w.end():
+		return 0
+	}
+	return due - w.age()
+}
+
+// routeFails makes the earlier scouts on the connection's own route void, because the outage has gone on.
+func (w *wait) routeFails() {
+	if w.reopened > 0 {
+		w.reopened, w.scouted = 0, false
+		w.noneResponds()
+	}
+}
+
+// expectedBy returns until when the connection may resume with events that no other has.
 func (w *wait) expectedBy() time.Duration {
 	switch {
 	case w.others == working, w.others == restarted:
 		return 0
 	case w.others != recovered:
-		return Limit
+		return w.limit
 	case w.delivery > 0:
 		return w.delivery + catchUp
 	}
-	return min(2*w.recovery+unnoticed+retransmission, Limit)
+	return min(retransmittedBy(w.recovery), Longest)
+}
+
+// isExpected allows a nil wait. A new connection can work before this one is silent.
+func (w *wait) isExpected() bool {
+	if w == nil || !w.isSilent() && w.others != recovered {
+		return false
+	}
+	return w.age() < w.expectedBy()
 }
 
 // end returns when the connection is given up.
-func (w *wait) end() time.Duration { return max(w.tolerance, w.expectedBy()) }
+func (w *wait) end() time.Duration {
+	if w.forgotten {
+		return 0
+	}
+	return max(w.tolerance, w.expectedBy())
+}
 
-// needsScout reports whether only a new connection can end the wait before Limit. It is due so early that
-// its success does so at the tolerance.
+// needsScout reports whether only a new connection can end the wait before its limit. For a switch that is
+// merely slow, it is due so early that its success does so at the tolerance.
 func (w *wait) needsScout() bool {
-	if w.others != unknown && w.others != failing {
+	switch {
+	case !w.isUndecided():
 		return false
+	case w.isLostOnTheWay():
+		return true
 	}
 	return w.tolerance < Limit && w.age() >= w.tolerance*3/10
 }

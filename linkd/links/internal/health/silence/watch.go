@@ -44,11 +44,18 @@ type Watch struct {
 	wait *wait
 	// requests are those that may not have reached the switch.
 	requests map[*request]bool
+	// covered is the test of ResetIf.
+	covered func() bool
+	// roundTrip is the shortest time that a response has taken; 0: unknown.
+	roundTrip time.Duration
 }
 
 // New returns the Watch of a connection that has just been opened.
 func New(t Tolerance) *Watch {
-	return &Watch{tolerance: t, noticed: make(chan struct{}, 1), heard: time.Now(), resumed: time.Now(), requests: make(map[*request]bool)}
+	return &Watch{
+		tolerance: t, noticed: make(chan struct{}, 1), heard: time.Now(), resumed: time.Now(),
+		requests: make(map[*request]bool), covered: func() bool { return false },
+	}
 }
 
 // Establish ends the set-up, during which only the tolerance applies.
@@ -62,10 +69,11 @@ func (w *Watch) Establish() {
 func (w *Watch) Probed() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.wait == nil {
-		tolerance := max(w.tolerance.SinceResponse-time.Since(w.heard), w.tolerance.SinceProbe)
-		w.wait = &wait{probed: time.Now(), began: time.Now(), tolerance: tolerance}
+	if w.wait != nil {
+		return
 	}
+	tolerance := max(w.tolerance.SinceResponse-time.Since(w.heard), w.tolerance.SinceProbe)
+	w.wait = &wait{probed: time.Now(), began: time.Now(), tolerance: tolerance, limit: limitFor(w.roundTrip)}
 }
 
 // Responded ends the wait for all probes.
@@ -97,7 +105,7 @@ func (w *Watch) OtherResponded(ago, steady time.Duration) {
 		case steady > x.age(): // even if there were no surveys, as during an election
 			x.others, x.delivery = working, 0
 		default:
-			x.otherResponded()
+			x.otherRecovered()
 		}
 	})
 }
@@ -106,15 +114,37 @@ func (w *Watch) OtherResponded(ago, steady time.Duration) {
 func (w *Watch) NoneResponds() { w.duringWait((*wait).noneResponds) }
 
 // Scouted notes that a new connection has worked. instance is its State.Instance if it has the same address.
-func (w *Watch) Scouted(instance string) {
-	w.duringWait(func(x *wait) {
-		if !x.isSilent() { // the scout belongs to an earlier wait
-			return
-		}
+func (w *Watch) Scouted(instance Instance) {
+	w.duringSilence(func(x *wait) {
 		x.scouted = true
-		x.otherResponded()
-		if instance != "" && instance != w.socket.Instance {
+		x.otherRecovered()
+		if instance.replaces(w.socket.Instance) {
 			x.others = restarted
+		}
+	})
+}
+
+// RouteWorks follows Scouted if the scout has taken the connection's own route. It returns the pause before
+// the next scout on that route, or 0 if none is needed.
+//
+// A firewall that has forgotten the connection drops its packets, and passes those of new ones. Two scouts
+// show that, if TCP has retransmitted the probe between them and it is still not acknowledged.
+func (w *Watch) RouteWorks() (next time.Duration) {
+	w.duringSilence(func(x *wait) {
+		w.noteArrival(x)
+		next = x.routeWorks()
+	})
+	return next
+}
+
+// RouteFails notes that a scout on the connection's own route has failed.
+func (w *Watch) RouteFails() { w.duringSilence((*wait).routeFails) }
+
+// duringSilence ignores a scout that belongs to an earlier wait.
+func (w *Watch) duringSilence(change func(*wait)) {
+	w.duringWait(func(x *wait) {
+		if x.isSilent() {
+			change(x)
 		}
 	})
 }
@@ -134,11 +164,15 @@ type State struct {
 	// Steady is the time since Resumed.
 	Steady time.Duration
 	// Instance is Socket.Instance.
-	Instance string
-	// Silent is the time since Heard if the connection is silent. Otherwise it is zero, and so is the rest.
-	Silent time.Duration
+	Instance Instance
 	// Expected is true while the connection may resume with events that no other has.
 	Expected bool
+	// Undelivered is Watch.HasUndelivered.
+	Undelivered bool
+	// Silent is the time since Heard if the connection is silent. Otherwise it is zero, and so is the rest.
+	Silent time.Duration
+	// Holding is true if requests wait until the switch responds.
+	Holding bool
 	// NeedsScout is true if a new connection should test whether the switch works.
 	NeedsScout bool
 }
@@ -151,9 +185,11 @@ func (w *Watch) State() State {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := State{Heard: w.heard, Resumed: w.resumed, Steady: time.Since(w.resumed), Instance: w.socket.Instance}
+	s.Expected = w.wait.isExpected()
+	s.Undelivered = w.hasUndelivered()
 	if x := w.wait; x.isSilent() {
 		s.Silent = time.Since(w.heard)
-		s.Expected = x.age() < x.expectedBy()
+		s.Holding = !x.arrived || w.socket.TakesProbes()
 		s.NeedsScout = x.needsScout()
 	}
 	return s
@@ -167,7 +203,7 @@ func (w *Watch) Noticed() <-chan struct{} { return w.noticed }
 
 // Hold is a gate for driver.Queue that lets only probes and responses onto a silent connection.
 func (w *Watch) Hold(class driver.Class) time.Duration {
-	if class > driver.Urgent && w.IsSilent() {
+	if class > driver.Urgent && w.State().Holding {
 		return step
 	}
 	return 0
@@ -191,6 +227,9 @@ func (w *Watch) Run(ctx context.Context, s Socket) error {
 		if took := time.Since(began); s.Behind() || took > pause+inFlight { // the response may have arrived
 			w.duringWait(func(x *wait) { x.began = x.began.Add(min(took, x.age())) })
 		}
+		if w.mustWithdraw() {
+			return ErrUndelivered
+		}
 		if err := w.check(); err != nil {
 			return err
 		}
@@ -209,10 +248,11 @@ func (w *Watch) nextPause() time.Duration {
 func (w *Watch) check() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.forgetDelivered()
-	switch x := w.wait; {
-	case w.hasLateRequest():
-		return ErrUndelivered
+	x := w.wait
+	if x != nil {
+		w.noteArrival(x)
+	}
+	switch {
 	case !x.isSilent():
 		return nil
 	case x.age() >= x.end() && x.delivery > 0:
@@ -225,4 +265,11 @@ func (w *Watch) check() error {
 	default:
 	}
 	return nil
+}
+
+// noteArrival gives a socket whose send queue is invisible the benefit of the doubt. The caller holds the lock.
+func (w *Watch) noteArrival(x *wait) {
+	if time.Since(x.probed) >= writeTime && w.socket.sendQueue() != unacknowledged {
+		x.arrived = true
+	}
 }

@@ -23,62 +23,139 @@ type script map[float64]func(*Watch)
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-func TestEndOfAConnectionWithAnOutstandingProbe(t *testing.T) {
-	const never = 60
-	var (
-		none      = (*Watch).NoneResponds
-		event     = (*Watch).Received
-		other     = func(w *Watch) { w.OtherResponded(0, 0) }
-		steady    = func(w *Watch) { w.OtherResponded(0, time.Hour) }
-		scout     = func(w *Watch) { w.Scouted("first") }
-		restart   = func(w *Watch) { w.Scouted("second") }
-		response  = func(w *Watch) { w.Responded(time.Now()) }
-		request   = func(w *Watch) { w.Sent(time.Now().Add(10 * time.Second)) }
-		answered  = func(w *Watch) { w.Sent(time.Now().Add(10 * time.Second))() }
-		delivered = func(w *Watch) { w.Delivered(time.Now()) }
-		paused    = queued{}
-		cutOff    = queued{bytes: 1}
-		tunnel    net.Conn
-	)
-	for name, c := range map[string]struct {
-		socket net.Conn
-		script script
-		at     float64
-		want   error
-	}{
-		"alone":                     {paused, script{2: none}, 30, driver.ErrSilent},
-		"resumes":                   {paused, script{2: none, 29: response}, never, driver.ErrClosed},
-		"another works":             {cutOff, script{1: other}, 5, driver.ErrSilent},
-		"another's last message":    {paused, script{0.1: other}, 30, driver.ErrSilent},
-		"another has worked unseen": {cutOff, script{2: none, 7: steady}, 7, driver.ErrSilent},
-		"another fails later":       {cutOff, script{1: other, 3: none}, 30, driver.ErrSilent},
-		"another recovers first":    {cutOff, script{2: none, 7: other, 8: other}, 15.3, driver.ErrSilent},
-		"another recovers late":     {cutOff, script{2: none, 20: other}, 30, driver.ErrSilent},
-		"the first scout works":     {cutOff, script{1.5: none, 1.6: scout, 2: none}, 5, driver.ErrSilent},
-		"the switch has restarted":  {cutOff, script{2: none, 9: restart}, 9, driver.ErrSilent},
-		"events without a response": {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
-		"events in a one-way cut":   {cutOff, script{2: none, 12: scout, 13: event}, 25.3, driver.ErrSilent},
-		"unacknowledged request":    {cutOff, script{1: request}, 10.7, ErrUndelivered},
-		"acknowledged request":      {paused, script{1: request}, 30, driver.ErrSilent},
-		"answered request":          {cutOff, script{1: answered}, 30, driver.ErrSilent},
-		"overtaken request":         {cutOff, script{1: request, 2: delivered}, 30, driver.ErrSilent},
-		"request in a dead tunnel":  {tunnel, script{1: request}, 10.7, ErrUndelivered},
-		"slow request in a tunnel":  {tunnel, script{1: request, 2: response}, never, driver.ErrClosed},
-	} {
+func no() bool { return false }
+
+// never is the end of a script.
+const never = 60
+
+var (
+	none       = (*Watch).NoneResponds
+	event      = (*Watch).Received
+	other      = func(w *Watch) { w.OtherResponded(0, 0) }
+	steady     = func(w *Watch) { w.OtherResponded(0, time.Hour) }
+	scout      = func(w *Watch) { w.Scouted(Instance{ID: "first"}) }
+	restart    = func(w *Watch) { w.Scouted(Instance{ID: "second"}) }
+	response   = func(w *Watch) { w.Responded(time.Now()) }
+	cover      = func(w *Watch) { w.ResetIf(func() bool { return true }) }
+	unanswered = func(w *Watch) { w.Sent(time.Now().Add(10 * time.Second)) }
+	answered   = func(w *Watch) { w.Sent(time.Now().Add(10 * time.Second))() }
+	delivered  = func(w *Watch) { w.Delivered(time.Now()) }
+	ownFails   = (*Watch).RouteFails
+	ownScout   = func(w *Watch) {
+		scout(w)
+		w.RouteWorks()
+	}
+
+	paused = queued{}
+	cutOff = queued{bytes: 1}
+	tunnel net.Conn
+)
+
+// ending is a connection whose probe is sent at 0 s, and how it must end.
+type ending struct {
+	socket net.Conn
+	script script
+	at     float64
+	want   error
+}
+
+// checkEndings runs each case on a new Watch, which prepare may change before the probe.
+func checkEndings(t *testing.T, tolerance time.Duration, prepare func(*Watch), cases map[string]ending) {
+	for name, c := range cases {
 		synctest.Test(t, func(t *testing.T) {
-			w, began := New(Tolerance{SinceProbe: 5 * time.Second}), time.Now()
-			w.Establish()
+			w, began := New(Tolerance{SinceProbe: tolerance}), time.Now()
+			prepare(w)
 			w.Probed()
 			for at, call := range c.script {
 				time.AfterFunc(seconds(at), func() { call(w) })
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), seconds(never))
 			defer cancel()
-			err := w.Run(ctx, Socket{Conn: c.socket, Instance: "first", Behind: func() bool { return false }})
+			err := w.Run(ctx, Socket{Conn: c.socket, Instance: Instance{ID: "first"}, Behind: no, TakesProbes: no})
 			if took := time.Since(began); err != c.want || (took-seconds(c.at)).Abs() > step {
 				t.Errorf("%s: %v after %v, want %v after %v s", name, err, took, c.want, c.at)
 			}
 		})
+	}
+}
+
+func TestEndOfAConnectionWithAnOutstandingProbe(t *testing.T) {
+	checkEndings(t, 5*time.Second, (*Watch).Establish, map[string]ending{
+		"alone":                     {paused, script{2: none}, 30, driver.ErrSilent},
+		"resumes":                   {paused, script{2: none, 29: response}, never, driver.ErrClosed},
+		"another works":             {cutOff, script{1: steady}, 5, driver.ErrSilent},
+		"another's last message":    {paused, script{0.1: steady}, 30, driver.ErrSilent},
+		"another has worked unseen": {cutOff, script{2: none, 7: steady}, 7, driver.ErrSilent},
+		"another fails later":       {cutOff, script{1: steady, 3: none}, 30, driver.ErrSilent},
+		"another is new":            {cutOff, script{3: other}, 7.3, driver.ErrSilent},
+		"another recovers first":    {cutOff, script{2: none, 7: other, 8: other}, 15.3, driver.ErrSilent},
+		"another recovers late":     {cutOff, script{2: none, 18: other}, 37.3, driver.ErrSilent},
+		"another recovers last":     {cutOff, script{2: none, 29: other}, 40, driver.ErrSilent},
+		"the first scout works":     {cutOff, script{1.5: none, 1.6: ownScout, 2: none}, 5, driver.ErrSilent},
+		"the switch has restarted":  {cutOff, script{2: none, 9: restart}, 9, driver.ErrSilent},
+		"events without a response": {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
+		"events in a one-way cut":   {cutOff, script{2: none, 12: scout, 13: event}, 25.3, driver.ErrSilent},
+	})
+}
+
+func TestOnlyACoveredConnectionIsResetForARequest(t *testing.T) {
+	checkEndings(t, 5*time.Second, (*Watch).Establish, map[string]ending{
+		"unacknowledged request":   {cutOff, script{0: cover, 1: unanswered}, 10.7, ErrUndelivered},
+		"the only copy of events":  {cutOff, script{1: unanswered}, 30, driver.ErrSilent},
+		"acknowledged request":     {paused, script{0: cover, 1: unanswered}, 30, driver.ErrSilent},
+		"answered request":         {cutOff, script{0: cover, 1: answered}, 30, driver.ErrSilent},
+		"overtaken request":        {cutOff, script{0: cover, 1: unanswered, 2: delivered}, 30, driver.ErrSilent},
+		"request in a dead tunnel": {tunnel, script{0: cover, 1: unanswered}, 10.7, ErrUndelivered},
+		"slow request in a tunnel": {tunnel, script{0: cover, 1: unanswered, 2: response}, never, driver.ErrClosed},
+	})
+}
+
+func TestForgottenConnectionEndsBeforeItsKeepalives(t *testing.T) {
+	checkEndings(t, 20*time.Second, (*Watch).Establish, map[string]ending{
+		"forgotten":           {cutOff, script{1.6: ownScout, 5: ownScout}, 5, driver.ErrSilent},
+		"after an outage":     {cutOff, script{4: ownScout, 9: ownScout, 9.3: ownScout}, 9.3, driver.ErrSilent},
+		"slow switch":         {paused, script{1.6: ownScout, 5: ownScout}, 20, driver.ErrSilent},
+		"tunnel":              {tunnel, script{1.6: ownScout, 5: ownScout}, 20, driver.ErrSilent},
+		"another route works": {cutOff, script{1.6: scout, 5: scout}, 20, driver.ErrSilent},
+		"the outage goes on":  {cutOff, script{1.6: ownScout, 8: ownFails, 12: ownScout}, 25.3, driver.ErrSilent},
+	})
+	checkEndings(t, Forever, (*Watch).Establish, map[string]ending{
+		"no keepalives": {cutOff, script{1.6: ownScout, 5: ownScout}, never, driver.ErrClosed},
+	})
+}
+
+func TestLongPathGetsItsSeventhRetransmission(t *testing.T) {
+	for roundTrip, limit := range map[time.Duration]float64{48 * time.Millisecond: 36.1, 200 * time.Millisecond: 40} {
+		measure := func(w *Watch) {
+			w.Establish()
+			w.Delivered(time.Now().Add(-roundTrip))
+			w.Delivered(time.Now().Add(-time.Minute)) // a response that an outage has delayed
+		}
+		checkEndings(t, 20*time.Second, measure, map[string]ending{roundTrip.String(): {cutOff, nil, limit, driver.ErrSilent}})
+	}
+}
+
+func TestScoutIsDueAtOnceOnlyForAnUnacknowledgedProbe(t *testing.T) {
+	for socket, want := range map[net.Conn]bool{cutOff: true, paused: false, tunnel: false} {
+		synctest.Test(t, func(t *testing.T) {
+			w := New(Tolerance{SinceProbe: 20 * time.Second})
+			w.Probed()
+			ctx, cancel := context.WithTimeout(t.Context(), After)
+			defer cancel()
+			_ = w.Run(ctx, Socket{Conn: socket, Behind: no, TakesProbes: no})
+			if got := w.State().NeedsScout; got != want {
+				t.Errorf("%v: NeedsScout is %v", socket, got)
+			}
+		})
+	}
+}
+
+func TestStartTimeShowsARestart(t *testing.T) {
+	first := Instance{Started: time.Unix(1000, 0)}
+	for later, want := range map[Instance]bool{{Started: time.Unix(1001, 0)}: false, {Started: time.Unix(1020, 0)}: true, {}: false} {
+		if got := later.replaces(first); got != want {
+			t.Errorf("%v replaces %v: %v", later, first, got)
+		}
 	}
 }
 
