@@ -229,7 +229,7 @@ func TestBusyNodeKeepsASilentStandbyForMoreSurveys(t *testing.T) {
 			surveys := 0
 			for ; conn.Err() == nil && surveys < 100; surveys++ {
 				time.Sleep(placement.SurveyEvery)
-				b.Respond(placement.Survey{Switches: map[string]placement.Activity{"sw": {}}})
+				b.Respond(placement.Survey{Switches: map[string]placement.Activity{"sw": {Steady: time.Hour}}})
 				synctest.Wait()
 			}
 			if surveys != want {

@@ -67,7 +67,7 @@ type wait struct {
 
 // limitFor returns the wait's limit on a path with a round trip.
 func limitFor(roundTrip time.Duration) time.Duration {
-	return min(Limit+timeouts*roundTrip, Longest)
+	return min(Limit+timeouts*roundTrip.Truncate(time.Millisecond), Longest)
 }
 
 // retransmittedBy returns by when TCP has tried again after an outage that ended at some age. It doubles its
