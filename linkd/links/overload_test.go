@@ -214,6 +214,29 @@ func delayFacts(r *linktest.Rig, n *linktest.Node, lag time.Duration) func(func(
 	}
 }
 
+func TestSurveyOfAFormerLeaderClosesNoStandby(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.New(t, nil, "b")
+		defer r.Close()
+		b := r.Nodes["b"]
+		former := r.Log.NextTerm()
+		r.Log.NextTerm()
+		r.Configure("linger", "40s") // an entry of the later term
+		time.Sleep(time.Second)
+		_, conn := b.Links.PhaseOf("l1")
+		r.Fault(switchsim.Fault{Kind: "hang", Seconds: 60})
+		b.Respond(placement.Survey{Probe: []string{"sw"}})
+		for range 2 * links.SurveysToCloseStandby {
+			time.Sleep(placement.SurveyEvery)
+			b.Respond(placement.Survey{Term: former, Switches: map[string]placement.Activity{"sw": {Steady: time.Hour}}})
+		}
+		synctest.Wait()
+		if err := conn.Err(); err != nil {
+			t.Errorf("the standby was closed: %v", err)
+		}
+	})
+}
+
 func TestBusyNodeKeepsASilentStandbyForMoreSurveys(t *testing.T) {
 	for busy, want := range map[bool]int{false: links.SurveysToCloseStandby, true: links.BusyPatience * links.SurveysToCloseStandby} {
 		synctest.Test(t, func(t *testing.T) {

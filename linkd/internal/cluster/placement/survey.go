@@ -15,6 +15,8 @@ const (
 type Survey struct {
 	// For names another member, to which the recipient forwards the request.
 	For string `json:",omitempty"`
+	// Term is that of the leader whose evidence the survey has; 0: unknown.
+	Term uint64 `json:",omitempty"`
 	// LogMS is the leader's log time, from which the recipient knows how far it lags.
 	LogMS int64 `json:",omitempty"`
 	// Switches has the latest that any node has received from each switch.

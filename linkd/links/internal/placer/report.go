@@ -11,10 +11,14 @@ import (
 
 // Answer applies a survey to this node's links, and reports those that may stand by.
 func (p *Placer) Answer(s placement.Survey) placement.Report {
-	if p.o.Local.View().Island() != nil {
+	v := p.o.Local.View()
+	if v.Island() != nil {
 		return placement.Report{} // its links are not the cluster's
 	}
-	p.o.Local.Apply(s)
+	// TCP can deliver a former leader's survey long after a partition. Its ages would then pass for recent.
+	if s.Term == 0 || s.Term >= v.Term() {
+		p.o.Local.Apply(s)
+	}
 	expected := p.o.Local.Expected() // first, so that a link which resumes now is in one of the two
 	r := p.Report(p.o.Local.Links(s.Needed))
 	if s.WithExpected && len(expected) > 0 {

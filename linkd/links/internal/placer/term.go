@@ -220,7 +220,7 @@ func (t *term) ask(ctx context.Context, r route, from *source, s placement.Surve
 
 // request returns the next survey.
 func (t *term) request(c *placement.Cluster, links Links) placement.Survey {
-	s := placement.Survey{Switches: make(map[string]placement.Activity), Driven: t.activeLinks(links), LogMS: t.o.Local.LogMS()}
+	s := placement.Survey{Term: t.number, LogMS: t.o.Local.LogMS(), Switches: make(map[string]placement.Activity), Driven: t.activeLinks(links)}
 	s.Standbys = t.planner.standbys(t.layoutToPlan(c, links), c)
 	all := append([]placement.Member{c.Leader}, c.Others...)
 	s.ServersHeard, s.WithExpected = serversHeard(all), true
