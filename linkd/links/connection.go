@@ -142,7 +142,8 @@ func (c *connection) enter(t *tenure, p phase.Phase) bool {
 	return true
 }
 
-// restoreStandby ends a tenure without a claim, and restarts its hot standby. It fails if the connection has ended.
+// restoreStandby ends a tenure without a claim, and restarts its hot standby, which may be nil. It fails if the
+// connection has ended.
 func (c *connection) restoreStandby(h *hotStandby) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -151,8 +152,12 @@ func (c *connection) restoreStandby(h *hotStandby) bool {
 	}
 	c.conn.Resume() // phase.Deselect has halted it
 	c.standby, c.tenure, c.phase = h, nil, phase.Standby
-	c.health.SetRole(health.HotStandby)
-	h.start(c.link.m.run)
+	if h == nil {
+		c.health.SetRole(health.Standby)
+	} else {
+		c.health.SetRole(health.HotStandby)
+		h.start(c.link.m.run)
+	}
 	c.link.wake.Raise()
 	return true
 }

@@ -85,6 +85,19 @@ func (c *connection) noteOthers(others placement.Activity, works bool) {
 	}
 }
 
+// holdsRequests reports whether the connection is silent, or else those of all of a carrier's servers.
+func (c *connection) holdsRequests() bool {
+	if c.composite() == nil {
+		return c.silence.State().Holding
+	}
+	for _, l := range c.link.serverLinks() {
+		if server := l.current.Load(); server != nil && !server.holdsRequests() {
+			return false
+		}
+	}
+	return true
+}
+
 // Expected implements placer.Local.
 func (m localLinks) Expected() (names []string) {
 	for _, l := range m.all() {

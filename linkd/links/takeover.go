@@ -131,7 +131,7 @@ func (t *tenure) consult(ctx context.Context) error {
 // A claim ends the previous link. While that may be read, as by a node that is partitioned together with the
 // switch, it can have the only copy of the events. Otherwise the claim comes soon, because it ends linger.
 func (t *tenure) awaitsResponse(waited time.Duration) bool {
-	if t.c.silence.State().Holding && t.handover(t.m.o.Replica.View()).StillRead {
+	if t.c.holdsRequests() && t.handover(t.m.o.Replica.View()).StillRead {
 		return waited < silence.Longest
 	}
 	return t.c.health.Status(health.Brief).Probe == health.Overdue && waited < t.settings.ConnectTimeout
@@ -181,11 +181,12 @@ func (t *tenure) ownInheritance(before *fsm.State, sw *fsm.Switch, replaced uint
 	return &fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: inheritance}}
 }
 
-// restoreStandby fails if there was no hot standby, or if it could not account for the connection's monitors.
+// restoreStandby fails if the connection has no buffer to keep, or if a hot standby could not account for its
+// monitors.
 func (t *tenure) restoreStandby() error {
 	h := t.standby
 	if h == nil {
-		return errDeposed
+		return t.restoreKeeper()
 	}
 	h.running.Wait()
 	t.mailbox.Run()
@@ -197,6 +198,19 @@ func (t *tenure) restoreStandby() error {
 		h.monitors.adopt(device)
 	}
 	if !t.c.restoreStandby(h) {
+		return errDeposed
+	}
+	return nil
+}
+
+// restoreKeeper returns a softswitch's connection to standby. Its driver has kept the events until the claim.
+func (t *tenure) restoreKeeper() error {
+	if t.attached || !t.c.proof.Traits().KeepsEvents {
+		return errDeposed
+	}
+	t.c.health.Probes.Watch(nil)
+	t.sink.Close()
+	if !t.c.restoreStandby(nil) {
 		return errDeposed
 	}
 	return nil

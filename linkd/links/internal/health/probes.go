@@ -66,7 +66,7 @@ func newProbes(o Options) *Probes {
 	return &Probes{o: o, silence: o.Conn.Abilities().Silence, answered: time.Now()}
 }
 
-// Watch takes the arrival of events from a new sink.
+// Watch takes the arrival of events from a new sink; nil: there is none any more.
 func (p *Probes) Watch(events Events) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

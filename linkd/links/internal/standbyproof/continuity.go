@@ -31,6 +31,8 @@ type Traits struct {
 	// CostlyProbes: the switch logs each such request and reports it to all its clients, so only a failover
 	// justifies one.
 	CostlyProbes bool
+	// KeepsEvents: the driver itself buffers the events until a claim.
+	KeepsEvents bool
 }
 
 // Evidence reports what a claim would achieve now.

@@ -29,7 +29,7 @@ func newEventIDs(l Link) Continuity {
 	return &eventIDs{redelivery: redelivery{l}, keeper: keeper, opened: time.Now()}
 }
 
-func (*eventIDs) Traits() Traits { return Traits{Probed: true, CostlyProbes: true} }
+func (*eventIDs) Traits() Traits { return Traits{Probed: true, CostlyProbes: true, KeepsEvents: true} }
 
 func (e *eventIDs) hasOverlapped() bool { return e.overlapped.Load() || e.keeper.Overlapped() }
 
