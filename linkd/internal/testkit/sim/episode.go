@@ -51,7 +51,7 @@ func (w *world) open(e Episode) *episodeRun {
 	ep := &episodeRun{episode: e, plans: make(map[*domain]plan), needs: make(promise.Needs)}
 	leader := max(0, slices.Index(w.machines, w.leader()))
 	for _, d := range w.domains {
-		ep.plans[d] = plan{o: d.o, e: e, leader: leader, links: d.linksOfVoters(), lag: d.lag}
+		ep.plans[d] = plan{o: d.o, e: e, leader: leader, links: d.linksOfVoters(), lag: d.lag, tunnels: d.tunnellingVoters()}
 	}
 	ep.course.statusPromised = w.promisesToSurvive(ep)
 	ep.course.lacksSpare = slices.ContainsFunc(e, func(f Fault) bool {
@@ -78,6 +78,21 @@ func (d *domain) linksOfVoters() [][]int {
 		}
 	}
 	return links
+}
+
+// tunnellingVoters is plan.tunnels. After an outage, a cold link can stay in its tunnel for good.
+func (d *domain) tunnellingVoters() (voters []int) {
+	if d.o.hot() {
+		return nil
+	}
+	status, _ := d.w.status() // without one, no node counts
+	for _, l := range status.GetLinks() {
+		via := slices.IndexFunc(d.w.machines, func(m *machine) bool { return m.id == l.Via })
+		if l.Switch == d.name && l.State == "active" && via >= 0 {
+			voters = append(voters, via)
+		}
+	}
+	return voters
 }
 
 // readsLink reports whether a node that stands by receives all events from a link. It can have further connections.

@@ -16,6 +16,8 @@ type plan struct {
 	// links has, for each voter, the links from which it receives all events at the start.
 	links [][]int
 	lag   time.Duration // of late monitors
+	// tunnels has the voters through which an active link runs at the start. It is known only without hot standby.
+	tunnels []int
 }
 
 // isPromised reports whether no event may be lost, whatever status says.
@@ -180,7 +182,10 @@ func (p plan) keepsActiveLink() bool {
 	case rest.only(SwitchPause, SwitchUnreachable): // other exceptions say how long it may last
 		return true
 	}
-	return !slices.ContainsFunc(rest, func(f Fault) bool { return f.Node == 0 || f.Kind != Crash && f.Kind != Restart })
+	return !slices.ContainsFunc(rest, func(f Fault) bool {
+		carriesLink := f.Node == 0 || slices.Contains(p.tunnels, p.voter(f))
+		return carriesLink || f.Kind != Crash && f.Kind != Restart
+	})
 }
 
 // lostServers lists the separate servers that the episode takes from all nodes.

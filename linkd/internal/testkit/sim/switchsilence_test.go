@@ -33,6 +33,7 @@ func TestSilentSwitchCostsNoEvent(t *testing.T) {
 	failovers := []Episode{
 		{pause, {Crash, 0, 3000, 2000, 0}}, {pause, {Isolation, 0, 600, 15000, 0}}, {pause, {Transfer, 1, 4000, 100, 0}},
 		append(outage(8000, 0), Fault{Crash, 0, 7000, 500, 0}),
+		append(outage(11000, 0), Fault{Restart, 0, 500, 2900, 0}, Fault{Transfer, 2, 1150, 100, 0}),
 	}
 	onEachSwitch(t, map[string]Options{
 		"cold":              {Episodes: brief, Traits: []Trait{Cold, TwoLinks}},
@@ -42,6 +43,7 @@ func TestSilentSwitchCostsNoEvent(t *testing.T) {
 		"one node":          {Episodes: brief, Nodes: 1},
 		"site":              {Episodes: sites, LongLog: true},
 		"site of two links": {Episodes: append(sites, site(0, 45000)), LongLog: true, Traits: []Trait{TwoLinks}, Delay: betweenSites},
+		"site of servers":   {Episodes: sites, LongLog: true, Traits: []Trait{Servers}},
 		"site, warm":        {Episodes: []Episode{site(0, 19000), site(1, 8000)}, Traits: []Trait{Warm}},
 		"one link":          {Episodes: long},
 		"sites":             {Episodes: long, Traits: []Trait{Sites}, Delay: betweenSites},
