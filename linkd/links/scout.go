@@ -96,13 +96,20 @@ func (l *link) ways() []string {
 
 // scoutUntilItWorks goes on along the connection's own route for as long as its Watch asks for that.
 func (c *connection) scoutUntilItWorks(ctx context.Context, l *link, via string) {
-	for pause := scoutEvery; pause > 0 && ctx.Err() == nil; clock.Sleep(ctx, pause) {
+	for ; ctx.Err() == nil; clock.Sleep(ctx, scoutEvery) {
 		r := route{l.config.Load().Address, via}
 		s := l.awaitScout(ctx, r)
 		if ctx.Err() != nil {
 			return
 		}
-		pause = c.noteScout(r, s)
+		result := silence.Scout{Works: s.works, OwnRoute: r == route{c.config.Address, c.via}}
+		if r.address == c.config.Address {
+			result.Instance = s.instance
+		}
+		again := c.silence.Scouted(result)
+		if !again {
+			return
+		}
 	}
 }
 
@@ -119,26 +126,6 @@ func (l *link) awaitScout(ctx context.Context, r route) *scout {
 	case <-ctx.Done():
 	}
 	return s
-}
-
-// noteScout returns the pause before the route's next scout, or 0 if none is needed.
-func (c *connection) noteScout(r route, s *scout) time.Duration {
-	isOwn := r == route{c.config.Address, c.via}
-	switch {
-	case !s.works && isOwn:
-		c.silence.RouteFails()
-		return scoutEvery
-	case !s.works:
-		return scoutEvery
-	case r.address != c.config.Address:
-		c.silence.Scouted(silence.Instance{})
-		return 0
-	}
-	c.silence.Scouted(s.instance)
-	if !isOwn {
-		return 0
-	}
-	return c.silence.RouteWorks()
 }
 
 // scout opens and closes one connection. A rejected login is a response too, and must not be repeated.

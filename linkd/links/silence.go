@@ -2,6 +2,7 @@ package links
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
@@ -85,17 +86,33 @@ func (c *connection) noteOthers(others placement.Activity, works bool) {
 	}
 }
 
-// holdsRequests reports whether the connection is silent, or else those of all of a carrier's servers.
-func (c *connection) holdsRequests() bool {
+// silences returns the state of the connection, or of each that a carrier's servers have.
+func (c *connection) silences() (states []silence.State) {
 	if c.composite() == nil {
-		return c.silence.State().Holding
+		return []silence.State{c.silence.State()}
 	}
 	for _, l := range c.link.serverLinks() {
-		if server := l.current.Load(); server != nil && !server.holdsRequests() {
-			return false
+		if server := l.current.Load(); server != nil {
+			states = append(states, server.silence.State())
 		}
 	}
-	return true
+	return states
+}
+
+// allSilences reports whether there are any states, and all pass a test.
+func (c *connection) allSilences(test func(silence.State) bool) bool {
+	states := c.silences()
+	return len(states) > 0 && !slices.ContainsFunc(states, func(s silence.State) bool { return !test(s) })
+}
+
+// isHolding is silence.State.Holding, also for a carrier.
+func (c *connection) isHolding() bool {
+	return c.allSilences(func(s silence.State) bool { return s.Holding })
+}
+
+// isExpected is silence.State.Expected, also for a carrier.
+func (c *connection) isExpected() bool {
+	return c.allSilences(func(s silence.State) bool { return s.Expected })
 }
 
 // Expected implements placer.Local.

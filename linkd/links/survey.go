@@ -122,14 +122,16 @@ func (c *connection) applySurvey(s placement.Survey) {
 	}
 }
 
-// compare closes the connection if the activity of other links shows that its path is dead.
+// compare closes the connection if the activity of other links shows that its path is dead. After an
+// outage of all links, it may still resume.
 func (c *connection) compare(others placement.Activity) {
 	m := c.link.m
 	surveys := surveysToClose
 	if c.health.Role().StandsBy() && !m.leads() {
 		surveys = surveysToCloseStandby * m.patience()
 	}
-	if dead := c.health.Probes.Compare(others, surveys); dead {
+	dead := c.health.Probes.Compare(others, surveys)
+	if dead && !c.isExpected() {
 		m.wg.Go(func() { c.abort(errPathDead) })
 	}
 }

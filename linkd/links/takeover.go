@@ -79,7 +79,7 @@ func (t *tenure) young() bool {
 	return t.settings.Standby == Hot && t.c.health.Status(health.Brief).Path.Standby < standbyproof.Trusted
 }
 
-// mayLose is phase.Observation.MayLose. Only a hot standby or the previous link can have events that this node
+// mayLose is phase.Observation.MayLose. Only a standby or the previous link can have events that this node
 // lacks. The proof of a link with an overdue probe shows nothing about the events since it fell silent.
 func (t *tenure) mayLose(v *fsm.State) bool {
 	sw, _ := v.Switch(t.leader.sw)
@@ -88,10 +88,15 @@ func (t *tenure) mayLose(v *fsm.State) bool {
 	}
 	s, handover := t.c.health.Status(health.WithBacklog), t.handover(v)
 	inDoubt := s.Probe == health.Overdue || s.Silent
-	if t.settings.Standby != Hot {
+	if !t.hasStandbyEvents() {
 		return inDoubt && handover.StillRead
 	}
 	return inDoubt || t.c.proof.MayLose(v, handover, s.Path)
+}
+
+// hasStandbyEvents reports whether the switch's standbys buffer its events. A softswitch's do so even if warm.
+func (t *tenure) hasStandbyEvents() bool {
+	return t.settings.Standby == Hot || t.settings.Standby == Warm && t.c.proof.Traits().KeepsEvents
 }
 
 // handover describes the end of the previous link to the proof.
@@ -131,7 +136,7 @@ func (t *tenure) consult(ctx context.Context) error {
 // A claim ends the previous link. While that may be read, as by a node that is partitioned together with the
 // switch, it can have the only copy of the events. Otherwise the claim comes soon, because it ends linger.
 func (t *tenure) awaitsResponse(waited time.Duration) bool {
-	if t.c.holdsRequests() && t.handover(t.m.o.Replica.View()).StillRead {
+	if t.c.isHolding() && t.handover(t.m.o.Replica.View()).StillRead {
 		return waited < silence.Longest
 	}
 	return t.c.health.Status(health.Brief).Probe == health.Overdue && waited < t.settings.ConnectTimeout
@@ -186,7 +191,7 @@ func (t *tenure) ownInheritance(before *fsm.State, sw *fsm.Switch, replaced uint
 func (t *tenure) restoreStandby() error {
 	h := t.standby
 	if h == nil {
-		return t.restoreKeeper()
+		return t.restoreSoftswitchStandby()
 	}
 	h.running.Wait()
 	t.mailbox.Run()
@@ -203,8 +208,8 @@ func (t *tenure) restoreStandby() error {
 	return nil
 }
 
-// restoreKeeper returns a softswitch's connection to standby. Its driver has kept the events until the claim.
-func (t *tenure) restoreKeeper() error {
+// restoreSoftswitchStandby keeps a connection whose driver buffers the events until a claim.
+func (t *tenure) restoreSoftswitchStandby() error {
 	if t.attached || !t.c.proof.Traits().KeepsEvents {
 		return errDeposed
 	}

@@ -54,7 +54,7 @@ const denied = "Authentication failed"
 type Client struct {
 	// Version is that of the interface, as the greeting has it.
 	Version string
-	// Started is when the process started, by its own clock and within a second; zero: it does not report that.
+	// Started is when the process started, by the local clock; zero: it does not report that.
 	Started time.Time
 
 	conn   net.Conn
@@ -157,12 +157,12 @@ func (c *Client) login() (err error) {
 	return err
 }
 
-// startOf returns the start time that a FullyBooted event implies, or zero.
+// startOf returns the start time that a FullyBooted event implies, or zero. After a login, that event has no timestamp.
 func startOf(booted *Message) time.Time {
-	if booted.Get("Uptime") == "" || booted.Time().IsZero() {
+	if booted.Get("Uptime") == "" {
 		return time.Time{}
 	}
-	return booted.Time().Add(-time.Duration(booted.Int("Uptime")) * time.Second)
+	return time.Now().Add(-time.Duration(booted.Int("Uptime")) * time.Second)
 }
 
 // Run reads until the connection is over, and says why. Events, and what came of actions and

@@ -159,9 +159,18 @@ func (c *Conn) awaitHeartbeat(sent time.Time, passed <-chan error) error {
 	}
 }
 
+// watches is silence.Socket.Sharers.
+func (s *server) watches() (all []*silence.Watch) {
+	for _, c := range s.tenants.Load().links {
+		all = append(all, graphlink.SilenceOf(c.link))
+	}
+	return all
+}
+
 func (c *Conn) watchSilence() {
+	process := silence.Instance{Started: c.server.client.Started}
 	graphlink.WatchSilence(c.link, graphlink.SharedSocket{
-		Socket: silence.Socket{Conn: c.server.socket, Instance: silence.Instance{Started: c.server.client.Started}, Behind: c.isBehind},
+		Socket: silence.Socket{Conn: c.server.socket, Instance: process, Behind: c.isBehind, Sharers: c.server.watches},
 		Retire: c.server.retire,
 		Reset:  func() { c.server.disconnect(silence.ErrUndelivered) },
 	})

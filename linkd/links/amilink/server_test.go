@@ -290,7 +290,7 @@ func TestHangThatDropsAHeartbeatIsAGap(t *testing.T) {
 		time.Sleep(8 * time.Second)
 		watch.NoneResponds()
 		h.locked(func() { h.mute = false })
-		watch.Scouted(watch.State().Instance)
+		watch.Scouted(silence.Scout{Works: true})
 		h.tenant("beta") // its fence is an event
 		<-acme.conn.Done()
 		if !slices.ContainsFunc(acme.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() }) {

@@ -28,8 +28,16 @@ func (c *Conn) watchSilence() {
 	s := c.server
 	never := func() bool { return false } // heartbeats do not pass through the inbox
 	graphlink.WatchSilence(c.link, graphlink.SharedSocket{
-		Socket: silence.Socket{Conn: s.socket, Instance: silence.Instance{ID: s.client.Core}, Behind: never},
+		Socket: silence.Socket{Conn: s.socket, Instance: silence.Instance{ID: s.client.Core}, Behind: never, Sharers: s.watches},
 		Retire: s.retire,
 		Reset:  s.client.Close,
 	})
+}
+
+// watches is silence.Socket.Sharers.
+func (s *server) watches() (all []*silence.Watch) {
+	for _, c := range s.tenants() {
+		all = append(all, graphlink.SilenceOf(c.link))
+	}
+	return all
 }

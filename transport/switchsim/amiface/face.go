@@ -50,7 +50,7 @@ type port struct{ *host.Port }
 
 // New makes the AMI face of a switch. The options have their defaults.
 func New(s *host.Switch, opt Options) *Face {
-	f := &Face{detached: make(map[int]time.Time), s: s, opt: opt, rng: s.Rand(0x414d49), started: s.Model.Now}
+	f := &Face{detached: make(map[int]time.Time), s: s, opt: opt, rng: s.Rand(0x414d49), started: time.Now()}
 	f.book = book{f: f, m: s.Model, calls: make(map[model.CallID]*call), tracking: make(map[string]string), versions: make(map[string]uint64)}
 	s.Model.Forgotten = func(id model.CallID) { delete(f.book.calls, id) }
 	if s.Model.RouteWait() > 0 {
@@ -110,7 +110,7 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 	case "drop", "crash":
 		f.drop(x.Link)
 		if x.Kind == "crash" && x.Restart {
-			f.started = f.s.Model.Now
+			f.started = time.Now().Add(x.Duration())
 		}
 	case "detach":
 		for _, p := range f.ports {

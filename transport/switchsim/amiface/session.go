@@ -121,9 +121,8 @@ func (s *session) take(q map[string]string) {
 		}
 		answer("Authentication accepted", nil)
 		s.booted = true
-		now := s.f.s.Model.Now.Unix()
-		uptime := now - s.f.started.Unix()
-		s.write(fmt.Sprintf("Event: FullyBooted\r\nPrivilege: system,all\r\nTimestamp: %d.000000\r\nStatus: Fully Booted\r\nUptime: %d\r\n\r\n", now, uptime))
+		uptime := max(time.Since(s.f.started), 0) / time.Second
+		s.write(fmt.Sprintf("Event: FullyBooted\r\nPrivilege: system,all\r\nUptime: %d\r\nStatus: Fully Booted\r\n\r\n", uptime))
 	case !s.booted:
 		answer("", fault("Permission denied"))
 	case s.isDetached():

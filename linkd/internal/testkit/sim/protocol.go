@@ -59,7 +59,7 @@ var protocols = map[Protocol]*protocol{
 	XML: {csta: true, plain: plainCSTA, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, requestService: "SetForwarding", restart: restartCSTA},
 	BER: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, requestService: "SetForwarding", restart: restartCSTA},
 	Asterisk: {
-		channels: true, plain: plainAMI, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
+		channels: true, plain: plainAMI, traits: []Trait{Warm, Cold, TwoLinks, Restarts, Servers},
 		setUp: setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, requestService: "Originate", restart: restartAsterisk,
 	},
 	BroadWorks: {
@@ -67,7 +67,7 @@ var protocols = map[Protocol]*protocol{
 		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, requestService: "CallForwardingBusy", restart: failApplicationServer,
 	},
 	FreeSWITCH: {
-		channels: true, noRoutes: true, plain: plainESL, traits: []Trait{Cold, TwoLinks, Restarts, Servers},
+		channels: true, noRoutes: true, plain: plainESL, traits: []Trait{Warm, Cold, TwoLinks, Restarts, Servers},
 		setUp: setUpFreeSWITCH, truth: freeSWITCHTruth, standbys: sessions, request: callTo, requestService: "originate", restart: restartFreeSWITCH,
 	},
 }

@@ -54,8 +54,9 @@ func (r *requests) step(ctx context.Context, v *fsm.State) {
 			r.deliver(ctx, v, i, d)
 		}
 	}
+	latest := r.link.node.Replica.View() // RefuseExpiring may have seen intents that v lacks
 	for id := range term.deliveries {
-		if _, ok := v.Intent(id); !ok {
+		if _, ok := latest.Intent(id); !ok {
 			delete(term.deliveries, id)
 		}
 	}

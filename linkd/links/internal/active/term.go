@@ -10,8 +10,11 @@ import (
 	"github.com/holdline/holdline/linkd/clock"
 )
 
-// expiryLead is how long before its deadline an unwritten request is rejected, at most.
-const expiryLead = 500 * time.Millisecond
+// An unwritten request is rejected in the last tenth of its life, within these bounds.
+const (
+	minExpiryLead = 50 * time.Millisecond
+	maxExpiryLead = 500 * time.Millisecond
+)
 
 // Term has the requests for one switch during one leader's term. Each is written at most once, to one
 // link. One goroutine at a time may use a Term and its links, apart from the one of RefuseExpiring.
@@ -101,8 +104,11 @@ func (t *Term) RefuseWaiting(ctx context.Context, v *fsm.State) {
 // RefuseExpiring rejects each request that is still unwritten just before its deadline, until ctx ends. Only
 // this node knows that it was not sent. At the deadline, its outcome would be unknown.
 func (t *Term) RefuseExpiring(ctx context.Context) {
-	for ; ctx.Err() == nil; clock.Sleep(ctx, expiryLead/2) {
-		t.refuseDueBy(ctx, t.node.LogMS()+expiryLead.Milliseconds())
+	for ctx.Err() == nil {
+		life := time.Duration(t.node.Replica.View().Settings().IntentMs) * time.Millisecond
+		lead := min(max(life/10, minExpiryLead), maxExpiryLead)
+		t.refuseDueBy(ctx, t.node.LogMS()+lead.Milliseconds())
+		clock.Sleep(ctx, lead/2)
 	}
 }
 

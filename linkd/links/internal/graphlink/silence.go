@@ -33,7 +33,7 @@ func WatchSilence[E, L any, P Picture[E, P]](c *Conn[E, L, P], s SharedSocket) {
 	}
 	c.End(err)
 	switch {
-	case watch.HasUndelivered():
+	case errors.Is(err, silence.ErrUndelivered), watch.HasUndelivered() && watch.SparesOthers(s.Socket):
 		s.Reset()
 	case watch.IsSilent():
 		s.Retire()

@@ -34,8 +34,11 @@ func (t *term) awaitExpected(ctx context.Context, expects func() bool) error {
 // expectsEvents reports whether a claim of a switch should wait. links is empty if the claim would leave no gap.
 func (t *term) expectsEvents(sw string, links []string) bool {
 	last := t.lastOutage(sw)
-	if len(links) == 0 || last.age() >= silence.Limit && t.lingerEndsSoon(sw) {
+	switch {
+	case len(links) == 0:
 		return false
+	case t.lingerEndsSoon(sw): // a short linger is the operator's choice, and does not shorten silence.Limit
+		return t.expects(links) && last.age() < silence.Limit
 	}
 	return t.expects(links) || last.hasJustEnded() && t.placer.MissesVoter()
 }

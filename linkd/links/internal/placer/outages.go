@@ -60,10 +60,10 @@ func (t *term) noteOutages(c *placement.Cluster) {
 	}
 }
 
-// steadyAsSeen returns for how long a member's link has shown that the others are to blame for their silence. If
+// provenSteady returns for how long a member's link has shown that the others are to blame for their silence. If
 // the member was unreachable too, they may only be waiting for a retransmission. That wait is needless if it has
 // all events.
-func (t *term) steadyAsSeen(node, sw string, path placement.Path) time.Duration {
+func (t *term) provenSteady(node, sw string, path placement.Path) time.Duration {
 	missed, ok := t.missed[node]
 	if !ok || hasAllEvents(path) || t.readsActiveLink(node, sw, path) {
 		return path.Steady

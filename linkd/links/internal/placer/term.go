@@ -226,7 +226,7 @@ func (t *term) request(c *placement.Cluster, links Links) placement.Survey {
 	s.ServersHeard, s.WithExpected = serversHeard(all), true
 	for _, m := range all {
 		for sw, path := range m.Report {
-			path.Steady = t.steadyAsSeen(m.ID, sw, path)
+			path.Steady = t.provenSteady(m.ID, sw, path)
 			if known, ok := s.Switches[sw]; ok {
 				path.Activity = latest(path.Activity, known)
 			}

@@ -3,6 +3,7 @@ package silence
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -31,14 +32,29 @@ func (w *Watch) ResetIf(covered func() bool) {
 	w.covered = covered
 }
 
-// mustWithdraw reports whether the connection is to be reset now. The test reads other Watches, so it runs
-// without the lock.
-func (w *Watch) mustWithdraw() bool {
+// isCovered runs the test without the lock, because it reads Watches.
+func (w *Watch) isCovered() bool {
+	w.mu.Lock()
+	covered := w.covered
+	w.mu.Unlock()
+	return covered()
+}
+
+// SparesOthers reports whether a reset of the socket would cost the other links that use it no event.
+func (w *Watch) SparesOthers(s Socket) bool {
+	if s.Sharers == nil {
+		return true
+	}
+	return !slices.ContainsFunc(s.Sharers(), func(other *Watch) bool { return other != w && !other.isCovered() })
+}
+
+// mustWithdraw reports whether the connection is to be reset now.
+func (w *Watch) mustWithdraw(s Socket) bool {
 	w.mu.Lock()
 	w.forgetDelivered()
-	isLate, covered := w.hasLateRequest(), w.covered
+	isLate := w.hasLateRequest()
 	w.mu.Unlock()
-	return isLate && covered()
+	return isLate && w.isCovered() && w.SparesOthers(s)
 }
 
 // Sent notes a request just before it is written. deadline is driver.Order.Deadline. The driver calls
@@ -69,7 +85,7 @@ func (w *Watch) Delivered(written time.Time) {
 	}
 }
 
-// HasUndelivered reports whether TCP may still deliver a request. The end of the link must then reset its socket.
+// HasUndelivered reports whether TCP may still deliver a request. The end of the link should then reset its socket.
 func (w *Watch) HasUndelivered() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

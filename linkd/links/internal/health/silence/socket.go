@@ -19,24 +19,26 @@ type Socket struct {
 	// TakesProbes reports whether the switch is known to respond to probes. Otherwise only a request may
 	// end a silence, once the probe has arrived.
 	TakesProbes func() bool
+	// Sharers returns the Watches of all links that use the socket; nil: only one does.
+	Sharers func() []*Watch
 }
 
 // Instance identifies a process by whichever field its protocol has. Both are zero if it has neither.
 type Instance struct {
 	ID string
-	// Started is by the switch's own clock.
+	// Started is by this node's clock. A slow response makes it too late.
 	Started time.Time
 }
 
-// startPrecision is how far two readings of one start time can differ.
+// startPrecision is how far two readings of one start time usually differ at most.
 const startPrecision = 2 * time.Second
 
-// replaces reports whether the process is known to be another than an earlier one.
-func (i Instance) replaces(earlier Instance) bool {
-	if i.Started.IsZero() || earlier.Started.IsZero() {
+// replaces reports whether the process is known to be another than one that last responded at some time.
+func (i Instance) replaces(earlier Instance, heard time.Time) bool {
+	if i.Started.IsZero() {
 		return i.ID != "" && i.ID != earlier.ID
 	}
-	return i.Started.Sub(earlier.Started).Abs() > startPrecision
+	return i.Started.After(heard) && i.Started.Sub(earlier.Started) > startPrecision
 }
 
 // sendQueue is what TCP knows of the bytes that were written.

@@ -16,8 +16,8 @@ const (
 	inFlight = 500 * time.Millisecond
 	// retransmission is about TCP's first timeout, by which each retransmission exceeds a doubling.
 	retransmission = 300 * time.Millisecond
-	// timeouts is how many first timeouts pass until TCP's seventh retransmission. Each includes a round trip.
-	timeouts = 127
+	// seventhRetransmission is when that comes, in first timeouts. Each of those includes a round trip.
+	seventhRetransmission = 127
 	// catchUp is how long a response may be behind the backlog, once TCP delivers again.
 	catchUp = 5 * time.Second
 	// forgottenAfter is the least age at which a connection counts as forgotten.
@@ -48,7 +48,7 @@ type wait struct {
 	began time.Time
 	// tolerance is the driver's, before which no other connection replaces this one unless it is forgotten.
 	tolerance time.Duration
-	// limit is Limit, extended for the connection's round trip.
+	// limit is Limit, extended for the connection's round trip. It is Longest once its own route has worked again.
 	limit  time.Duration
 	others others
 	// scouted is true while a new connection is known to work. Surveys do not know that one.
@@ -57,17 +57,17 @@ type wait struct {
 	recovery time.Duration
 	// delivery is when TCP was first seen to work in both directions after that; 0: it was not.
 	delivery time.Duration
-	// arrived is true once the probe may have reached the switch's host.
-	arrived bool
+	// mayHaveArrived is true once TCP has acknowledged the probe, or if that cannot be seen.
+	mayHaveArrived bool
 	// reopened is since when scouts have worked on the connection's own route; 0: the last one has not.
 	reopened time.Duration
-	// forgotten is true if that route has worked both before and after a retransmission that did not arrive.
+	// forgotten is true if that route has worked throughout a retransmission that did not arrive.
 	forgotten bool
 }
 
 // limitFor returns the wait's limit on a path with a round trip.
 func limitFor(roundTrip time.Duration) time.Duration {
-	return min(Limit+timeouts*roundTrip.Truncate(time.Millisecond), Longest)
+	return min(Limit+seventhRetransmission*roundTrip.Truncate(time.Millisecond), Longest)
 }
 
 // retransmittedBy returns by when TCP has tried again after an outage that ended at some age. It doubles its
@@ -96,26 +96,22 @@ func (w *wait) noneResponds() {
 	}
 }
 
-// isLostOnTheWay reports whether the silence is the network's, which the driver's tolerance is not meant for.
-func (w *wait) isLostOnTheWay() bool { return !w.arrived && w.tolerance < Forever }
+// mayBeForgotten reports whether the silence is the network's, which the driver's tolerance is not meant for.
+// A driver without keepalives has asked never to give a connection up.
+func (w *wait) mayBeForgotten() bool { return !w.mayHaveArrived && w.tolerance < Forever }
 
-// routeWorks returns in how long another scout could show that the connection is forgotten; 0: none is needed.
-func (w *wait) routeWorks() time.Duration {
-	if !w.isLostOnTheWay() {
-		return 0
+// routeWorks reports whether further scouts could show that the connection is forgotten.
+func (w *wait) routeWorks() (again bool) {
+	w.limit = Longest
+	if !w.mayBeForgotten() {
+		return false
 	}
 	if w.reopened == 0 {
 		w.reopened = w.age()
 	}
 	due := max(retransmittedBy(w.reopened), forgottenAfter)
-	switch {
-	case w.age() >= due:
-		w.forgotten = true
-		return 0
-	case due >= w.end():
-		return 0
-	}
-	return due - w.age()
+	w.forgotten = w.age() >= due
+	return due < w.end()
 }
 
 // routeFails makes the earlier scouts on the connection's own route void, because the outage has gone on.
@@ -136,7 +132,7 @@ func (w *wait) expectedBy() time.Duration {
 	case w.delivery > 0:
 		return w.delivery + catchUp
 	}
-	return min(retransmittedBy(w.recovery), Longest)
+	return min(retransmittedBy(w.recovery), w.limit)
 }
 
 // isExpected allows a nil wait. A new connection can work before this one is silent.
@@ -161,7 +157,7 @@ func (w *wait) needsScout() bool {
 	switch {
 	case !w.isUndecided():
 		return false
-	case w.isLostOnTheWay():
+	case w.mayBeForgotten():
 		return true
 	}
 	return w.tolerance < Limit && w.age() >= w.tolerance*3/10

@@ -113,32 +113,40 @@ func (w *Watch) OtherResponded(ago, steady time.Duration) {
 // NoneResponds notes that no connection to the switch is known to work.
 func (w *Watch) NoneResponds() { w.duringWait((*wait).noneResponds) }
 
-// Scouted notes that a new connection has worked. instance is its State.Instance if it has the same address.
-func (w *Watch) Scouted(instance Instance) {
+// Scout is the result of a new connection.
+type Scout struct {
+	Works bool
+	// OwnRoute is true if it has taken the silent connection's route.
+	OwnRoute bool
+	// Instance is its State.Instance if it has the same address.
+	Instance Instance
+}
+
+// Scouted takes a scout's result, and reports whether its route needs another.
+//
+// A firewall that has forgotten the connection drops its packets, and passes those of new ones. Scouts on the
+// connection's own route show that, if they all work while TCP retransmits the probe in vain.
+func (w *Watch) Scouted(s Scout) (again bool) {
+	again = !s.Works
 	w.duringSilence(func(x *wait) {
+		if !s.Works {
+			if s.OwnRoute {
+				x.routeFails()
+			}
+			return
+		}
 		x.scouted = true
 		x.otherRecovered()
-		if instance.replaces(w.socket.Instance) {
+		if s.Instance.replaces(w.socket.Instance, w.heard) {
 			x.others = restarted
 		}
+		if s.OwnRoute {
+			w.noteArrival(x)
+			again = x.routeWorks()
+		}
 	})
+	return again
 }
-
-// RouteWorks follows Scouted if the scout has taken the connection's own route. It returns the pause before
-// the next scout on that route, or 0 if none is needed.
-//
-// A firewall that has forgotten the connection drops its packets, and passes those of new ones. Two scouts
-// show that, if TCP has retransmitted the probe between them and it is still not acknowledged.
-func (w *Watch) RouteWorks() (next time.Duration) {
-	w.duringSilence(func(x *wait) {
-		w.noteArrival(x)
-		next = x.routeWorks()
-	})
-	return next
-}
-
-// RouteFails notes that a scout on the connection's own route has failed.
-func (w *Watch) RouteFails() { w.duringSilence((*wait).routeFails) }
 
 // duringSilence ignores a scout that belongs to an earlier wait.
 func (w *Watch) duringSilence(change func(*wait)) {
@@ -189,7 +197,7 @@ func (w *Watch) State() State {
 	s.Undelivered = w.hasUndelivered()
 	if x := w.wait; x.isSilent() {
 		s.Silent = time.Since(w.heard)
-		s.Holding = !x.arrived || w.socket.TakesProbes()
+		s.Holding = !x.mayHaveArrived || w.socket.TakesProbes()
 		s.NeedsScout = x.needsScout()
 	}
 	return s
@@ -227,7 +235,7 @@ func (w *Watch) Run(ctx context.Context, s Socket) error {
 		if took := time.Since(began); s.Behind() || took > pause+inFlight { // the response may have arrived
 			w.duringWait(func(x *wait) { x.began = x.began.Add(min(took, x.age())) })
 		}
-		if w.mustWithdraw() {
+		if w.mustWithdraw(s) {
 			return ErrUndelivered
 		}
 		if err := w.check(); err != nil {
@@ -270,6 +278,6 @@ func (w *Watch) check() error {
 // noteArrival gives a socket whose send queue is invisible the benefit of the doubt. The caller holds the lock.
 func (w *Watch) noteArrival(x *wait) {
 	if time.Since(x.probed) >= writeTime && w.socket.sendQueue() != unacknowledged {
-		x.arrived = true
+		x.mayHaveArrived = true
 	}
 }

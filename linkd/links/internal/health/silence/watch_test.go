@@ -33,18 +33,15 @@ var (
 	event      = (*Watch).Received
 	other      = func(w *Watch) { w.OtherResponded(0, 0) }
 	steady     = func(w *Watch) { w.OtherResponded(0, time.Hour) }
-	scout      = func(w *Watch) { w.Scouted(Instance{ID: "first"}) }
-	restart    = func(w *Watch) { w.Scouted(Instance{ID: "second"}) }
+	scout      = func(w *Watch) { w.Scouted(Scout{Works: true}) }
+	restart    = func(w *Watch) { w.Scouted(Scout{Works: true, Instance: Instance{ID: "second"}}) }
 	response   = func(w *Watch) { w.Responded(time.Now()) }
 	cover      = func(w *Watch) { w.ResetIf(func() bool { return true }) }
 	unanswered = func(w *Watch) { w.Sent(time.Now().Add(10 * time.Second)) }
 	answered   = func(w *Watch) { w.Sent(time.Now().Add(10 * time.Second))() }
 	delivered  = func(w *Watch) { w.Delivered(time.Now()) }
-	ownFails   = (*Watch).RouteFails
-	ownScout   = func(w *Watch) {
-		scout(w)
-		w.RouteWorks()
-	}
+	ownFails   = func(w *Watch) { w.Scouted(Scout{OwnRoute: true}) }
+	ownScout   = func(w *Watch) { w.Scouted(Scout{Works: true, OwnRoute: true, Instance: Instance{ID: "first"}}) }
 
 	paused = queued{}
 	cutOff = queued{bytes: 1}
@@ -89,8 +86,9 @@ func TestEndOfAConnectionWithAnOutstandingProbe(t *testing.T) {
 		"another fails later":       {cutOff, script{1: steady, 3: none}, 30, driver.ErrSilent},
 		"another is new":            {cutOff, script{3: other}, 7.3, driver.ErrSilent},
 		"another recovers first":    {cutOff, script{2: none, 7: other, 8: other}, 15.3, driver.ErrSilent},
-		"another recovers late":     {cutOff, script{2: none, 18: other}, 37.3, driver.ErrSilent},
-		"another recovers last":     {cutOff, script{2: none, 29: other}, 40, driver.ErrSilent},
+		"another recovers late":     {cutOff, script{2: none, 18: other}, 30, driver.ErrSilent},
+		"its route recovers late":   {cutOff, script{2: none, 18: ownScout}, 37.3, driver.ErrSilent},
+		"its route recovers last":   {cutOff, script{2: none, 29: ownScout}, 40, driver.ErrSilent},
 		"the first scout works":     {cutOff, script{1.5: none, 1.6: ownScout, 2: none}, 5, driver.ErrSilent},
 		"the switch has restarted":  {cutOff, script{2: none, 9: restart}, 9, driver.ErrSilent},
 		"events without a response": {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
@@ -108,6 +106,23 @@ func TestOnlyACoveredConnectionIsResetForARequest(t *testing.T) {
 		"request in a dead tunnel": {tunnel, script{0: cover, 1: unanswered}, 10.7, ErrUndelivered},
 		"slow request in a tunnel": {tunnel, script{0: cover, 1: unanswered, 2: response}, never, driver.ErrClosed},
 	})
+}
+
+func TestSharedSocketIsResetOnlyIfEveryTenantIsCovered(t *testing.T) {
+	for otherIsCovered, want := range map[bool]error{true: ErrUndelivered, false: driver.ErrClosed} {
+		synctest.Test(t, func(t *testing.T) {
+			w, tenant := New(Tolerance{}), New(Tolerance{})
+			cover(w)
+			tenant.ResetIf(func() bool { return otherIsCovered })
+			unanswered(w)
+			ctx, cancel := context.WithTimeout(t.Context(), seconds(never))
+			defer cancel()
+			sharers := func() []*Watch { return []*Watch{w, tenant} }
+			if err := w.Run(ctx, Socket{Conn: cutOff, Behind: no, Sharers: sharers}); err != want {
+				t.Errorf("the other tenant is covered: %v; got %v, want %v", otherIsCovered, err, want)
+			}
+		})
+	}
 }
 
 func TestForgottenConnectionEndsBeforeItsKeepalives(t *testing.T) {
@@ -152,9 +167,17 @@ func TestScoutIsDueAtOnceOnlyForAnUnacknowledgedProbe(t *testing.T) {
 
 func TestStartTimeShowsARestart(t *testing.T) {
 	first := Instance{Started: time.Unix(1000, 0)}
-	for later, want := range map[Instance]bool{{Started: time.Unix(1001, 0)}: false, {Started: time.Unix(1020, 0)}: true, {}: false} {
-		if got := later.replaces(first); got != want {
-			t.Errorf("%v replaces %v: %v", later, first, got)
+	for name, c := range map[string]struct {
+		started, heard int64
+		want           bool
+	}{
+		"the same process":          {1001, 1100, false},
+		"a young one":               {1001, 1000, false},
+		"a reading that was slow":   {1005, 1100, false},
+		"a start during the outage": {1120, 1100, true},
+	} {
+		if got := (Instance{Started: time.Unix(c.started, 0)}).replaces(first, time.Unix(c.heard, 0)); got != c.want {
+			t.Errorf("%s: replaces is %v", name, got)
 		}
 	}
 }
