@@ -389,6 +389,7 @@ type CallRecord struct {
 	Legs           []*SipDialog `protobuf:"bytes,82,rep,name=legs,proto3" json:"legs,omitempty"`                                            // level 15, only while it is live: they replace dialogs
 	DirectionFinal bool         `protobuf:"varint,44,opt,name=direction_final,json=directionFinal,proto3" json:"direction_final,omitempty"` // a merger has given it the direction of the customer's call
 	HangUpUnknown  bool         `protobuf:"varint,50,opt,name=hang_up_unknown,json=hangUpUnknown,proto3" json:"hang_up_unknown,omitempty"`  // level 14, just before its end: the switch has shown no party that ended it
+	Distributed    bool         `protobuf:"varint,51,opt,name=distributed,proto3" json:"distributed,omitempty"`                             // level 18, on BroadWorks, only while it is live: a queue has offered it to an agent
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -720,6 +721,13 @@ func (x *CallRecord) GetDirectionFinal() bool {
 func (x *CallRecord) GetHangUpUnknown() bool {
 	if x != nil {
 		return x.HangUpUnknown
+	}
+	return false
+}
+
+func (x *CallRecord) GetDistributed() bool {
+	if x != nil {
+		return x.Distributed
 	}
 	return false
 }
@@ -2549,7 +2557,7 @@ var File_journal_proto protoreflect.FileDescriptor
 const file_journal_proto_rawDesc = "" +
 	"\n" +
 	"\rjournal.proto\x12\x0fholdline.fsm.v1\x1a\n" +
-	"fact.proto\"\xdf\f\n" +
+	"fact.proto\"\x81\r\n" +
 	"\n" +
 	"CallRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -2602,7 +2610,8 @@ const file_journal_proto_rawDesc = "" +
 	"\adialogs\x18Q \x03(\v2\x1a.holdline.fsm.v1.SipDialogR\adialogs\x12.\n" +
 	"\x04legs\x18R \x03(\v2\x1a.holdline.fsm.v1.SipDialogR\x04legs\x12'\n" +
 	"\x0fdirection_final\x18, \x01(\bR\x0edirectionFinal\x12&\n" +
-	"\x0fhang_up_unknown\x182 \x01(\bR\rhangUpUnknown\"4\n" +
+	"\x0fhang_up_unknown\x182 \x01(\bR\rhangUpUnknown\x12 \n" +
+	"\vdistributed\x183 \x01(\bR\vdistributed\"4\n" +
 	"\tDirection\x12\v\n" +
 	"\aINBOUND\x10\x00\x12\f\n" +
 	"\bOUTBOUND\x10\x01\x12\f\n" +

@@ -88,6 +88,18 @@ func (m *CallRecord) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xb0
 	}
+	if m.Distributed {
+		i--
+		if m.Distributed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0x98
+	}
 	if m.HangUpUnknown {
 		i--
 		if m.HangUpUnknown {
@@ -2190,6 +2202,9 @@ func (m *CallRecord) SizeVT() (n int) {
 		n += 3
 	}
 	if m.HangUpUnknown {
+		n += 3
+	}
+	if m.Distributed {
 		n += 3
 	}
 	if m.SteppedMs != 0 {

@@ -251,6 +251,7 @@ const (
 	DeadlineKind_FAILOVER           DeadlineKind = 33
 	DeadlineKind_RETENTION          DeadlineKind = 43
 	DeadlineKind_UNUSED_WEBHOOK     DeadlineKind = 44
+	DeadlineKind_WRAP_UP            DeadlineKind = 45
 	DeadlineKind_WAITING_FACTS      DeadlineKind = 50
 	DeadlineKind_SERVER_LINGER      DeadlineKind = 60
 	DeadlineKind_TRUNK_JOIN         DeadlineKind = 61
@@ -282,6 +283,7 @@ var (
 		33: "FAILOVER",
 		43: "RETENTION",
 		44: "UNUSED_WEBHOOK",
+		45: "WRAP_UP",
 		50: "WAITING_FACTS",
 		60: "SERVER_LINGER",
 		61: "TRUNK_JOIN",
@@ -310,6 +312,7 @@ var (
 		"FAILOVER":           33,
 		"RETENTION":          43,
 		"UNUSED_WEBHOOK":     44,
+		"WRAP_UP":            45,
 		"WAITING_FACTS":      50,
 		"SERVER_LINGER":      60,
 		"TRUNK_JOIN":         61,
@@ -577,7 +580,7 @@ func (x MonitorRestart_Stage) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MonitorRestart_Stage.Descriptor instead.
 func (MonitorRestart_Stage) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{17, 0}
+	return file_state_proto_rawDescGZIP(), []int{18, 0}
 }
 
 type SessionChange_Kind int32
@@ -626,7 +629,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{69, 0}
+	return file_state_proto_rawDescGZIP(), []int{70, 0}
 }
 
 // Position is a place in the feed.
@@ -2442,6 +2445,8 @@ type Device struct {
 	Unknown         bool            `protobuf:"varint,163,opt,name=unknown,proto3" json:"unknown,omitempty"`                                         // level 18: the switch's last response to a MonitorStart has called it unknown
 	Restart         *MonitorRestart `protobuf:"bytes,164,opt,name=restart,proto3" json:"restart,omitempty"`                                          // level 18: the restart of its monitor for a client's private data, until that is listed
 	Unrepaired      bool            `protobuf:"varint,170,opt,name=unrepaired,proto3" json:"unrepaired,omitempty"`                                   // level 18: its gap was reported because a snapshot failed, and none has followed yet
+	HadQueueCall    bool            `protobuf:"varint,92,opt,name=had_queue_call,json=hadQueueCall,proto3" json:"had_queue_call,omitempty"`          // level 18, in a BroadWorks journal: a queue's call has reached its agent since it last had no call
+	WrapUpWait      *WrapUpWait     `protobuf:"bytes,93,opt,name=wrap_up_wait,json=wrapUpWait,proto3" json:"wrap_up_wait,omitempty"`                 // level 18: set while journal_agents stay busy after such a call
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2924,6 +2929,81 @@ func (x *Device) GetUnrepaired() bool {
 	return false
 }
 
+func (x *Device) GetHadQueueCall() bool {
+	if x != nil {
+		return x.HadQueueCall
+	}
+	return false
+}
+
+func (x *Device) GetWrapUpWait() *WrapUpWait {
+	if x != nil {
+		return x.WrapUpWait
+	}
+	return nil
+}
+
+// WrapUpWait is the journal's wait for a BroadWorks agent's state after a queue's call.
+type WrapUpWait struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	IdleMs        int64                  `protobuf:"varint,1,opt,name=idle_ms,json=idleMs,proto3" json:"idle_ms,omitempty"`            // the wall time of the call's end, or of the agent's last event if that is later
+	SteppedMs     int64                  `protobuf:"zigzag64,2,opt,name=stepped_ms,json=steppedMs,proto3" json:"stepped_ms,omitempty"` // ClockOffset.stepped_ms at idle_ms
+	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`                            // of the switch when the deadline was last set
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WrapUpWait) Reset() {
+	*x = WrapUpWait{}
+	mi := &file_state_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WrapUpWait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WrapUpWait) ProtoMessage() {}
+
+func (x *WrapUpWait) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WrapUpWait.ProtoReflect.Descriptor instead.
+func (*WrapUpWait) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *WrapUpWait) GetIdleMs() int64 {
+	if x != nil {
+		return x.IdleMs
+	}
+	return 0
+}
+
+func (x *WrapUpWait) GetSteppedMs() int64 {
+	if x != nil {
+		return x.SteppedMs
+	}
+	return 0
+}
+
+func (x *WrapUpWait) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
 // MonitorRestart is the replacement of a running monitor by one with other private data.
 type MonitorRestart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2936,7 +3016,7 @@ type MonitorRestart struct {
 
 func (x *MonitorRestart) Reset() {
 	*x = MonitorRestart{}
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3028,7 @@ func (x *MonitorRestart) String() string {
 func (*MonitorRestart) ProtoMessage() {}
 
 func (x *MonitorRestart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3041,7 @@ func (x *MonitorRestart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorRestart.ProtoReflect.Descriptor instead.
 func (*MonitorRestart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{17}
+	return file_state_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MonitorRestart) GetSinceMs() int64 {
@@ -2996,7 +3076,7 @@ type Doubt struct {
 
 func (x *Doubt) Reset() {
 	*x = Doubt{}
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3088,7 @@ func (x *Doubt) String() string {
 func (*Doubt) ProtoMessage() {}
 
 func (x *Doubt) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3101,7 @@ func (x *Doubt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Doubt.ProtoReflect.Descriptor instead.
 func (*Doubt) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{18}
+	return file_state_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Doubt) GetObject() string {
@@ -3050,7 +3130,7 @@ type ServiceReturn struct {
 
 func (x *ServiceReturn) Reset() {
 	*x = ServiceReturn{}
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3062,7 +3142,7 @@ func (x *ServiceReturn) String() string {
 func (*ServiceReturn) ProtoMessage() {}
 
 func (x *ServiceReturn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3075,7 +3155,7 @@ func (x *ServiceReturn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceReturn.ProtoReflect.Descriptor instead.
 func (*ServiceReturn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{19}
+	return file_state_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ServiceReturn) GetEpoch() uint64 {
@@ -3119,7 +3199,7 @@ type SignOn struct {
 
 func (x *SignOn) Reset() {
 	*x = SignOn{}
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3131,7 +3211,7 @@ func (x *SignOn) String() string {
 func (*SignOn) ProtoMessage() {}
 
 func (x *SignOn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3144,7 +3224,7 @@ func (x *SignOn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOn.ProtoReflect.Descriptor instead.
 func (*SignOn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{20}
+	return file_state_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SignOn) GetSwitch() string {
@@ -3228,7 +3308,7 @@ type Typical struct {
 
 func (x *Typical) Reset() {
 	*x = Typical{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3320,7 @@ func (x *Typical) String() string {
 func (*Typical) ProtoMessage() {}
 
 func (x *Typical) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3333,7 @@ func (x *Typical) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typical.ProtoReflect.Descriptor instead.
 func (*Typical) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Typical) GetMs() int64 {
@@ -3312,7 +3392,7 @@ type Call struct {
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3324,7 +3404,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3337,7 +3417,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Call) GetId() uint64 {
@@ -3591,7 +3671,7 @@ type CallOrigin struct {
 
 func (x *CallOrigin) Reset() {
 	*x = CallOrigin{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3603,7 +3683,7 @@ func (x *CallOrigin) String() string {
 func (*CallOrigin) ProtoMessage() {}
 
 func (x *CallOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3616,7 +3696,7 @@ func (x *CallOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrigin.ProtoReflect.Descriptor instead.
 func (*CallOrigin) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CallOrigin) GetCalling() *Party {
@@ -3662,7 +3742,7 @@ type RelayedCall struct {
 
 func (x *RelayedCall) Reset() {
 	*x = RelayedCall{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3674,7 +3754,7 @@ func (x *RelayedCall) String() string {
 func (*RelayedCall) ProtoMessage() {}
 
 func (x *RelayedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3687,7 +3767,7 @@ func (x *RelayedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedCall.ProtoReflect.Descriptor instead.
 func (*RelayedCall) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RelayedCall) GetId() uint64 {
@@ -3799,7 +3879,7 @@ type RelayedPart struct {
 
 func (x *RelayedPart) Reset() {
 	*x = RelayedPart{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3811,7 +3891,7 @@ func (x *RelayedPart) String() string {
 func (*RelayedPart) ProtoMessage() {}
 
 func (x *RelayedPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3824,7 +3904,7 @@ func (x *RelayedPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPart.ProtoReflect.Descriptor instead.
 func (*RelayedPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RelayedPart) GetDevice() string {
@@ -3935,7 +4015,7 @@ type WaitingFact struct {
 
 func (x *WaitingFact) Reset() {
 	*x = WaitingFact{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3947,7 +4027,7 @@ func (x *WaitingFact) String() string {
 func (*WaitingFact) ProtoMessage() {}
 
 func (x *WaitingFact) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3960,7 +4040,7 @@ func (x *WaitingFact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingFact.ProtoReflect.Descriptor instead.
 func (*WaitingFact) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WaitingFact) GetSwitch() string {
@@ -4027,7 +4107,7 @@ type ClientCallID struct {
 
 func (x *ClientCallID) Reset() {
 	*x = ClientCallID{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4039,7 +4119,7 @@ func (x *ClientCallID) String() string {
 func (*ClientCallID) ProtoMessage() {}
 
 func (x *ClientCallID) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4052,7 +4132,7 @@ func (x *ClientCallID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCallID.ProtoReflect.Descriptor instead.
 func (*ClientCallID) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ClientCallID) GetCall() uint64 {
@@ -4109,7 +4189,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4121,7 +4201,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4134,7 +4214,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CallName) GetLink() string {
@@ -4187,7 +4267,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4199,7 +4279,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4212,7 +4292,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Connection) GetDevice() string {
@@ -4321,7 +4401,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4333,7 +4413,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4346,7 +4426,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Transition) GetType() EventType {
@@ -4414,7 +4494,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4426,7 +4506,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4439,7 +4519,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -4558,7 +4638,7 @@ type Departure struct {
 
 func (x *Departure) Reset() {
 	*x = Departure{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4570,7 +4650,7 @@ func (x *Departure) String() string {
 func (*Departure) ProtoMessage() {}
 
 func (x *Departure) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4583,7 +4663,7 @@ func (x *Departure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Departure.ProtoReflect.Descriptor instead.
 func (*Departure) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Departure) GetDestination() string {
@@ -4682,7 +4762,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4694,7 +4774,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4707,7 +4787,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Session) GetId() uint64 {
@@ -4943,7 +5023,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4955,7 +5035,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4968,7 +5048,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -5091,7 +5171,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5103,7 +5183,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5116,7 +5196,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -5172,7 +5252,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5184,7 +5264,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5197,7 +5277,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -5242,7 +5322,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5254,7 +5334,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5267,7 +5347,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Request) GetService() Service {
@@ -5414,7 +5494,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5426,7 +5506,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5439,7 +5519,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Relay) GetName() string {
@@ -5528,7 +5608,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5540,7 +5620,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5553,7 +5633,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -5726,7 +5806,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5738,7 +5818,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5751,7 +5831,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -5843,7 +5923,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5855,7 +5935,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5868,7 +5948,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Route) GetId() uint64 {
@@ -6047,7 +6127,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6139,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6152,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -6121,7 +6201,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6133,7 +6213,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6146,7 +6226,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -6192,7 +6272,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6204,7 +6284,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6217,7 +6297,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -6328,7 +6408,7 @@ type Failover struct {
 
 func (x *Failover) Reset() {
 	*x = Failover{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6340,7 +6420,7 @@ func (x *Failover) String() string {
 func (*Failover) ProtoMessage() {}
 
 func (x *Failover) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6353,7 +6433,7 @@ func (x *Failover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failover.ProtoReflect.Descriptor instead.
 func (*Failover) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Failover) GetNode() string {
@@ -6458,7 +6538,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6470,7 +6550,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6483,7 +6563,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -6774,7 +6854,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6786,7 +6866,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6799,7 +6879,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -6953,7 +7033,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6965,7 +7045,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6978,7 +7058,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -7008,7 +7088,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7020,7 +7100,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7033,7 +7113,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -7069,7 +7149,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7081,7 +7161,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7094,7 +7174,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -7160,7 +7240,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7172,7 +7252,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7185,7 +7265,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -7765,7 +7845,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7777,7 +7857,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7790,7 +7870,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -7844,7 +7924,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7856,7 +7936,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7869,7 +7949,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -8218,7 +8298,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8230,7 +8310,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8243,7 +8323,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -8307,7 +8387,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8319,7 +8399,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8332,7 +8412,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -8408,7 +8488,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8420,7 +8500,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8433,7 +8513,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -8743,7 +8823,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8755,7 +8835,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8768,7 +8848,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -8813,7 +8893,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8825,7 +8905,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8838,7 +8918,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -8901,7 +8981,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8913,7 +8993,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8926,7 +9006,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -9015,7 +9095,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9027,7 +9107,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9040,7 +9120,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -9114,7 +9194,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9126,7 +9206,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9139,7 +9219,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -9199,7 +9279,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9211,7 +9291,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9224,7 +9304,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -9291,7 +9371,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9303,7 +9383,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9316,7 +9396,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -9450,7 +9530,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9462,7 +9542,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9475,7 +9555,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -9559,7 +9639,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9571,7 +9651,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9584,7 +9664,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -9624,7 +9704,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9636,7 +9716,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9649,7 +9729,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -9717,7 +9797,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9729,7 +9809,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9742,7 +9822,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67}
+	return file_state_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -9764,7 +9844,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9776,7 +9856,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9789,7 +9869,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{68}
+	return file_state_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -9834,7 +9914,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9846,7 +9926,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[69]
+	mi := &file_state_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9859,7 +9939,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{69}
+	return file_state_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -9914,7 +9994,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9926,7 +10006,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[70]
+	mi := &file_state_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9939,7 +10019,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{70}
+	return file_state_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -9974,7 +10054,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9986,7 +10066,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[71]
+	mi := &file_state_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9999,7 +10079,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{71}
+	return file_state_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -10088,7 +10168,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10100,7 +10180,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[72]
+	mi := &file_state_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10113,7 +10193,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{72}
+	return file_state_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -10178,7 +10258,7 @@ type UnseenMerger struct {
 
 func (x *UnseenMerger) Reset() {
 	*x = UnseenMerger{}
-	mi := &file_state_proto_msgTypes[73]
+	mi := &file_state_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10190,7 +10270,7 @@ func (x *UnseenMerger) String() string {
 func (*UnseenMerger) ProtoMessage() {}
 
 func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[73]
+	mi := &file_state_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10203,7 +10283,7 @@ func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
 func (*UnseenMerger) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{73}
+	return file_state_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *UnseenMerger) GetCall() uint64 {
@@ -10246,7 +10326,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[74]
+	mi := &file_state_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10258,7 +10338,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[74]
+	mi := &file_state_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10271,7 +10351,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{74}
+	return file_state_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -10320,7 +10400,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_state_proto_msgTypes[75]
+	mi := &file_state_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10332,7 +10412,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[75]
+	mi := &file_state_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10345,7 +10425,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{75}
+	return file_state_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Server) GetLink() string {
@@ -10425,7 +10505,7 @@ type ServerView struct {
 
 func (x *ServerView) Reset() {
 	*x = ServerView{}
-	mi := &file_state_proto_msgTypes[76]
+	mi := &file_state_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10437,7 +10517,7 @@ func (x *ServerView) String() string {
 func (*ServerView) ProtoMessage() {}
 
 func (x *ServerView) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[76]
+	mi := &file_state_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10450,7 +10530,7 @@ func (x *ServerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerView.ProtoReflect.Descriptor instead.
 func (*ServerView) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{76}
+	return file_state_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ServerView) GetServer() string {
@@ -10504,7 +10584,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_state_proto_msgTypes[77]
+	mi := &file_state_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10516,7 +10596,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[77]
+	mi := &file_state_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10529,7 +10609,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{77}
+	return file_state_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Trial) GetStated() uint32 {
@@ -10591,7 +10671,7 @@ type Failover_Gap struct {
 
 func (x *Failover_Gap) Reset() {
 	*x = Failover_Gap{}
-	mi := &file_state_proto_msgTypes[78]
+	mi := &file_state_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10603,7 +10683,7 @@ func (x *Failover_Gap) String() string {
 func (*Failover_Gap) ProtoMessage() {}
 
 func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[78]
+	mi := &file_state_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10616,7 +10696,7 @@ func (x *Failover_Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failover_Gap.ProtoReflect.Descriptor instead.
 func (*Failover_Gap) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45, 0}
+	return file_state_proto_rawDescGZIP(), []int{46, 0}
 }
 
 func (x *Failover_Gap) GetSwitch() string {
@@ -10822,7 +10902,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
 	"\bswitches\x18\n" +
 	" \x03(\tR\bswitches\x12\x1a\n" +
-	"\boptional\x18\v \x01(\bR\boptional\"\xad\x13\n" +
+	"\boptional\x18\v \x01(\bR\boptional\"\x92\x14\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -10898,7 +10978,16 @@ const file_state_proto_rawDesc = "" +
 	"\arestart\x18\xa4\x01 \x01(\v2\x1f.holdline.fsm.v1.MonitorRestartR\arestart\x12\x1f\n" +
 	"\n" +
 	"unrepaired\x18\xaa\x01 \x01(\bR\n" +
-	"unrepaired\"\xb0\x01\n" +
+	"unrepaired\x12$\n" +
+	"\x0ehad_queue_call\x18\\ \x01(\bR\fhadQueueCall\x12=\n" +
+	"\fwrap_up_wait\x18] \x01(\v2\x1b.holdline.fsm.v1.WrapUpWaitR\n" +
+	"wrapUpWait\"Z\n" +
+	"\n" +
+	"WrapUpWait\x12\x17\n" +
+	"\aidle_ms\x18\x01 \x01(\x03R\x06idleMs\x12\x1d\n" +
+	"\n" +
+	"stepped_ms\x18\x02 \x01(\x12R\tsteppedMs\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xb0\x01\n" +
 	"\x0eMonitorRestart\x12\x19\n" +
 	"\bsince_ms\x18\x01 \x01(\x03R\asinceMs\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12;\n" +
@@ -11696,7 +11785,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xb1\x03\n" +
+	"EVERYTHING\x10\x02*\xbe\x03\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -11725,7 +11814,8 @@ const file_state_proto_rawDesc = "" +
 	"\x10SUSPENDED_RECORD\x10*\x12\f\n" +
 	"\bFAILOVER\x10!\x12\r\n" +
 	"\tRETENTION\x10+\x12\x12\n" +
-	"\x0eUNUSED_WEBHOOK\x10,\x12\x11\n" +
+	"\x0eUNUSED_WEBHOOK\x10,\x12\v\n" +
+	"\aWRAP_UP\x10-\x12\x11\n" +
 	"\rWAITING_FACTS\x102\x12\x11\n" +
 	"\rSERVER_LINGER\x10<\x12\x0e\n" +
 	"\n" +
@@ -11788,7 +11878,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -11816,311 +11906,313 @@ var file_state_proto_goTypes = []any{
 	(*IslandRecord)(nil),      // 23: holdline.fsm.v1.IslandRecord
 	(*Client)(nil),            // 24: holdline.fsm.v1.Client
 	(*Device)(nil),            // 25: holdline.fsm.v1.Device
-	(*MonitorRestart)(nil),    // 26: holdline.fsm.v1.MonitorRestart
-	(*Doubt)(nil),             // 27: holdline.fsm.v1.Doubt
-	(*ServiceReturn)(nil),     // 28: holdline.fsm.v1.ServiceReturn
-	(*SignOn)(nil),            // 29: holdline.fsm.v1.SignOn
-	(*Typical)(nil),           // 30: holdline.fsm.v1.Typical
-	(*Call)(nil),              // 31: holdline.fsm.v1.Call
-	(*CallOrigin)(nil),        // 32: holdline.fsm.v1.CallOrigin
-	(*RelayedCall)(nil),       // 33: holdline.fsm.v1.RelayedCall
-	(*RelayedPart)(nil),       // 34: holdline.fsm.v1.RelayedPart
-	(*WaitingFact)(nil),       // 35: holdline.fsm.v1.WaitingFact
-	(*ClientCallID)(nil),      // 36: holdline.fsm.v1.ClientCallID
-	(*CallName)(nil),          // 37: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 38: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 39: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 40: holdline.fsm.v1.Tombstone
-	(*Departure)(nil),         // 41: holdline.fsm.v1.Departure
-	(*Session)(nil),           // 42: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 43: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 44: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 45: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 46: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 47: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 48: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 49: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 50: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 51: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 52: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 53: holdline.fsm.v1.Alarm
-	(*Failover)(nil),          // 54: holdline.fsm.v1.Failover
-	(*Counters)(nil),          // 55: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 56: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 57: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 58: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 59: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 60: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 61: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 62: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 63: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 64: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 65: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 66: holdline.fsm.v1.CallContext
-	(*NewConnection)(nil),     // 67: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 68: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 69: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 70: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 71: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 72: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 73: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 74: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 75: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 76: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 77: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 78: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 79: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 80: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 81: holdline.fsm.v1.Unsynced
-	(*UnseenMerger)(nil),      // 82: holdline.fsm.v1.UnseenMerger
-	(*CallsRenamed)(nil),      // 83: holdline.fsm.v1.CallsRenamed
-	(*Server)(nil),            // 84: holdline.fsm.v1.Server
-	(*ServerView)(nil),        // 85: holdline.fsm.v1.ServerView
-	(*Trial)(nil),             // 86: holdline.fsm.v1.Trial
-	(*Failover_Gap)(nil),      // 87: holdline.fsm.v1.Failover.Gap
-	(*KeyedOutcome)(nil),      // 88: holdline.fsm.v1.KeyedOutcome
-	(*Note)(nil),              // 89: holdline.fsm.v1.Note
-	(*CallRecord)(nil),        // 90: holdline.fsm.v1.CallRecord
-	(*Agent)(nil),             // 91: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 92: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 93: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 94: holdline.fsm.v1.Membership
-	(*QueueMember)(nil),       // 95: holdline.fsm.v1.QueueMember
-	(*Party)(nil),             // 96: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 97: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 98: holdline.fsm.v1.Recording
-	(*Hearer)(nil),            // 99: holdline.fsm.v1.Hearer
-	(ConnectionState)(0),      // 100: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 101: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 102: holdline.fsm.v1.Verbatim
-	(*JoinedCall)(nil),        // 103: holdline.fsm.v1.JoinedCall
-	(*GapList)(nil),           // 104: holdline.fsm.v1.GapList
-	(*Subscriptions)(nil),     // 105: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 106: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 107: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 108: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 109: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 110: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 111: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 112: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 113: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 114: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 115: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 116: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 117: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 118: holdline.fsm.v1.OutcomeResult
+	(*WrapUpWait)(nil),        // 26: holdline.fsm.v1.WrapUpWait
+	(*MonitorRestart)(nil),    // 27: holdline.fsm.v1.MonitorRestart
+	(*Doubt)(nil),             // 28: holdline.fsm.v1.Doubt
+	(*ServiceReturn)(nil),     // 29: holdline.fsm.v1.ServiceReturn
+	(*SignOn)(nil),            // 30: holdline.fsm.v1.SignOn
+	(*Typical)(nil),           // 31: holdline.fsm.v1.Typical
+	(*Call)(nil),              // 32: holdline.fsm.v1.Call
+	(*CallOrigin)(nil),        // 33: holdline.fsm.v1.CallOrigin
+	(*RelayedCall)(nil),       // 34: holdline.fsm.v1.RelayedCall
+	(*RelayedPart)(nil),       // 35: holdline.fsm.v1.RelayedPart
+	(*WaitingFact)(nil),       // 36: holdline.fsm.v1.WaitingFact
+	(*ClientCallID)(nil),      // 37: holdline.fsm.v1.ClientCallID
+	(*CallName)(nil),          // 38: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 39: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 40: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 41: holdline.fsm.v1.Tombstone
+	(*Departure)(nil),         // 42: holdline.fsm.v1.Departure
+	(*Session)(nil),           // 43: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 44: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 45: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 46: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 47: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 48: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 49: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 50: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 51: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 52: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 53: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 54: holdline.fsm.v1.Alarm
+	(*Failover)(nil),          // 55: holdline.fsm.v1.Failover
+	(*Counters)(nil),          // 56: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 57: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 58: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 59: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 60: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 61: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 62: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 63: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 64: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 65: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 66: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 67: holdline.fsm.v1.CallContext
+	(*NewConnection)(nil),     // 68: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 69: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 70: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 71: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 72: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 73: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 74: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 75: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 76: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 77: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 78: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 79: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 80: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 81: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 82: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 83: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 84: holdline.fsm.v1.CallsRenamed
+	(*Server)(nil),            // 85: holdline.fsm.v1.Server
+	(*ServerView)(nil),        // 86: holdline.fsm.v1.ServerView
+	(*Trial)(nil),             // 87: holdline.fsm.v1.Trial
+	(*Failover_Gap)(nil),      // 88: holdline.fsm.v1.Failover.Gap
+	(*KeyedOutcome)(nil),      // 89: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 90: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 91: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 92: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 93: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 94: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 95: holdline.fsm.v1.Membership
+	(*QueueMember)(nil),       // 96: holdline.fsm.v1.QueueMember
+	(*Party)(nil),             // 97: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 98: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 99: holdline.fsm.v1.Recording
+	(*Hearer)(nil),            // 100: holdline.fsm.v1.Hearer
+	(ConnectionState)(0),      // 101: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 102: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 103: holdline.fsm.v1.Verbatim
+	(*JoinedCall)(nil),        // 104: holdline.fsm.v1.JoinedCall
+	(*GapList)(nil),           // 105: holdline.fsm.v1.GapList
+	(*Subscriptions)(nil),     // 106: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 107: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 108: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 109: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 110: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 111: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 112: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 113: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 114: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 115: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 116: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 117: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 118: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 119: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	12,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
 	17,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	86,  // 3: holdline.fsm.v1.Switch.trial:type_name -> holdline.fsm.v1.Trial
-	84,  // 4: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
+	87,  // 3: holdline.fsm.v1.Switch.trial:type_name -> holdline.fsm.v1.Trial
+	85,  // 4: holdline.fsm.v1.Switch.servers:type_name -> holdline.fsm.v1.Server
 	17,  // 5: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
 	19,  // 6: holdline.fsm.v1.Link.eventless:type_name -> holdline.fsm.v1.FactPosition
-	31,  // 7: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
-	29,  // 8: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
-	29,  // 9: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	44,  // 10: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	32,  // 7: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
+	30,  // 8: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
+	30,  // 9: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
+	45,  // 10: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	25,  // 11: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	88,  // 12: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	36,  // 13: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	89,  // 14: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	89,  // 12: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	37,  // 13: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	90,  // 14: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
 	23,  // 15: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
-	90,  // 16: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	91,  // 16: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
 	0,   // 17: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 18: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 19: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	91,  // 20: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	92,  // 21: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	30,  // 22: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	30,  // 23: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	30,  // 24: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	30,  // 25: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	93,  // 26: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	68,  // 27: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	27,  // 28: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	28,  // 29: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
-	94,  // 30: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	95,  // 31: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
-	85,  // 32: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
-	46,  // 33: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
-	91,  // 34: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
-	26,  // 35: holdline.fsm.v1.Device.restart:type_name -> holdline.fsm.v1.MonitorRestart
-	7,   // 36: holdline.fsm.v1.MonitorRestart.stage:type_name -> holdline.fsm.v1.MonitorRestart.Stage
-	37,  // 37: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	38,  // 38: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	96,  // 39: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	96,  // 40: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	96,  // 41: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	97,  // 42: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	39,  // 43: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	38,  // 44: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	65,  // 45: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	98,  // 46: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	32,  // 47: holdline.fsm.v1.Call.origin:type_name -> holdline.fsm.v1.CallOrigin
-	96,  // 48: holdline.fsm.v1.CallOrigin.calling:type_name -> holdline.fsm.v1.Party
-	96,  // 49: holdline.fsm.v1.CallOrigin.called:type_name -> holdline.fsm.v1.Party
-	37,  // 50: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	34,  // 51: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	65,  // 52: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	99,  // 53: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
-	100, // 54: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	99,  // 55: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	101, // 56: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	93,  // 57: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	100, // 58: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	101, // 59: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	37,  // 60: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	38,  // 61: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	97,  // 62: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	41,  // 63: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
-	37,  // 64: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
-	97,  // 65: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
-	9,   // 66: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	9,   // 67: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	9,   // 68: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	9,   // 69: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 70: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	9,   // 71: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	9,   // 72: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 73: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	45,  // 74: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	45,  // 75: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	97,  // 76: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	47,  // 77: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	46,  // 78: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	96,  // 79: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	96,  // 80: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	97,  // 81: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	102, // 82: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	46,  // 83: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 84: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	54,  // 85: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
-	87,  // 86: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
-	10,  // 87: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	55,  // 88: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	9,   // 89: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	57,  // 90: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	21,  // 91: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	59,  // 92: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	58,  // 93: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	16,  // 94: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	18,  // 95: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	20,  // 96: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	25,  // 97: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	31,  // 98: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	40,  // 99: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	42,  // 100: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	43,  // 101: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	48,  // 102: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	49,  // 103: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	50,  // 104: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	52,  // 105: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	62,  // 106: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	61,  // 107: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	51,  // 108: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	11,  // 109: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	13,  // 110: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	14,  // 111: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	15,  // 112: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	24,  // 113: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	53,  // 114: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	29,  // 115: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	22,  // 116: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	33,  // 117: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	44,  // 118: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	89,  // 119: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	36,  // 120: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	35,  // 121: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	103, // 122: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
-	104, // 123: holdline.fsm.v1.Item.gap_list:type_name -> holdline.fsm.v1.GapList
-	105, // 124: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	106, // 125: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	107, // 126: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	90,  // 127: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	108, // 128: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	109, // 129: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	88,  // 130: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	9,   // 131: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	65,  // 132: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	68,  // 133: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	69,  // 134: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	110, // 135: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	70,  // 136: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	72,  // 137: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	77,  // 138: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	78,  // 139: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	79,  // 140: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	80,  // 141: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	81,  // 142: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	83,  // 143: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	71,  // 144: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	63,  // 145: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	64,  // 146: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	111, // 147: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	65,  // 148: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	82,  // 149: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	101, // 150: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	102, // 151: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	65,  // 152: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	68,  // 153: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	112, // 154: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	102, // 155: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	101, // 156: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	100, // 157: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	99,  // 158: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	96,  // 159: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	96,  // 160: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	96,  // 161: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	96,  // 162: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	96,  // 163: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	96,  // 164: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	67,  // 165: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	97,  // 166: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	96,  // 167: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	96,  // 168: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	96,  // 169: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	113, // 170: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	37,  // 171: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	114, // 172: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	115, // 173: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	66,  // 174: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	116, // 175: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	96,  // 176: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	96,  // 177: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	96,  // 178: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	100, // 179: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	101, // 180: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	117, // 181: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	101, // 182: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	92,  // 183: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	73,  // 184: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	75,  // 185: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	76,  // 186: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	74,  // 187: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	9,   // 188: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	43,  // 189: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	46,  // 190: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	118, // 191: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	45,  // 192: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	67,  // 193: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	102, // 194: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	8,   // 195: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	50,  // 196: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	96,  // 197: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	102, // 198: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	100, // 199: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	100, // 200: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	2,   // 201: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
-	91,  // 202: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
-	94,  // 203: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
-	95,  // 204: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
-	205, // [205:205] is the sub-list for method output_type
-	205, // [205:205] is the sub-list for method input_type
-	205, // [205:205] is the sub-list for extension type_name
-	205, // [205:205] is the sub-list for extension extendee
-	0,   // [0:205] is the sub-list for field type_name
+	92,  // 20: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	93,  // 21: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	31,  // 22: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	31,  // 23: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	31,  // 24: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	31,  // 25: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	94,  // 26: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	69,  // 27: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	28,  // 28: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	29,  // 29: holdline.fsm.v1.Device.returned:type_name -> holdline.fsm.v1.ServiceReturn
+	95,  // 30: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	96,  // 31: holdline.fsm.v1.Device.members:type_name -> holdline.fsm.v1.QueueMember
+	86,  // 32: holdline.fsm.v1.Device.views:type_name -> holdline.fsm.v1.ServerView
+	47,  // 33: holdline.fsm.v1.Device.agent_requests:type_name -> holdline.fsm.v1.Request
+	92,  // 34: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	27,  // 35: holdline.fsm.v1.Device.restart:type_name -> holdline.fsm.v1.MonitorRestart
+	26,  // 36: holdline.fsm.v1.Device.wrap_up_wait:type_name -> holdline.fsm.v1.WrapUpWait
+	7,   // 37: holdline.fsm.v1.MonitorRestart.stage:type_name -> holdline.fsm.v1.MonitorRestart.Stage
+	38,  // 38: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	39,  // 39: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	97,  // 40: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	97,  // 41: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	97,  // 42: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	98,  // 43: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	40,  // 44: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	39,  // 45: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	66,  // 46: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	99,  // 47: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	33,  // 48: holdline.fsm.v1.Call.origin:type_name -> holdline.fsm.v1.CallOrigin
+	97,  // 49: holdline.fsm.v1.CallOrigin.calling:type_name -> holdline.fsm.v1.Party
+	97,  // 50: holdline.fsm.v1.CallOrigin.called:type_name -> holdline.fsm.v1.Party
+	38,  // 51: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	35,  // 52: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	66,  // 53: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	100, // 54: holdline.fsm.v1.RelayedCall.awaited:type_name -> holdline.fsm.v1.Hearer
+	101, // 55: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	100, // 56: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	102, // 57: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	94,  // 58: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	101, // 59: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	102, // 60: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	38,  // 61: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	39,  // 62: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	98,  // 63: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	42,  // 64: holdline.fsm.v1.Tombstone.departure:type_name -> holdline.fsm.v1.Departure
+	38,  // 65: holdline.fsm.v1.Departure.names:type_name -> holdline.fsm.v1.CallName
+	98,  // 66: holdline.fsm.v1.Departure.data:type_name -> holdline.fsm.v1.CallData
+	9,   // 67: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	9,   // 68: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	9,   // 69: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	9,   // 70: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 71: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	9,   // 72: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	9,   // 73: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 74: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	46,  // 75: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	46,  // 76: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	98,  // 77: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	48,  // 78: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	47,  // 79: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	97,  // 80: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	97,  // 81: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	98,  // 82: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	103, // 83: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	47,  // 84: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 85: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	55,  // 86: holdline.fsm.v1.Alarm.failover:type_name -> holdline.fsm.v1.Failover
+	88,  // 87: holdline.fsm.v1.Failover.gaps:type_name -> holdline.fsm.v1.Failover.Gap
+	10,  // 88: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	56,  // 89: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	9,   // 90: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	58,  // 91: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	21,  // 92: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	60,  // 93: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	59,  // 94: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	16,  // 95: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	18,  // 96: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	20,  // 97: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	25,  // 98: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	32,  // 99: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	41,  // 100: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	43,  // 101: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	44,  // 102: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	49,  // 103: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	50,  // 104: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	51,  // 105: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	53,  // 106: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	63,  // 107: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	62,  // 108: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	52,  // 109: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	11,  // 110: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	13,  // 111: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	14,  // 112: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	15,  // 113: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	24,  // 114: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	54,  // 115: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	30,  // 116: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	22,  // 117: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	34,  // 118: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	45,  // 119: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	90,  // 120: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	37,  // 121: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	36,  // 122: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	104, // 123: holdline.fsm.v1.Item.joined_call:type_name -> holdline.fsm.v1.JoinedCall
+	105, // 124: holdline.fsm.v1.Item.gap_list:type_name -> holdline.fsm.v1.GapList
+	106, // 125: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	107, // 126: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	108, // 127: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	91,  // 128: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	109, // 129: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	110, // 130: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	89,  // 131: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	9,   // 132: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	66,  // 133: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	69,  // 134: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	70,  // 135: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	111, // 136: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	71,  // 137: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	73,  // 138: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	78,  // 139: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	79,  // 140: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	80,  // 141: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	81,  // 142: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	82,  // 143: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	84,  // 144: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	72,  // 145: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	64,  // 146: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	65,  // 147: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	112, // 148: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	66,  // 149: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	83,  // 150: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	102, // 151: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	103, // 152: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	66,  // 153: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	69,  // 154: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	113, // 155: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	103, // 156: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	102, // 157: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	101, // 158: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	100, // 159: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	97,  // 160: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	97,  // 161: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	97,  // 162: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	97,  // 163: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	97,  // 164: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	97,  // 165: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	68,  // 166: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	98,  // 167: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	97,  // 168: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	97,  // 169: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	97,  // 170: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	114, // 171: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	38,  // 172: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	115, // 173: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	116, // 174: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	67,  // 175: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	117, // 176: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	97,  // 177: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	97,  // 178: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	97,  // 179: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	101, // 180: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	102, // 181: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	118, // 182: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	102, // 183: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	93,  // 184: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	74,  // 185: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	76,  // 186: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	77,  // 187: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	75,  // 188: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	9,   // 189: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	44,  // 190: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	47,  // 191: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	119, // 192: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	46,  // 193: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	68,  // 194: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	103, // 195: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	8,   // 196: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	51,  // 197: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	97,  // 198: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	103, // 199: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	101, // 200: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	101, // 201: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	2,   // 202: holdline.fsm.v1.ServerView.service:type_name -> holdline.fsm.v1.ServiceState
+	92,  // 203: holdline.fsm.v1.ServerView.agent:type_name -> holdline.fsm.v1.Agent
+	95,  // 204: holdline.fsm.v1.ServerView.queues:type_name -> holdline.fsm.v1.Membership
+	96,  // 205: holdline.fsm.v1.ServerView.members:type_name -> holdline.fsm.v1.QueueMember
+	206, // [206:206] is the sub-list for method output_type
+	206, // [206:206] is the sub-list for method input_type
+	206, // [206:206] is the sub-list for extension type_name
+	206, // [206:206] is the sub-list for extension extendee
+	0,   // [0:206] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -12130,7 +12222,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[51].OneofWrappers = []any{
+	file_state_proto_msgTypes[52].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -12169,7 +12261,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[53].OneofWrappers = []any{
+	file_state_proto_msgTypes[54].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -12189,8 +12281,8 @@ func file_state_proto_init() {
 		(*Record_Unmonitored)(nil),
 		(*Record_UnseenMerger)(nil),
 	}
-	file_state_proto_msgTypes[56].OneofWrappers = []any{}
-	file_state_proto_msgTypes[63].OneofWrappers = []any{
+	file_state_proto_msgTypes[57].OneofWrappers = []any{}
+	file_state_proto_msgTypes[64].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -12202,7 +12294,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   79,
+			NumMessages:   80,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1763,6 +1763,30 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0xf2
 		}
 	}
+	if m.WrapUpWait != nil {
+		size, err := m.WrapUpWait.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0xea
+	}
+	if m.HadQueueCall {
+		i--
+		if m.HadQueueCall {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0xe0
+	}
 	if len(m.JournalAgents) > 0 {
 		for iNdEx := len(m.JournalAgents) - 1; iNdEx >= 0; iNdEx-- {
 			size, err := m.JournalAgents[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
@@ -2302,6 +2326,54 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Switch)))
 		i--
 		dAtA[i] = 0xa
+	}
+	return len(dAtA) - i, nil
+}
+
+func (m *WrapUpWait) MarshalVT() (dAtA []byte, err error) {
+	if m == nil {
+		return nil, nil
+	}
+	size := m.SizeVT()
+	dAtA = make([]byte, size)
+	n, err := m.MarshalToSizedBufferVT(dAtA[:size])
+	if err != nil {
+		return nil, err
+	}
+	return dAtA[:n], nil
+}
+
+func (m *WrapUpWait) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *WrapUpWait) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
+	i := len(dAtA)
+	_ = i
+	var l int
+	_ = l
+	if m.unknownFields != nil {
+		i -= len(m.unknownFields)
+		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Epoch != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Epoch))
+		i--
+		dAtA[i] = 0x18
+	}
+	if m.SteppedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.SteppedMs)<<1)^uint64((m.SteppedMs>>63))))
+		i--
+		dAtA[i] = 0x10
+	}
+	if m.IdleMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.IdleMs))
+		i--
+		dAtA[i] = 0x8
 	}
 	return len(dAtA) - i, nil
 }
@@ -10791,6 +10863,13 @@ func (m *Device) SizeVT() (n int) {
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if m.HadQueueCall {
+		n += 3
+	}
+	if m.WrapUpWait != nil {
+		l = m.WrapUpWait.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	if len(m.Views) > 0 {
 		for _, e := range m.Views {
 			l = e.SizeVT()
@@ -10824,6 +10903,25 @@ func (m *Device) SizeVT() (n int) {
 	}
 	if m.Unrepaired {
 		n += 3
+	}
+	n += len(m.unknownFields)
+	return n
+}
+
+func (m *WrapUpWait) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	if m.IdleMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.IdleMs))
+	}
+	if m.SteppedMs != 0 {
+		n += 1 + protohelpers.SizeOfZigzag(uint64(m.SteppedMs))
+	}
+	if m.Epoch != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Epoch))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -51,32 +51,35 @@ func (t *Journals) followFact(sw string, f *fsmpb.Fact) {
 // publishAgents brings a device's agents up to date, with an event for each that has changed.
 func (t *Journals) publishAgents(sw, device string) {
 	d, _ := t.DeviceByID(sw, device)
-	was, now := d.GetJournalAgents(), t.deriveAgents(d)
-	if slices.Equal(was, now) {
+	d = t.followWrapUp(d)
+	now := t.deriveAgents(d)
+	if slices.Equal(d.GetJournalAgents(), now) {
 		return
 	}
-	t.devices.Edit(d, func(d *fsmpb.Device) { d.JournalAgents = now })
-	t.appendAgentChanges(sw, device, was, now)
+	t.devices.Edit(d, func(d *fsmpb.Device) { d.JournalAgents, d.WrapUpWait = now, t.redatedWait(d.WrapUpWait) })
+	t.appendAgentChanges(d, now, t.Now().WallMS)
 }
 
 // DeviceRemoved implements callmodel.Observers. The switch reports nothing more of the device, so its
 // agents are logged off.
 func (t *Journals) DeviceRemoved(d *fsmpb.Device) {
 	if t.Level >= state.LevelRemovedAgents && t.HasJournal(d.Switch) {
-		t.appendAgentChanges(d.Switch, d.Id, d.JournalAgents, nil)
+		t.appendAgentChanges(d, nil, t.Now().WallMS)
 	}
 }
 
-// appendAgentChanges appends an event for each of a device's agents that has left or changed.
-func (t *Journals) appendAgentChanges(sw, device string, was, now []*fsmpb.Agent) {
-	before := &fsmpb.Before{Kind: &fsmpb.Before_Agents{Agents: &fsmpb.DeviceAgents{Device: device, Agents: was}}}
+// appendAgentChanges appends an event for each of a device's agents that has left or changed. d has the
+// agents before the change, and timeMS is its wall time.
+func (t *Journals) appendAgentChanges(d *fsmpb.Device, now []*fsmpb.Agent, timeMS int64) {
+	was := d.JournalAgents
+	before := &fsmpb.Before{Kind: &fsmpb.Before_Agents{Agents: &fsmpb.DeviceAgents{Device: d.Id, Agents: was}}}
 	publish := func(a *fsmpb.Agent) {
-		t.append(sw, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: device, Agent: a}, before)
+		t.append(d.Switch, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: d.Id, Agent: a, TimeMs: timeMS}, before)
 		before = nil // a reader needs only the first
 	}
 	for _, a := range was {
 		if findAgent(now, a) == nil {
-			publish(&fsmpb.Agent{AgentId: a.AgentId, Group: a.Group, SinceMs: t.Now().WallMS})
+			publish(&fsmpb.Agent{AgentId: a.AgentId, Group: a.Group, SinceMs: timeMS})
 		}
 	}
 	for _, a := range now {
@@ -128,7 +131,7 @@ func (t *Journals) deriveAgents(d *fsmpb.Device) (all []*fsmpb.Agent) {
 	if len(d.GetAgents()) == 0 {
 		return nil
 	}
-	onCall, unavailable := t.onCall(d), isUnavailable(d)
+	busy, unavailable := t.onCall(d) || d.WrapUpWait != nil, isUnavailable(d)
 	for _, a := range d.Agents {
 		x := &fsmpb.Agent{
 			AgentId: a.AgentId, Group: a.Group, State: a.State, Pending: a.Pending, LoggedOn: true, Reason: a.Reason,
@@ -136,10 +139,10 @@ func (t *Journals) deriveAgents(d *fsmpb.Device) (all []*fsmpb.Agent) {
 		}
 		switch {
 		case a.State != fsmpb.AgentState_AGENT_READY:
-		case onCall:
+		case busy:
 			x.State = fsmpb.AgentState_AGENT_BUSY
-		case unavailable:
-			x.State = fsmpb.AgentState_AGENT_NOT_READY
+		default:
+			x.State = idleState(unavailable)
 		}
 		old := findAgent(d.JournalAgents, a)
 		if old != nil && old.State == x.State && old.Reason == x.Reason && old.Unavailable == x.Unavailable {
@@ -150,6 +153,14 @@ func (t *Journals) deriveAgents(d *fsmpb.Device) (all []*fsmpb.Agent) {
 		all = append(all, x)
 	}
 	return all
+}
+
+// idleState is the state of a ready agent without a call.
+func idleState(unavailable bool) fsmpb.AgentState {
+	if unavailable {
+		return fsmpb.AgentState_AGENT_NOT_READY
+	}
+	return fsmpb.AgentState_AGENT_READY
 }
 
 // onCall reports whether a device is in a call that does not merely ring there. A queue may ring all

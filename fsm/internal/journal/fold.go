@@ -121,6 +121,7 @@ func foldMerger(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 			result.AnsweredBy, result.AnsweredMs, result.Agent, result.Outcome = old.AnsweredBy, result.ChangedMs, old.Agent, fsmpb.CallRecord_ANSWERED
 		}
 		isNew = false
+		result.Distributed = result.Distributed || old.Distributed
 		result.takeVisits(old)
 		result.takeReferences(old.CallRecord)
 		old.Into = ch.ResultCall

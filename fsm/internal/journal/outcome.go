@@ -255,7 +255,7 @@ func (r record) release() {
 // end completes the record.
 func (r record) end() {
 	r.release()
-	r.Legs = nil
+	r.Legs, r.Distributed = nil, false
 	switch r.Outcome {
 	case fsmpb.CallRecord_BUSY, fsmpb.CallRecord_NO_ANSWER, fsmpb.CallRecord_FAILED:
 		r.HungUpBy = "" // the switch clears the caller, which looks like a hang-up

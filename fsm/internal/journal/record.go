@@ -43,7 +43,7 @@ func edit(s *state.Data, c *fsmpb.CallRecord, at state.Instant) record {
 		HoldMs: c.HoldMs, Offered: c.Offered, Data: c.Data, DataSequence: c.DataSequence, FirstEvent: c.FirstEvent,
 		Suspended: c.Suspended, Found: c.Found, SeenGap: c.SeenGap, AtGap: c.AtGap, HangUpUnknown: c.HangUpUnknown,
 		Visits: c.Visits, SwitchCallIds: c.SwitchCallIds, LinkageIds: c.LinkageIds, ConsultedFrom: c.ConsultedFrom, DirectionFinal: c.DirectionFinal,
-		Continues: c.Continues, Dialogs: c.Dialogs, Legs: c.Legs,
+		Continues: c.Continues, Dialogs: c.Dialogs, Legs: c.Legs, Distributed: c.Distributed,
 	}}
 	r.elapse(at)
 	return r
@@ -176,6 +176,7 @@ func (r record) identify(ch *fsmpb.CallChange) {
 		}
 	}
 	r.setDirection()
+	r.noteDistribution(ch)
 	r.noteReferences(ch)
 	r.noteLegs(ch.Course.GetLegs()...)
 }

@@ -213,7 +213,10 @@ func (t *Journals) close(j *fsmpb.Journal) {
 	}
 	t.tables.Journals.Delete(j.Switch)
 	inJournal := func(d *fsmpb.Device) bool { return d.JournalStart != 0 || len(d.JournalAgents) > 0 }
-	t.devices.EditEach(j.Switch, inJournal, func(d *fsmpb.Device) { d.JournalStart, d.JournalAgents = 0, nil })
+	t.devices.EditEach(j.Switch, inJournal, func(d *fsmpb.Device) {
+		d.JournalStart, d.JournalAgents = 0, nil
+		d.HadQueueCall, d.WrapUpWait = false, nil
+	})
 	t.Sweep(j.Switch)
 	t.ClearDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, j.Switch)
 	if t.Switches.At(j.Switch) != nil {

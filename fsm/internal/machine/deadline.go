@@ -57,6 +57,8 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 		t.Journals.SuspensionExpired(id)
 	case fsmpb.DeadlineKind_TRUNK_JOIN:
 		t.Journals.JoinExpired(id)
+	case fsmpb.DeadlineKind_WRAP_UP:
+		t.Journals.WrapUpDue(c.Key)
 	case fsmpb.DeadlineKind_UNUSED_WEBHOOK:
 		t.Journals.DeleteWebhook(c.Key)
 	case fsmpb.DeadlineKind_JOURNAL_SWEEP:

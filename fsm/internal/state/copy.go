@@ -37,7 +37,7 @@ func CopyDevice(d *fsmpb.Device) *fsmpb.Device {
 		JournalStart: d.JournalStart, Queues: d.Queues, Members: d.Members, JournalAgents: d.JournalAgents,
 		Views: d.Views, AgentRequests: d.AgentRequests, PauseDiffersMs: d.PauseDiffersMs, Returned: d.Returned,
 		CountedGap: d.CountedGap, UnmonitoredMs: d.UnmonitoredMs, MonitorDenied: d.MonitorDenied, Unknown: d.Unknown, Restart: d.Restart,
-		Unrepaired: d.Unrepaired,
+		Unrepaired: d.Unrepaired, HadQueueCall: d.HadQueueCall, WrapUpWait: d.WrapUpWait,
 	}
 }
 

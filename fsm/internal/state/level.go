@@ -418,6 +418,9 @@ const (
 
 	// LevelLateRepair: a CSTA gap that was reported without its snapshot is reported again if a later one repairs it.
 	LevelLateRepair = 18
+
+	// LevelWrapUpWait: after a queue's call, applications see a BroadWorks agent as busy until its next state.
+	LevelWrapUpWait = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
