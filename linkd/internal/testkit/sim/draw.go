@@ -67,6 +67,18 @@ func DrawLayout(seed uint64, protocol Protocol) Options {
 	return o
 }
 
+// addTraits adds to the drawn traits. As in a drawn layout, OwnSubscriptions displaces those that prevent hot standby.
+func (o *Options) addTraits(traits []Trait) {
+	for _, t := range traits {
+		if !slices.Contains(o.Traits, t) {
+			o.Traits = append(o.Traits, t)
+		}
+	}
+	if slices.Contains(traits, OwnSubscriptions) {
+		o.Traits = slices.DeleteFunc(o.Traits, Trait.preventsHotStandby)
+	}
+}
+
 // useProfile leaves the switch only its product's habits. The other clients know no vendor's device names.
 func (o *Options) useProfile(vendor Trait) {
 	o.Traits = []Trait{vendor}

@@ -127,6 +127,7 @@ func choose(t *testing.T, o *Options) {
 			o.useProfile(vendor)
 		}
 	}
+	o.addTraits(o.Protocol.Supported(listed(t, "SIM_ALSO", known)))
 	without := listed(t, "SIM_WITHOUT", known)
 	o.Traits = slices.DeleteFunc(o.Traits, func(trait Trait) bool { return slices.Contains(without, trait) })
 	if isSet("SIM_WITH") {
