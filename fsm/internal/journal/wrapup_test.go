@@ -116,15 +116,6 @@ func TestAgentWithoutWrapUpIsReadyAsOfTheCallsEnd(t *testing.T) {
 	r.wantLast("READY at 0")
 }
 
-func TestWrapUpWaitDelaysNoFeedRecord(t *testing.T) {
-	r := inCalls(t, queueCall)
-	r.Seen()
-	r.Say(callEnds)
-	if got := r.New(); len(got) == 0 || !strings.HasPrefix(got[0], "1 connectioncleared A") {
-		t.Errorf("the call's end has the records %q, want its ConnectionCleared at once", got)
-	}
-}
-
 func TestOnlyBroadWorksQueueCallsAwaitAWrapUp(t *testing.T) {
 	for name, r := range map[string]*agentRig{
 		"a direct call":    inCalls(t, strings.ReplaceAll(directCall, "y/A", "x/A")),

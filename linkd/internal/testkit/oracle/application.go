@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/promise"
@@ -84,13 +85,21 @@ func onlyPassesIn(side, other []receipt) bool {
 	return !isPassing(other) && side[0].text == other[0].text
 }
 
-// withoutPassingStates drops the passing states that only one side of an agent's stream has.
-func withoutPassingStates(got, want []receipt) (keptGot, keptWant []receipt) {
+// precedesWrapUp reports whether one side starts with ready and a wrap-up, and the other with only the wrap-up.
+func precedesWrapUp(side, other []receipt) bool {
+	is := func(m receipt, state string) bool { return strings.Contains(m.text, `"state":"`+state+`"`) }
+	return len(side) > 1 && is(side[0], "ready") && is(side[1], "wrap_up") && is(other[0], "wrap_up")
+}
+
+// withoutExcusedStates drops the states that only one side of an agent's stream has, as far as the terms allow.
+func withoutExcusedStates(got, want []receipt, terms *promise.Terms) (keptGot, keptWant []receipt) {
 	for len(got) > 0 && len(want) > 0 {
 		switch {
-		case onlyPassesIn(got, want):
+		case precedesWrapUp(got, want) && terms.Waives(promise.BusyUntilWrapUp):
 			got = got[1:]
-		case onlyPassesIn(want, got):
+		case onlyPassesIn(got, want) && terms.Waives(promise.SamePassingStates):
+			got = got[1:]
+		case onlyPassesIn(want, got) && terms.Waives(promise.SamePassingStates):
 			want = want[1:]
 		default:
 			keptGot, got = append(keptGot, got[0]), got[1:]

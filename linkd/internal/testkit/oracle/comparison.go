@@ -199,8 +199,8 @@ func (r *round) align(s, counterpart Stream, fresh []receipt) (got, want []recei
 	case r.isRestated(s):
 		return containedIn(expected, r.got.streams[s]), expected
 	}
-	if strings.HasPrefix(s.Name, agentStream) && r.terms.Waives(promise.SamePassingStates) {
-		fresh, expected = withoutPassingStates(fresh, r.want.streams[counterpart])
+	if strings.HasPrefix(s.Name, agentStream) {
+		fresh, expected = withoutExcusedStates(fresh, r.want.streams[counterpart], r.terms)
 		expected = r.beforeEnd(expected)
 	}
 	if r.endsEarly {
@@ -232,25 +232,31 @@ func (r *round) describePairs(s Stream) string {
 // agreesInAnyOrder compares how many messages of each kind both sides have. If the comparison ends early, that
 // may be between two messages that have changed places, so it also tries each later end.
 func (r *round) agreesInAnyOrder(got, want, fresh []receipt, counterpart Stream) bool {
-	if haveSameKinds(got, want) {
+	if r.haveSameKinds(got, want) {
 		return true
 	}
 	all := r.want.streams[counterpart]
 	for n := len(r.expected(counterpart)) + 1; n <= min(len(fresh), len(all)); n++ {
-		if haveSameKinds(fresh[:n], all[:n]) {
+		if r.haveSameKinds(fresh[:n], all[:n]) {
 			return true
 		}
 	}
 	return false
 }
 
-// haveSameKinds allows one further event for each single-step transfer. If the target's Delivered precedes the
-// transfer, both devices are in the call for a moment, and each receives the other's event too.
-func haveSameKinds(a, b []receipt) bool {
+// haveSameKinds compares the number of messages of each kind. An exception can allow one further event for each
+// single-step transfer: if the target's Delivered precedes the transfer, each device receives the other's event too.
+func (r *round) haveSameKinds(a, b []receipt) bool {
 	onlyA, onlyB := difference(sortedKinds(a), sortedKinds(b))
 	surplus := slices.Concat(onlyA, onlyB)
+	if len(surplus) == 0 {
+		return true
+	}
 	isOtherKind := func(kind string) bool { return kind != "<DeliveredEvent>" && kind != "<TransferedEvent>" }
-	return !slices.ContainsFunc(surplus, isOtherKind) && len(surplus) <= max(singleStepTransfers(a), singleStepTransfers(b))
+	if slices.ContainsFunc(surplus, isOtherKind) || len(surplus) > max(singleStepTransfers(a), singleStepTransfers(b)) {
+		return false
+	}
+	return r.terms.Waives(promise.SameBlindTransfers)
 }
 
 func singleStepTransfers(messages []receipt) (n int) {

@@ -111,25 +111,45 @@ func TestReplayOfACallThatBeganInAGap(t *testing.T) {
 	}
 }
 
-func TestAgentMayBeReadyInPassingOnlyByAnException(t *testing.T) {
+func TestAgentHasAFurtherReadyOnlyByAnException(t *testing.T) {
 	for name, c := range map[string]struct {
-		wrapUpAt string
-		terms    *promise.Terms
-		equal    bool
+		next, nextAt string
+		terms        *promise.Terms
+		equal        bool
 	}{
-		"strict":   {"01.100", nil, false},
-		"passing":  {"01.100", waiving(promise.SamePassingStates), true},
-		"for long": {"01.900", waiving(promise.SamePassingStates), false},
+		"strict":            {"busy", "01.100", nil, false},
+		"passing":           {"busy", "01.100", waiving(promise.SamePassingStates), true},
+		"for long":          {"busy", "01.900", waiving(promise.SamePassingStates), false},
+		"a late wrap-up":    {"wrap_up", "01.900", waiving(promise.BusyUntilWrapUp), true},
+		"before other work": {"busy", "01.900", waiving(promise.BusyUntilWrapUp), false},
 	} {
 		var a, b Transcript
 		state := func(t *Transcript, state, at string) {
 			t.AddApplicationEvent(`{"type":"agent.changed","time":"2026-01-01T00:00:` + at + `Z","agent":{"dn":"1000","state":"` + state + `"}}`)
 		}
 		state(&a, "ready", "01.000")
-		state(&a, "wrap_up", c.wrapUpAt)
-		state(&b, "wrap_up", c.wrapUpAt)
+		state(&a, c.next, c.nextAt)
+		state(&b, c.next, c.nextAt)
 		if o := NewComparison(&a, &b).Compare(c.terms); (o.Difference == "") != c.equal {
 			t.Errorf("%s: difference %q, want equality to be %t", name, o.Difference, c.equal)
+		}
+	}
+}
+
+func TestBlindTransferHasAFurtherEventOnlyByItsException(t *testing.T) {
+	const transferred = "<TransferedEvent><cause>singleStepTransfer</cause></TransferedEvent>"
+	order := promise.Allowance{Check: promise.SameOrder}
+	for _, equal := range []bool{false, true} {
+		terms := promise.NewTerms(promise.Needs{}, order)
+		if equal {
+			terms = promise.NewTerms(promise.Needs{}, order, promise.Allowance{Check: promise.SameBlindTransfers})
+		}
+		var a, b Transcript
+		a.Add(1, CSTAMessage("1000", []byte("<DeliveredEvent></DeliveredEvent>")))
+		a.Add(1, CSTAMessage("1000", []byte(transferred)))
+		b.Add(1, CSTAMessage("1000", []byte(transferred)))
+		if o := NewComparison(&a, &b).Compare(terms); (o.Difference == "") != equal {
+			t.Errorf("difference %q, want equality to be %t", o.Difference, equal)
 		}
 	}
 }

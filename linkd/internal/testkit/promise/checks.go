@@ -92,6 +92,7 @@ const (
 
 	SameSwitchStates   Check = "same switch states"   // an application's reports that the switch is down or up
 	SamePassingStates  Check = "same passing states"  // an agent's state, if the next one follows at once
+	SameBlindTransfers Check = "same blind transfers" // the Delivered and Transferred of a single-step transfer
 	SameAgentHistory   Check = "same agent history"   // with separate servers, an agent's states before its last
 	SameUnobservedEnds Check = "same unobserved ends" // the end of a call that has left all DNs
 	SameCallCleared    Check = "same CALL_CLEARED"    // that Cisco event
@@ -114,6 +115,8 @@ const (
 	ConfirmedOnce Check = "confirmed once"
 	// StreamContinues: an application's stream and its webhook have every event of a call, in sequence.
 	StreamContinues Check = "stream continues"
+	// BusyUntilWrapUp: an application does not see a BroadWorks agent as ready between its call and its wrap-up.
+	BusyUntilWrapUp Check = "busy until wrap-up"
 	// RequestSucceeds: only the switch rejects a request.
 	RequestSucceeds Check = "request succeeds"
 	// OutcomeKnown: no request ends with an unknown outcome.

@@ -184,6 +184,7 @@ func (a *appClient) streamEvent(body string) {
 	if a.cursor = at; a.observed.comparison != nil {
 		a.observed.AddApplicationEvent(body)
 	}
+	a.checkWrapUp(&e)
 	a.checkSince(&e)
 	switch c := e.Call; {
 	case err != nil:

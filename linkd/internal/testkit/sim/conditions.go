@@ -148,6 +148,21 @@ func (s *situation) maySwapUsers() bool {
 	return s.o.has(LeastHelpful) || s.o.Protocol == BroadWorks && len(s.e.without(Nothing, Reconnect)) > 0
 }
 
+// maySeparateEvents reports whether the leader may receive one of BroadWorks' events long before another of the
+// same instant. With hot standby both have one channel, so it must stall between them.
+func (s *situation) maySeparateEvents() bool {
+	switch {
+	case s.o.Protocol != BroadWorks:
+		return false
+	case s.o.sharesChannels():
+		return len(s.e.without(Nothing, Reconnect)) > 0
+	case s.e.has(Bandwidth, ChannelFault):
+		return true
+	}
+	stalls := s.cutsPathToSwitch() || s.e.has(Pause, HostPause, PacketLoss, Latency, SiteSilent, LinkStopsEvents, SwitchUnreachable)
+	return s.o.has(LeastHelpful) && stalls
+}
+
 // leavesDeadChannel reports whether a channel stays until the server's timeout or the heartbeat ends it.
 func (s *situation) leavesDeadChannel() bool {
 	return s.o.sharesChannels() && s.e.has(SiteSilent, ServerSilent) || s.o.Protocol == BroadWorks && s.e.has(CutLine)

@@ -135,6 +135,11 @@ var comparisons = []exception{
 		reason: withheld("guarantees.md", "a failover can swap two users' events"),
 	},
 	{
+		name: "broadworks-late-transfer", check: promise.SameBlindTransfers,
+		when:   (*situation).maySeparateEvents,
+		reason: knownFault("both users receive both events"),
+	},
+	{
 		name: "late-receipt", check: promise.SameTimes,
 		when: always, by: (*situation).receiptDelay,
 		reason: withheld("guarantees.md", "An event's time is that of its receipt"),
@@ -160,9 +165,14 @@ var comparisons = []exception{
 		reason: withheld("links.md", "if no link takes over within 1 s"),
 	},
 	{
-		name: "broadworks-passing-states", check: promise.SamePassingStates,
-		when:   func(s *situation) bool { return s.o.has(OwnSubscriptions) },
-		reason: knownFault("An application can see an agent in another state for an instant"),
+		name: "broadworks-swaps-packages", check: promise.SamePassingStates,
+		when:   func(s *situation) bool { return s.o.has(LeastHelpful) },
+		reason: knownFault("An application can then miss a state that lasts an instant"),
+	},
+	{
+		name: "broadworks-late-wrap-up", check: promise.BusyUntilWrapUp,
+		when:   (*situation).maySeparateEvents,
+		reason: knownFault("An application sees an agent as `ready` before its wrap-up"),
 	},
 	{
 		name: "agents-of-two-servers", check: promise.SameAgentHistory,
