@@ -370,6 +370,23 @@ func TestXsi_Conference(t *testing.T) {
 }
 
 // A conference ends with its controller.
+func TestXsi_BlindTransferKeepsTheTrackingIDOfAConferencesLeg(t *testing.T) {
+	withXsi(t, switchsim.Options{}, func(t *testing.T, r *xsiRig) {
+		d := r.desks("1900", "1901", "1902", "1903")
+		r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+		r.do(switchsim.Move{Action: "answer", Device: "1901"})
+		r.do(switchsim.Move{Action: "consult", Device: "1900", To: "1902"})
+		r.do(switchsim.Move{Action: "answer", Device: "1902"})
+		r.do(switchsim.Move{Action: "conference", Device: "1900"})
+		r.do(switchsim.Move{Action: "clear", Device: "1902"})
+		want := d[1].only().Tracking
+		r.do(switchsim.Move{Action: "transferto", Device: "1901", To: "1903"})
+		if controller, target := d[0].only().Tracking, d[3].only().Tracking; controller != want || target != want {
+			t.Errorf("the controller has the tracking ID %s and the target %s, want the transferred leg's %s", controller, target, want)
+		}
+	})
+}
+
 func TestXsi_ConferenceEndsWithItsController(t *testing.T) {
 	withXsi(t, switchsim.Options{}, func(t *testing.T, r *xsiRig) {
 		d := r.desks("1900", "1901", "1902")

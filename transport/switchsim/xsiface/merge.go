@@ -13,6 +13,11 @@ func (b *book) transferred(ev *model.Event) {
 		call := ev.List[0].New.Call
 		b.sessions.tracking[call] = b.sessions.begin(call, 0)
 	}
+	if u := b.at[ev.Device]; u != nil && ev.Secondary.Call == 0 {
+		for _, h := range u.in(ev.Conn.Call) { // each leg of a conference has its own tracking ID
+			b.sessions.tracking[h.call] = h.tracking
+		}
+	}
 	if b.hit("farfirst") {
 		b.tellJoined(ev)
 		b.tellLeft(ev)
