@@ -129,6 +129,9 @@ func (c *control) restart() {
 	if w.o.has(LeastHelpful) || w.o.Protocol == BroadWorks && w.o.has(Restarts) {
 		time.Sleep(missingEventWait)
 	}
+	if w.o.Protocol == BroadWorks { // an agent whose call was cleared may still become ready
+		time.Sleep(wrapUpWait)
+	}
 	c.awaitSilence(2 * step)
 	for _, o := range c.observed {
 		o.comparison.Skip()
