@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -122,6 +123,9 @@ func (a *admitter) defects() admission.Defects {
 	d := admission.Defects{LostEntries: a.lostEntries, Outvoted: outvoted}
 	if !a.rejoinPostponed() {
 		d.Reported = n.o.Unfit()
+	}
+	if n.o.Self.GetEdge() && a.state().Verdict == admission.VerdictDiverged { // its client has no other node
+		d.Reported = cmp.Or(d.Reported, admission.DivergedReason)
 	}
 	return d
 }

@@ -234,6 +234,7 @@ func (n *Node) Start(ctx context.Context) error {
 	n.port.Handle(methodOffline, n.answerOffline)
 	n.port.Handle(methodHash, n.answerHash)
 	n.running.Go(func() { n.admitter.watch(ctx) })
+	n.running.Go(func() { n.watchHistory(ctx) })
 	n.running.Go(func() { n.trackAges(ctx) })
 	n.running.Go(func() { n.formation.startFirstElection(ctx) })
 	n.running.Go(func() { n.compare(ctx) })

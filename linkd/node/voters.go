@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/internal/cluster/consensus"
 	"github.com/holdline/holdline/transport/raftnet"
 )
 
@@ -218,12 +219,24 @@ type progress struct {
 	Last uint64
 	Now  time.Time
 	Edge bool `json:",omitempty"` // it must not be promoted, whatever the state says
+
+	// Release 0.18 added these.
+	Leads bool   `json:",omitempty"`
+	Age   uint64 `json:",omitempty"` // of its data directory
+	Boot  string `json:",omitempty"` // its process's ID
 }
 
 func (n *Node) ownProgress() *progress {
-	return &progress{n.disk, n.Late().LastIndex(), n.o.Clock.Now(), n.o.Self.GetEdge()}
+	return &progress{
+		Disk: n.disk, Last: n.Late().LastIndex(), Now: n.o.Clock.Now(), Edge: n.o.Self.GetEdge(),
+		Leads: n.Role().Leading(), Age: n.age.Load(), Boot: n.port.BootID(),
+	}
 }
 
+// answerProgress fails on a node with another history, so that the leader does not count on it.
 func (n *Node) answerProgress(context.Context, string, []byte) ([]byte, error) {
+	if n.Diverged() {
+		return nil, consensus.ErrDiverged
+	}
 	return json.Marshal(n.ownProgress())
 }

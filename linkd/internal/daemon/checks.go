@@ -26,6 +26,7 @@ type checksDeps struct {
 	alarms    *alarms.Alarms
 	webhooks  *webhook.Webhooks
 	activity  *activity.Register
+	history   *history
 }
 
 // newChecks builds the source of this node's findings in the cluster's status.
@@ -39,6 +40,7 @@ func newChecks(env *environment, deps checksDeps) *diagnose.Checks {
 		Listeners: func() []*clients.Listener { return s.plane().runningServers() },
 		Overload:  func() clients.Overload { return s.plane().pressure.Overload() },
 
+		HistoryReplaced: deps.history.diverged,
 		LinkCertificate: func(link string) (*x509.Certificate, error) { return s.links().Certificate(link) },
 	}
 }

@@ -95,7 +95,7 @@ func (d *daemon) build(ctx context.Context, dial names.Dialer, contacts *activit
 	d.alarms = newAlarms(env, n.Group, status, failovers)
 	d.checks = newChecks(env, checksDeps{
 		node: n, data: res.data, disk: d.disk.monitor, resolver: d.resolver, serving: d.serving,
-		readiness: d.readiness, alarms: d.alarms, webhooks: d.apps.webhooks, activity: contacts,
+		readiness: d.readiness, alarms: d.alarms, webhooks: d.apps.webhooks, activity: contacts, history: d.history,
 	})
 	d.registration = newRegistration(env, n, res.listeners, d.readiness, d.checks)
 	d.reloader = newReloader(env, n.Replica().View, res.listeners, d.checks, func(file *config.Config) {

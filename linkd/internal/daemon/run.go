@@ -13,6 +13,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/process"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/node"
+	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/linkd/trace"
 )
 
@@ -75,6 +76,9 @@ func Run(ctx context.Context, o Options) error {
 			return err
 		}
 		o.Config = env.currentConfig()
+		if store.Condemned(o.Config.Node.DataDir) == node.OtherHistory {
+			kept.diverged = time.Now()
+		}
 		aside, err := setAside(o.Config)
 		if err != nil {
 			return err
@@ -121,10 +125,11 @@ func (d *daemon) run(ctx context.Context) error {
 
 // history is the state that a node keeps when it starts again with an empty data directory.
 type history struct {
-	logbook *logbook.Book
-	trace   *trace.Ring
-	members []string    // the other members' Raft addresses when the previous daemon stopped
-	origin  node.Origin // its cluster at that time
+	logbook  *logbook.Book
+	trace    *trace.Ring
+	members  []string    // the other members' Raft addresses when the previous daemon stopped
+	origin   node.Origin // its cluster at that time
+	diverged time.Time   // when the node last set another history aside; zero: never
 }
 
 func newHistory(log hclog.Logger) *history {

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"crypto/x509"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
@@ -21,7 +22,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// Checks examines one running node. All exported fields but Reloaded, File, DiskFault, AppShares and Overload must be set.
+// Checks examines one running node. All exported fields but Reloaded, File, DiskFault, HistoryReplaced, AppShares and Overload must be set.
 type Checks struct {
 	Config   *config.Config        // as the node was started
 	Reloaded func() *config.Config // Config after the last reload
@@ -37,6 +38,9 @@ type Checks struct {
 
 	DiskFault error            // why an edge runs from memory
 	AppShares appserver.Shares // the node's app_listeners report to it
+
+	// HistoryReplaced is when the node last set its data aside because the leader had another history; zero: never.
+	HistoryReplaced time.Time
 
 	Waiting   func() []string   // why the node is not ready
 	Served    func() *fsm.State // the cluster's state, or the island's
@@ -68,7 +72,14 @@ func (d *Checks) Findings() (out []*apipb.Finding) {
 	return out
 }
 
+// replacementShown is how long a replaced history is reported, which is enough for its alarm.
+const replacementShown = time.Minute
+
 func (d *Checks) stateFindings() (out []*apipb.Finding) {
+	if time.Since(d.HistoryReplaced) < replacementShown {
+		out = append(out, finding.HistoryReplaced.New(finding.Degraded, d.Config.Node.ID, "repeat the changes that were made after the images (docs/guides/backup-restore.md)",
+			"has set its data aside and joined again, because the voters have returned to an earlier state, as after a restore from disk images"))
+	}
 	if err := d.Store.Unsaved(); err != nil {
 		out = append(out, finding.StateNotSaved.New(finding.Degraded, d.Config.Node.ID, "free disk space under "+d.Config.Node.DataDir+" on that node: the Raft log grows until the disk is full", "cannot write a Raft snapshot: %v", err))
 	}

@@ -78,9 +78,16 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 			"leads a cluster with only %d of its %d voters: the next failure may cause an outage", are, wanted)
 	}
 	if why := d.Node.Outside(); why != "" {
-		say(finding.NodeOutside, finding.Degraded, "docs/guides/troubleshooting.md explains each reason", "is excluded from the cluster: %s", why)
+		say(finding.NodeOutside, finding.Degraded, d.exclusionRemedy(), "is excluded from the cluster: %s", why)
 	}
 	return out
+}
+
+func (d *Checks) exclusionRemedy() string {
+	if d.Node.Diverged() && !d.Config.IsEdge() {
+		return "run linkd rejoin on its host; that sets aside its changes and call records since the images (docs/guides/backup-restore.md)"
+	}
+	return "docs/guides/troubleshooting.md explains each reason"
 }
 
 // ForeignAddress reports an advertised address that this host does not have.

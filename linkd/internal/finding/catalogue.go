@@ -90,4 +90,5 @@ var (
 	EventsLost           = define(Kind{Name: "events_lost", Cause: "informationMissing", Scope: Promises, Incident: true})
 	ClientEncoding       = define(Kind{Name: "client_encoding", Cause: misconfigured, Scope: Clients})
 	ControllerRefused    = define(Kind{Name: "controller_refused", Cause: misconfigured, Problem: true})
+	HistoryReplaced      = define(Kind{Name: "history_replaced", Cause: "databaseInconsistency"})
 )

@@ -5,6 +5,7 @@
 //   - heartbeat.go: heartbeats change no state outside Raft's main loop (hashicorp/raft#695).
 //   - inbound.go: received entries are verified, and only matched entries are committed. A node that
 //     has just voted grants no pre-vote for that term.
+//   - history.go: a node whose applied entries contradict the leader's stops following.
 //   - install.go: snapshot installation survives a stale log tail (#697) and a lost sender.
 //   - snapshot.go: a node's own snapshot never replaces a later one from the leader (#248).
 //   - verify.go: only voters confirm the leader, and only after it has asked.

@@ -16,6 +16,10 @@ import (
 // heartbeat that changes nothing, from the known leader in the current term, is answered
 // here and shown to the main loop later. All others wait for the main loop.
 func (n *Node) heartbeat(rpc raft.RPC) {
+	if n.Divergence() != nil {
+		rpc.Respond(&raft.AppendEntriesResponse{}, ErrDiverged)
+		return
+	}
 	r := n.Raft()
 	q, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	_, leader := r.LeaderWithID()

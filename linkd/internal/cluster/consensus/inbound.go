@@ -25,6 +25,10 @@ func (n *Node) receive() {
 }
 
 func (n *Node) admit(rpc raft.RPC) {
+	if err := n.verify(rpc.Command); err != nil {
+		rpc.Respond(&raft.AppendEntriesResponse{}, err)
+		return
+	}
 	switch q := rpc.Command.(type) {
 	case *raft.InstallSnapshotRequest:
 		n.running.Go(func() { n.download(rpc) })
@@ -33,16 +37,23 @@ func (n *Node) admit(rpc raft.RPC) {
 		rpc.Respond(n.preVote(rpc, q.Term))
 		return
 	case *raft.AppendEntriesRequest:
-		for _, l := range q.Entries {
-			if err := checksum.Verify(l); err != nil {
-				n.config.Logger.Error("rejecting a corrupt entry from the leader", "leader", string(q.ID), "error", err)
-				rpc.Respond(&raft.AppendEntriesResponse{}, err)
-				return
-			}
-		}
 		rpc.Command = narrow(*q, n.Raft().AppliedIndex())
 	}
 	n.deliver(rpc)
+}
+
+// verify fails for a request that Raft must not see. The checksums come first, so that a corrupt entry
+// is not taken for another history.
+func (n *Node) verify(request any) error {
+	if q, ok := request.(*raft.AppendEntriesRequest); ok {
+		for _, l := range q.Entries {
+			if err := checksum.Verify(l); err != nil {
+				n.config.Logger.Error("rejecting a corrupt entry from the leader", "leader", string(q.ID), "error", err)
+				return err
+			}
+		}
+	}
+	return n.checkHistory(request)
 }
 
 // preVote refuses a pre-vote for a term in which this node has just voted. Raft would grant it, and the
@@ -63,8 +74,8 @@ func narrow(q raft.AppendEntriesRequest, applied uint64) *raft.AppendEntriesRequ
 	// Raft commits up to the follower's last entry, which may be a deposed leader's. Only
 	// the entries that this request matches are known to be right.
 	q.LeaderCommitIndex = min(q.LeaderCommitIndex, q.PrevLogEntry+uint64(len(q.Entries)))
-	// Applied entries match those of every later leader. Raft would look for them in the
-	// log, and reject the request for ever if a snapshot has replaced them.
+	// checkHistory has compared the applied entries. Raft would look for them in the log,
+	// and reject the request for ever if a snapshot has replaced them.
 	if q.PrevLogEntry <= applied {
 		q.Entries = q.Entries[min(applied-q.PrevLogEntry, uint64(len(q.Entries))):]
 		q.PrevLogEntry, q.PrevLogTerm = 0, 0

@@ -46,6 +46,7 @@ func (n *Node) install(rpc raft.RPC) (any, error) {
 	if a, ok := response.(*raft.InstallSnapshotResponse); !ok || !a.Success {
 		return response, err
 	}
+	n.history.base = entryID{q.LastLogIndex, q.LastLogTerm}
 	n.members.reset(Membership{raft.DecodeConfiguration(q.Configuration), q.ConfigurationIndex})
 	if staleTail {
 		err = n.forgetTail(q)

@@ -32,6 +32,7 @@ type Node struct {
 	gate      gate
 	confirmed confirmations
 	members   memberships
+	history   history
 
 	completing chan struct{} // one slot: the snapshot that is being completed or installed
 	installed  atomic.Uint64 // installations that have ended
@@ -50,6 +51,9 @@ func Start(c *raft.Config, fsm raft.FSM, logs raft.LogStore, stable raft.StableS
 		gate: gate{turn: make(chan struct{}, 1)}, completing: make(chan struct{}, 1),
 	}
 	if err := n.members.load(logs, snaps); err != nil {
+		return nil, err
+	}
+	if err := n.history.load(snaps); err != nil {
 		return nil, err
 	}
 	n.ctx, n.stop = context.WithCancel(context.Background())

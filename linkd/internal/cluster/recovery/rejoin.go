@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/store"
 )
 
@@ -12,9 +13,10 @@ import (
 const minInterval = time.Hour
 
 // Discard marks a data directory to be set aside, and calls leave to have the cluster remove the
-// member. It refuses repeated automatic rejoins, which would fill the disk.
+// member. It refuses repeated automatic rejoins, which would fill the disk. Another history is no fault
+// of this host, and each needs a restore of the voters.
 func Discard(dir, why string, leave func() error) error {
-	if since := time.Since(store.LastAside(dir)); since < minInterval && why != Requested {
+	if since := time.Since(store.LastAside(dir)); since < minInterval && why != Requested && why != node.OtherHistory {
 		return fmt.Errorf("the data was already set aside %s ago, so this host's disk or memory is suspect: replace it, or retry with linkd rejoin", since.Round(time.Second))
 	}
 	if err := store.Condemn(dir, why); err != nil {

@@ -36,6 +36,9 @@ func (w world) observations() (all []Observation) {
 	if w.running || !w.blank { // an empty directory knows no voter that could object
 		all = append(all, Observation{Event: PeerObjects})
 	}
+	if w.running {
+		all = append(all, Observation{Event: Diverged})
+	}
 	if w.action != Wait {
 		return all
 	}
@@ -60,7 +63,7 @@ func explore(visit func(m move, order string)) {
 			queue = append(queue, w)
 		}
 	}
-	for _, v := range []Verdict{VerdictNone, VerdictMember, VerdictOut, VerdictCopy, VerdictStray} {
+	for _, v := range []Verdict{VerdictNone, VerdictMember, VerdictOut, VerdictCopy, VerdictStray, VerdictDiverged} {
 		reach(world{State: Open(v, true), action: Wait}, fmt.Sprintf("verdict %q", v))
 	}
 	reach(world{State: Open(VerdictNone, true), action: Wait, blank: true}, "empty")
@@ -69,7 +72,7 @@ func explore(visit func(m move, order string)) {
 		for _, o := range from.observations() {
 			to := from
 			to.State, to.action = from.Next(o)
-			if o.Event == PeerVouches || o.Event == PeerObjects {
+			if o.Event == PeerVouches || o.Event == PeerObjects || o.Event == Diverged {
 				to.action = from.action
 			}
 			to.running = from.running || to.Phase.MayStartRaft()

@@ -10,10 +10,14 @@ func (s State) Next(o Observation) (State, Action) {
 		return s, Wait
 	case o.Event == PeerObjects:
 		return s.afterObjection(), Wait
+	case o.Event == Diverged:
+		return s.afterDivergence(), Wait
 	case s.Phase.SeeksCluster() || s.Phase == Forming:
 		return s.whileEmpty(o)
 	case s.Phase == Discarding:
 		return s.afterDiscard(o), Wait
+	case s.Verdict == VerdictDiverged: // the leader knows only the directory's ID, and would accept it
+		return s, Wait
 	}
 	return s.afterConfirm(o), Wait
 }
@@ -26,6 +30,8 @@ func (s State) afterInspection(o Observation) (State, Action) {
 		return s.in(Discarding), Discard
 	case o.Blank:
 		return s.in(Empty), Survey
+	case s.Verdict == VerdictDiverged:
+		return s.diverged().in(Rejected), Wait
 	case s.Confirmed && o.Following:
 		return s.accepted(), Wait
 	case s.Verdict.Rejects():
@@ -86,10 +92,20 @@ func (s State) afterConfirm(o Observation) State {
 }
 
 func (s State) afterObjection() State {
-	if s.Verdict == VerdictCopy || s.Verdict == VerdictStray {
+	if s.Verdict.isFinal() {
 		return s
 	}
 	return s.rejected(VerdictCopy, CopyReason).in(Discarding)
+}
+
+func (s State) afterDivergence() State {
+	switch {
+	case s.Verdict.isFinal():
+		return s
+	case s.Phase == Discarding:
+		return s.diverged()
+	}
+	return s.diverged().in(Rejected)
 }
 
 func (s State) afterDiscard(o Observation) State {
@@ -124,6 +140,8 @@ func (s State) rejected(v Verdict, reason string) State {
 	s.Exclusion = reason
 	return s
 }
+
+func (s State) diverged() State { return s.rejected(VerdictDiverged, DivergedReason) }
 
 func (s State) in(p Phase) State {
 	s.Phase = p

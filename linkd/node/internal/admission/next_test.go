@@ -11,9 +11,9 @@ import (
 
 func (m move) leaderAccepts() bool { return m.Event == Accepted || m.Following && m.from.Confirmed }
 
-// confirmReturns excludes a response that a peer's objection has overtaken.
+// confirmReturns excludes a response that a peer's objection or a divergence has overtaken.
 func (m move) confirmReturns(e Event) bool {
-	return m.from.action == Confirm && m.Event == e && m.from.Phase != Discarding
+	return m.from.action == Confirm && m.Event == e && m.from.Phase != Discarding && m.from.Verdict != VerdictDiverged
 }
 
 func (m move) starts(a Action) bool { return m.from.action != a && m.to.action == a }
@@ -39,9 +39,22 @@ func TestEveryOrderKeepsRejectedDataOut(t *testing.T) {
 	require(t, "only a response confirms a directory",
 		func(m move) bool { return m.from.Confirmed != m.to.Confirmed },
 		func(m move) bool { return m.confirmReturns(Accepted) || m.confirmReturns(Unsupported) })
-	require(t, "copies and strays stay rejected",
-		func(m move) bool { return m.from.Verdict == VerdictCopy || m.from.Verdict == VerdictStray },
+	require(t, "copies, strays and other histories stay rejected",
+		func(m move) bool {
+			return slices.Contains([]Verdict{VerdictCopy, VerdictStray, VerdictDiverged}, m.from.Verdict)
+		},
 		func(m move) bool { return m.to.Verdict == m.from.Verdict })
+}
+
+func TestEveryOrderKeepsAnotherHistoryOut(t *testing.T) {
+	require(t, "a divergence ends the vote, and is reported",
+		func(m move) bool { return m.Event == Diverged && m.from.Verdict != VerdictStray },
+		func(m move) bool { return !m.to.MayVote() && m.to.Exclusion != "" })
+	require(t, "a stored divergence is reported, and waits for an operator",
+		func(m move) bool {
+			return m.Event == Inspected && m.from.Verdict == VerdictDiverged && m.Defects == Defects{}
+		},
+		func(m move) bool { return m.to.Exclusion == DivergedReason && m.to.action == Wait })
 }
 
 func TestEveryOrderLetsMembersRun(t *testing.T) {
@@ -120,7 +133,7 @@ func TestEveryOrderKeepsAnOldImageFromVoting(t *testing.T) {
 		},
 		func(m move) bool { return m.to.MayVote() })
 	require(t, "one objection suffices",
-		func(m move) bool { return m.Event == PeerObjects },
+		func(m move) bool { return m.Event == PeerObjects && m.from.Verdict != VerdictDiverged },
 		func(m move) bool { return DiscardReason(m.to.Verdict, Defects{}) != "" })
 	require(t, "a copy never votes",
 		func(m move) bool { return m.to.Verdict == VerdictCopy },

@@ -30,6 +30,10 @@ const (
 	PeerObjects Event = "PeerObjects"
 )
 
+// Diverged means that the running node has found its Raft log to contradict the leader's. It can arrive
+// during an action, as a report from a peer can.
+const Diverged Event = "Diverged"
+
 // The results of Survey.
 const (
 	// NoCluster means that no peer reports a cluster, and that none can be formed now.

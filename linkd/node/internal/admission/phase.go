@@ -72,7 +72,7 @@ type State struct {
 
 // MayVote reports whether the node may request and grant votes. An election needs a peer anyway, so
 // waiting for one to vouch prevents none.
-func (s State) MayVote() bool { return s.Vouched && s.Verdict != VerdictCopy }
+func (s State) MayVote() bool { return s.Vouched && !s.Verdict.IsOutdated() }
 
 // Open returns the first state of a directory. One without an ID predates verdicts, and was a member.
 func Open(stored Verdict, hasID bool) State {

@@ -17,15 +17,25 @@ const (
 	VerdictCopy Verdict = "copy"
 	// VerdictStray means that its admission was never committed. This is final.
 	VerdictStray Verdict = "stray"
+	// VerdictDiverged means that it has committed entries that contradict the leader's. This is final,
+	// and an operator decides whether to discard a voter's.
+	VerdictDiverged Verdict = "diverged"
 )
 
 // Rejects reports whether the cluster has rejected the directory.
 func (v Verdict) Rejects() bool { return v != VerdictNone && v != VerdictMember }
 
+// IsOutdated reports whether the directory is a member's, but can never count towards a quorum again.
+func (v Verdict) IsOutdated() bool { return v == VerdictCopy || v == VerdictDiverged }
+
+// isFinal reports whether no later observation changes the verdict.
+func (v Verdict) isFinal() bool { return v.IsOutdated() || v == VerdictStray }
+
 // Texts that both a node and its leader report.
 const (
-	CopyReason   = "its data directory is an outdated copy, such as a restored or cloned image"
-	RejoinRemedy = "run linkd rejoin on its host to set its data aside and rejoin"
+	CopyReason     = "its data directory is an outdated copy, such as a restored or cloned image"
+	DivergedReason = "its data has another history than the leader's, as after a restore of the other nodes from disk images"
+	RejoinRemedy   = "run linkd rejoin on its host to set its data aside and rejoin"
 )
 
 // Defects are the faults that a node finds in its own data.
