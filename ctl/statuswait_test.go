@@ -7,7 +7,8 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-func TestStatusWaitCountsOnlyEventsLostWithANode(t *testing.T) {
+// These nodes send no verdict, as before 0.17. Package status tests the present rules.
+func TestStatusWaitJudgesAnOlderNode(t *testing.T) {
 	for name, test := range map[string]struct {
 		health string
 		loss   *apipb.Loss
@@ -15,12 +16,9 @@ func TestStatusWaitCountsOnlyEventsLostWithANode(t *testing.T) {
 		text   string
 	}{
 		"degraded for another reason": {"degraded", &apipb.Loss{Kind: "node", Quorum: true}, exitOK, ""},
-		"one site":                    {"ok", &apipb.Loss{Kind: "site"}, exitOK, ""},
-		"one listener":                {"ok", &apipb.Loss{Kind: "node", Quorum: true, Clients: []string{"crm"}}, exitOK, ""},
 		"no standby": {"ok", &apipb.Loss{Kind: "node", Name: "n1", Quorum: true, Switches: []string{"pbx"}, Remedy: "wait for n2"},
 			exitUnhealthy, "after 1s, the loss of node n1 would still lose events: wait for n2"},
-		"no password": {"degraded", &apipb.Loss{Kind: "node", Quorum: true, WithoutLogin: []string{"n2"}, Effect: "let n2 lead"}, exitUnhealthy, "let n2 lead"},
-		"no leader":   {"no_leader", &apipb.Loss{Kind: "node", Quorum: true}, exitNoLeader, "no leader"},
+		"no leader": {"no_leader", &apipb.Loss{Kind: "node", Quorum: true}, exitNoLeader, "no leader"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFake()
