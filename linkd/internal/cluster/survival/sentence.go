@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// Sentence sums up the outcomes of Assess: the kinds of loss that the cluster survives, and the first
-// loss that it does not, with its remedy. If it survives all, it names the first that would delay events.
+// Sentence sums up the outcomes of Assess. It names the first loss that the cluster would not survive, with
+// its remedy. The kinds of loss that it survives come first only if every node can be lost, and no cover is
+// missing. If it survives all, the sentence names the first loss that would delay events.
 func (l *Layout) Sentence(outcomes []Outcome) string {
 	failed := slices.DeleteFunc(slices.Clone(outcomes), Outcome.Survived)
 	var survived []string
@@ -34,12 +35,17 @@ func (l *Layout) Sentence(outcomes []Outcome) string {
 			return fmt.Sprintf("Switch %s has no active link: linkctl links shows why.", sw.Name)
 		}
 	}
-	first := failed[0]
-	warning := fmt.Sprintf("loss of %s %s would %s: %s.", first.Kind, first.Name, first.Effect(), l.Remedy(first))
-	if len(survived) == 0 {
-		return "The " + warning
+	if failed[0].Kind == NodeLoss {
+		return "The " + l.warning(failed[0])
 	}
-	return promise + ", but the " + warning
+	if uncovered, short := l.Shortfall(); short {
+		return "The " + l.warning(uncovered)
+	}
+	return promise + ", but the " + l.warning(failed[0])
+}
+
+func (l *Layout) warning(o Outcome) string {
+	return fmt.Sprintf("loss of %s %s would %s: %s.", o.Kind, o.Name, o.Effect(), l.Remedy(o))
 }
 
 // delayWarning continues the promise if a loss would leave the cluster waiting for a slow node.
@@ -207,7 +213,7 @@ func (l *Layout) gapRemedy(sw *Switch, loss Loss) string {
 	case len(loss.Assumed) > 0:
 		return "set site in each link block"
 	}
-	return fmt.Sprintf("see in linkctl links why no other node stands by on link %s", list(links, "or"))
+	return fmt.Sprintf("check link %s in linkctl links", list(links, "or"))
 }
 
 // list joins words as in "a, b or c".

@@ -52,7 +52,7 @@ func TestAssess(t *testing.T) {
 		"links without sites": {func(_ *Layout, sw *Switch) { forgetLinkSites(sw) }, "", promise},
 		"all followers on the active link": {
 			func(_ *Layout, sw *Switch) { sw.Standbys[2].Link = "a" },
-			"east", "Survives the loss of any node or link without losing events, but the loss of site east would lose events of 40 devices on switch pbx: see in linkctl links why no other node stands by on link b.",
+			"east", "The loss of site east would lose events of 40 devices on switch pbx: check link b in linkctl links.",
 		},
 		"incomplete standby": {
 			func(_ *Layout, sw *Switch) { sw.Standbys[2].Uncovered = 1 },
@@ -60,7 +60,7 @@ func TestAssess(t *testing.T) {
 		},
 		"successor without a password": {
 			func(l *Layout, _ *Switch) { l.Nodes[2].NoLogin = []string{"pbx"} },
-			"n1 east", "would let n3 lead without a working password: run linkd edit --set-password pbx on n3.",
+			"n1 east", "The loss of node n1 would let n3 lead without a working password: run linkd edit --set-password pbx on n3.",
 		},
 		"witness without a password": {func(l *Layout, _ *Switch) { l.Nodes[1].Drained, l.Nodes[1].NoLogin = true, []string{"pbx"} }, "", promise},
 		"witness":                    {func(l *Layout, _ *Switch) { l.Nodes[1].Drained = true }, "", promise},
@@ -77,7 +77,7 @@ func TestAssess(t *testing.T) {
 		},
 		"follower down": {
 			func(l *Layout, _ *Switch) { l.Nodes[2].Up = false },
-			"n1 n2 east west", "the loss of node n1 would leave no quorum: bring back n3.",
+			"n1 n2 east west", "The loss of node n1 would leave no quorum: bring back n3.",
 		},
 		"slow follower": {
 			func(l *Layout, _ *Switch) { l.Nodes[2].SlowDisk = true },
@@ -101,7 +101,7 @@ func TestAssess(t *testing.T) {
 		},
 		"follower that stores nothing": {
 			func(l *Layout, _ *Switch) { l.Nodes[1].Lag = MaxLag },
-			"n1 n3 east north", "the loss of node n1 would leave no quorum: find out why the Raft log does not advance on n2.",
+			"n1 n3 east north", "The loss of node n1 would leave no quorum: find out why the Raft log does not advance on n2.",
 		},
 		"the only covering follower stores nothing": {
 			func(l *Layout, _ *Switch) {
