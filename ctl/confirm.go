@@ -3,6 +3,7 @@ package ctl
 import (
 	"bufio"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -27,10 +28,31 @@ func (c *cmd) confirm(command string, preview func(*screen), question string) er
 	}
 	s := new(screen)
 	preview(s)
-	fmt.Fprintf(c.std.Err, "%s%s [y/N] ", s.buf.String(), question)
+	return c.ask(s.buf.String() + question)
+}
+
+// ask fails unless the user answers yes.
+func (c *cmd) ask(question string) error {
+	fmt.Fprintf(c.std.Err, "%s [y/N] ", question)
 	answer, _ := bufio.NewReader(c.std.In).ReadString('\n')
 	if !strings.HasPrefix(strings.ToLower(answer), "y") {
 		return statusError{exitFailed, "nothing was changed"}
 	}
 	return nil
+}
+
+// isAttended reports whether a user can read a question and answer it.
+func (c *cmd) isAttended() bool {
+	for _, stream := range []any{c.std.In, c.std.Err} {
+		if !isTerminal(stream) || isNullDevice(stream.(*os.File)) {
+			return false
+		}
+	}
+	return !c.out.json
+}
+
+func isNullDevice(f *os.File) bool {
+	info, err := f.Stat()
+	null, nullErr := os.Stat(os.DevNull)
+	return err == nil && nullErr == nil && os.SameFile(info, null)
 }

@@ -39,9 +39,10 @@ func membersCommand() *cli.Command {
 			Usage:     "remove a node from the cluster",
 			ArgsUsage: "ID",
 			Description: "The node stays out until you run linkd rejoin on its host. A node that is only down or has lost its\n" +
-				"disk needs no removal: start it. A removal that would lose quorum is refused (exit status 6).\n\n" +
+				"disk needs no removal: start it. A removal that would lose quorum is refused (exit status 6).\n" +
+				"If the remaining voters would survive no further loss, it warns, and on a terminal it asks first.\n\n" +
 				examples("linkctl members remove n4"),
-			Flags:  []cli.Flag{&cli.BoolFlag{Name: "force", Usage: "remove it even if the remaining voters have no quorum"}},
+			Flags:  []cli.Flag{&cli.BoolFlag{Name: "force", Usage: "remove it even if the remaining voters have no quorum"}, yesFlag()},
 			Action: do(memberRemove),
 		}},
 	}
@@ -70,6 +71,9 @@ func memberDrain(ctx context.Context, c *cmd, back bool) error {
 }
 
 func memberRemove(ctx context.Context, c *cmd) error {
+	if err := confirmRemoval(ctx, c); err != nil {
+		return err
+	}
 	r, err := c.api.RemoveMember(ctx, &apipb.RemoveMemberRequest{Id: c.Args().First(), Force: c.Bool("force")})
 	if err != nil {
 		return err
