@@ -18,7 +18,8 @@ func statusCommand() *cli.Command {
 		Description: "Queries every member, and says which loss of a node, link or site the cluster would survive.\n" +
 			"Problems follow, marked with ! and with a remedy, and then the leader, members, switches and links.\n" +
 			"Exits with 5 if the cluster is degraded or unhealthy, and with 4 if there is no leader.\n" +
-			"With --clients, it also exits with 5 if a switch has lost all its required clients with their nodes.\n\n" +
+			"With --clients, it also exits with 5 if a switch has lost all its required clients with their nodes,\n" +
+			"or has had none for 45 s while the nodes refuse an unknown client.\n\n" +
 			"With --wait, it exits with 0 as soon as any one node could be lost without losing events, whatever\n" +
 			"the health, except for a split brain. After --timeout, here 2m by default, it names what is missing and fails.\n" +
 			"It also waits until every edge serves, and for a minute after an edge's start, until its clients are back.\n" +

@@ -63,13 +63,18 @@ func (v *statusView) showTotals(s *screen) {
 	if v.Survival != nil { // otherwise it is the first line
 		s.linef("%s", v.leaderLine())
 	}
-	if v.EdgeHealth != "" {
+	leaderless := v.Health == "no_leader"
+	if v.EdgeHealth != "" && !leaderless {
 		s.linef("edges %s", v.EdgeHealth)
 	}
 	if n := v.Verdict.RecentGaps; n > 0 {
 		s.linef("%s in the last 24 hours: see linkctl gaps", plural(int(n), "gap"))
 	}
-	s.linef("calls %d  sessions %d  monitors %d  streams %d", v.Calls, v.Sessions, v.Monitors, v.Streams)
+	counts := fmt.Sprintf("calls %d  sessions %d  monitors %d  streams %d", v.Calls, v.Sessions, v.Monitors, v.Streams)
+	if leaderless && v.applied.ClusterID != "" {
+		counts += "  (old counts)"
+	}
+	s.linef("%s", counts)
 	at, version := fmt.Sprint(v.applied.Index), v.Version
 	if when := v.applied.Time.local(); when != "" {
 		at += ", " + when + " " + v.applied.Time.zone()

@@ -133,6 +133,8 @@ func (g *Guard) judge(q api.Question, needs right) (*fsm.Token, error) {
 	hash := sha256.Sum256(q.Token)
 	t, ok := g.o.Replica.View().TokenOf(hash[:])
 	switch {
+	case !ok && g.o.Replica.View().ClusterID() == "":
+		return nil, g.refuse(q, unknown, "", errors.New("unknown token, because this node has not loaded the cluster's state: run linkctl status on its host"))
 	case !ok:
 		return nil, g.refuse(q, unknown, "", errors.New("unknown token: run linkctl token create on a node's host"))
 	case t.Revoked:

@@ -84,6 +84,17 @@ func TestAllReadersAgreeOnEachKindOfFinding(t *testing.T) {
 	})
 }
 
+func TestWebUIMarksItsCountsAsOldWithoutALeader(t *testing.T) {
+	var statuses []*apipb.StatusResponse
+	for _, condition := range []string{"no_leader", "ok"} {
+		statuses = append(statuses, &apipb.StatusResponse{Applied: &apipb.Applied{TimeMs: 1}, Verdict: &apipb.Verdict{Condition: condition}})
+	}
+	pages := render(t, statuses)
+	if !strings.Contains(pages[0], "Old counts") || strings.Contains(pages[1], "Old counts") {
+		t.Errorf("got %q", pages)
+	}
+}
+
 // checkAlarmAndMetric lets a node report a finding for two minutes, and returns the status after that.
 func checkAlarmAndMetric(t *testing.T, f *apipb.Finding, want presentation) (s *apipb.StatusResponse) {
 	synctest.Test(t, func(t *testing.T) {

@@ -46,3 +46,23 @@ func TestEachGapIsOneAlarmWhoeverLeads(t *testing.T) {
 		r.want("two gaps", "events_lost pbx minor", "events_lost pbx cleared", "events_lost pbx minor")
 	})
 }
+
+func TestUnservedSwitchWaitsOnlyWhileItIsPending(t *testing.T) {
+	unserved := []*apipb.Finding{finding.ClientsUnserved.New(finding.Unhealthy, "pbx", "", "")}
+	for want, s := range map[time.Duration]*apipb.StatusResponse{
+		5 * time.Second:  {Findings: unserved},
+		45 * time.Second: {Verdict: &apipb.Verdict{Pending: unserved}},
+	} {
+		w, v := new(watch), fsm.New().View()
+		var look uint64
+		for ; look < 100; look++ {
+			s.Links = []*apipb.LinkInfo{{Covered: look}} // a standby's progress does not delay it
+			if len(w.look(s, v).Raise) > 0 {
+				break
+			}
+		}
+		if got := time.Duration(look) * lookEvery; got != want {
+			t.Errorf("raised after %s, want %s", got, want)
+		}
+	}
+}

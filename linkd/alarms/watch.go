@@ -49,7 +49,7 @@ func (w *watch) look(s *apipb.StatusResponse, v *fsm.State) *fsmpb.ChangeAlarms 
 		}
 	}
 	cleared, active := w.review(s, v, present)
-	raised := w.raise(faults, active)
+	raised := w.raise(faults, s.Verdict.GetPending(), active)
 	raised = append(raised, shortOutages(v, raised, active)...)
 	return &fsmpb.ChangeAlarms{Clear: cleared, Raise: raised}
 }
@@ -90,7 +90,7 @@ func isNextIncident(f *apipb.Finding, a *fsm.Alarm) bool {
 }
 
 // raise returns the alarms for the faults that have lasted, and are worse than their active alarms.
-func (w *watch) raise(faults []*apipb.Finding, active map[subject]string) (alarms []*fsm.Alarm) {
+func (w *watch) raise(faults, pending []*apipb.Finding, active map[subject]string) (alarms []*fsm.Alarm) {
 	found := make(map[subject]int)
 	for _, f := range faults {
 		about := subject{f.Name, f.Object}
@@ -98,7 +98,7 @@ func (w *watch) raise(faults []*apipb.Finding, active map[subject]string) (alarm
 			continue
 		}
 		found[about] = w.found[about] + 1
-		if w.isDue(f, found[about]) {
+		if w.isDue(f, found[about], slices.Contains(pending, f)) {
 			alarms = append(alarms, alarmOf(f))
 		}
 	}
@@ -107,12 +107,14 @@ func (w *watch) raise(faults []*apipb.Finding, active map[subject]string) (alarm
 }
 
 // isDue reports whether a finding becomes an alarm after so many looks in a row.
-func (w *watch) isDue(f *apipb.Finding, looks int) bool {
+func (w *watch) isDue(f *apipb.Finding, looks int, isPending bool) bool {
 	switch kind := finding.KindOf(f); {
 	case kind.Incident:
 		return true
-	case kind.Grace > 0:
-		return looks > int(kind.Grace/lookEvery) && w.progress.hasStalled()
+	case isPending && kind.Scope == finding.Promises && !w.progress.hasStalled():
+		return false
+	case isPending:
+		return looks > int(kind.Grace/lookEvery)
 	case f.Client && f.Health != finding.Unhealthy:
 		return looks >= lastingForClients
 	}

@@ -191,7 +191,7 @@ func (s *Session) activate(v *fsm.State, id uint64, at fsm.Position) {
 	}
 	s.inherited = fsm.PositionOf(state.Delivered)
 	c.l.d.Failover.Mark(failover.Attached, c.l.place.Switch)
-	c.l.d.Activity.Attached(c.l.listedAs(c.client), c.slot.addr)
+	c.l.d.Activity.Attached(c.l.listedAs(c.client), c.slot.addr, c.l.place.Name)
 	c.Log.Info("session attached", "client", c.client.Name, "identity", c.client.Identity, "session", s.ID,
 		"attachment", s.attachment.Number, "edition", s.Edition, "resumed", s.Resume != 0)
 	if s.Resume != 0 && s.Resume == s.ID {

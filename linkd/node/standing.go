@@ -35,6 +35,9 @@ type standing struct {
 	StartedMS  int64  // when the node started, in ms since the Unix epoch
 	ServedMS   int64  // when it last served a client; 0: never
 
+	// Outdated means that its data is a rejected copy, or has another history. Release 0.18 added it.
+	Outdated bool
+
 	address string // where it has responded; empty for this node's own
 }
 
@@ -44,6 +47,7 @@ func (n *Node) standing() standing {
 		Leader: n.Role().Leader(), Peers: n.configuredPeers(), Members: n.KnownMembers(),
 		Voting: n.raftRuns(), Cluster: n.Replica().View().ClusterID(), Generation: n.Replica().View().Generation(),
 		StartedMS: n.started.UnixMilli(), ServedMS: max(n.o.LastServed().UnixMilli(), 0),
+		Outdated: n.admitter.state().Verdict.IsOutdated(),
 	}
 	s.Last, _ = n.o.Store.Logs.LastIndex()
 	if len(s.Members) == 0 {

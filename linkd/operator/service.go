@@ -71,6 +71,8 @@ type Options struct {
 	Formed func() bool
 	// DataRejected reports whether a leader has rejected this node's data. Nil: none has.
 	DataRejected func() bool
+	// Stalemate queries the voters, and returns a finding if too many have outdated data ever to elect a leader. May be nil.
+	Stalemate func(context.Context) *apipb.Finding
 	// Stranded reports whether a node is an edge that must rejoin after a recovery. Nil: none is.
 	Stranded func(*fsm.Node) bool
 	// Remove takes a member out, on the leader. Its refusal is for safety; force overrides it.

@@ -29,8 +29,16 @@ func (s *Service) Status(ctx context.Context, req *connect.Request[apipb.StatusR
 	if req.Msg.Local {
 		return connect.NewResponse(s.own(ctx, req.Msg.Probe)), nil
 	}
+	var stalemate *apipb.Finding
+	var queries sync.WaitGroup
+	if s.o.Stalemate != nil {
+		queries.Go(func() { stalemate = s.o.Stalemate(ctx) })
+	}
 	r := s.gather(ctx)
-	status.Judge(r, s.o.Replica.View(), s.o.Replica.NowMS(), s.observer(r.Applied))
+	queries.Wait()
+	observer := s.observer(r.Applied)
+	observer.Stalemate = stalemate
+	status.Judge(r, s.o.Replica.View(), s.o.Replica.NowMS(), observer)
 	return connect.NewResponse(r), nil
 }
 
@@ -165,7 +173,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 	r.Ready = len(r.NotReady) == 0
 	if s.cutOff() {
 		for _, sw := range r.Switches {
-			sw.Status, sw.Reason = fsm.StatusDisabled, "node "+s.o.NodeID+" is partitioned"
+			sw.Status, sw.Reason = fsm.StatusDisabled, "no leader is reachable"
 		}
 	}
 	for range v.Sessions() {

@@ -14,7 +14,8 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: no leader, so no events or requests are forwarded"
           description: Two of three nodes must run and reach each other on port 7400. linkctl status shows which paths fail.
-      # During a rolling restart, a switch's only client gets 90 s to return to its edge.
+      # During a rolling restart, a switch's only client gets 90 s to return to its edge. After a switch's
+      # outage, its clients get 4 minutes.
       - alert: HoldlineUnhealthy
         expr: |
           max by (job, name, object) (last_over_time(holdline_alarm{health="unhealthy", name!~"no_leader|no_majority"}[2m])) == 1
@@ -23,6 +24,9 @@ groups:
             last_over_time(holdline_alarm{name="clients_unserved"}[2m])
             and on (job) changes(process_start_time_seconds[15m]) > 0
             unless on (job, object) count_over_time(max by (job, object) (holdline_alarm{name="clients_unserved"})[5m:15s]) > 6)
+          unless on (job, name, object) (
+            last_over_time(holdline_alarm{name="clients_unserved"}[2m])
+            and on (job, object) last_over_time(holdline_alarm{name="switch_out_of_service"}[4m]))
         labels:
           severity: critical
         annotations:

@@ -215,3 +215,23 @@ tests:
       - expr: *pages
         eval_time: 20m
         exp_samples: [{labels: '{alertname="HoldlineGap"}', value: 1}]
+
+  - name: clients that return late after a switch's outage are no second page
+    interval: 15s
+    input_series:
+      - {series: 'holdline_alarm{job="holdline", name="switch_out_of_service", object="pbx", health="unhealthy"}', values: 1x20 stale}
+      - {series: 'holdline_alarm{job="holdline", name="clients_unserved", object="pbx", health="unhealthy"}', values: _x21 1x4 stale}
+    promql_expr_test:
+      - expr: &causes count by (name) (last_over_time(ALERTS{severity="critical", alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples: [{labels: '{name="switch_out_of_service"}', value: 1}]
+
+  - name: clients that stay out after a switch's outage are a page
+    interval: 15s
+    input_series:
+      - {series: 'holdline_alarm{job="holdline", name="switch_out_of_service", object="pbx", health="unhealthy"}', values: 1x20 stale}
+      - {series: 'holdline_alarm{job="holdline", name="clients_unserved", object="pbx", health="unhealthy"}', values: _x21 1x40 stale}
+    promql_expr_test:
+      - expr: *causes
+        eval_time: 20m
+        exp_samples: [{labels: '{name="switch_out_of_service"}', value: 1}, {labels: '{name="clients_unserved"}', value: 1}]

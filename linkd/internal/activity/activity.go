@@ -59,6 +59,8 @@ type Contact struct {
 	Listener string
 	// HadSession is true once a session was attached, which a port check or a rejected login never does.
 	HadSession bool
+	// SessionListener is that of its last session.
+	SessionListener string
 
 	// mismatch is zero unless its last connection had the wrong encoding.
 	mismatch Mismatch
@@ -102,8 +104,8 @@ func (r *Register) Served(c Client, peer, listener string) {
 }
 
 // Attached records that a CSTA or Cisco client's session was attached.
-func (r *Register) Attached(c Client, peer string) {
-	r.update(c, peer, func(x *Contact) { x.HadSession = true })
+func (r *Register) Attached(c Client, peer, listener string) {
+	r.update(c, peer, func(x *Contact) { x.HadSession, x.SessionListener = true, listener })
 }
 
 // Rejected records a rejection. Every operator can read the reason, so it must not contain a caller's number.

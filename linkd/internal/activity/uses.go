@@ -17,7 +17,7 @@ const (
 	Away      Presence = "away"   // it has no connection, but has had a session
 )
 
-// Use is one client's use of one of the node's listeners. An absent client has no listener.
+// Use is one client's use of one of the node's listeners. An absent client has that of its last session.
 type Use struct {
 	Client
 	Presence Presence
@@ -47,7 +47,7 @@ func (r *Register) Uses() []Use {
 	for c, x := range contacts {
 		switch {
 		case x.HadSession:
-			add(Use{Client: c, Presence: Away})
+			add(Use{Client: c, Presence: Away, Listener: x.SessionListener})
 		case x.Listener != "" && x.Last == Accepted && time.Since(x.Seen) <= Recent:
 			add(Use{Client: c, Presence: Active, Listener: x.Listener})
 		}

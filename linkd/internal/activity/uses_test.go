@@ -27,12 +27,12 @@ func TestUsesFollowAClientsPresence(t *testing.T) {
 		r.Open(primary, from, nil)()
 		want("after a port check")
 		closed := r.Open(primary, from, nil)
-		r.Attached(primary, "b")
+		r.Attached(primary, "b", "tservers")
 		want("with a session", Use{primary, Connected, "tservers", true})
 		silent = true
 		want("without responses", Use{primary, Silent, "tservers", true})
 		closed()
 		time.Sleep(time.Hour)
-		want("after its end", Use{Client: primary, Presence: Away})
+		want("after its end", Use{Client: primary, Presence: Away, Listener: "tservers"})
 	})
 }

@@ -94,7 +94,7 @@ func operatorOptions(env *environment, res *resources, deps operatorDeps) operat
 		NotApplied: func(file *config.Shared) []string { return env.currentConfig().NotApplied(file) },
 
 		// Diagnostics.
-		Ready: deps.readiness.notReady, Findings: deps.checks.Findings, NoLeader: deps.alarms.NoLeader, DiskStalled: deps.alarms.DiskStalled,
+		Ready: deps.readiness.notReady, Findings: deps.checks.Findings, Stalemate: deps.checks.Stalemate, NoLeader: deps.alarms.NoLeader, DiskStalled: deps.alarms.DiskStalled,
 		Failover: res.failover.Last, Failovers: res.failover.Recent,
 		Trace: deps.history.trace, Logbook: deps.history.logbook, Activity: deps.activity,
 		Files: func() map[string][]byte {

@@ -78,7 +78,7 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 			"leads a cluster with only %d of its %d voters: the next failure may cause an outage", are, wanted)
 	}
 	if why := d.Node.Outside(); why != "" {
-		say(finding.NodeOutside, finding.Degraded, d.exclusionRemedy(), "is excluded from the cluster: %s", why)
+		say(finding.NodeOutside, finding.Degraded, d.exclusionRemedy(), finding.Excluded+"%s", why)
 	}
 	return out
 }

@@ -74,7 +74,7 @@ var (
 	ClientLostEvents     = define(Kind{Name: "client_lost_events", Cause: "informationMissing"})
 	LoginFailing         = define(Kind{Name: "login_failing", Cause: "authenticationFailure"})
 	SwitchPending        = define(Kind{Name: "switch_pending", Cause: misconfigured})
-	ClientsUnserved      = define(Kind{Name: "clients_unserved", Cause: "outOfService", Scope: Clients})
+	ClientsUnserved      = define(Kind{Name: "clients_unserved", Cause: "outOfService", Scope: Clients, Grace: 45 * time.Second})
 	EdgeInMemory         = define(Kind{Name: "edge_in_memory", Cause: "underlyingResourceUnavailable"})
 	SwitchOnTrial        = define(Kind{Name: "switch_on_trial", Cause: misconfigured, Trial: true})
 	TrialLimited         = define(Kind{Name: "trial_limited", Cause: "resourceAtOrNearingCapacity", Trial: true})

@@ -3,6 +3,7 @@ package finding
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -49,8 +50,8 @@ type Kind struct {
 	// StopsEdge means that an edge with it does not serve.
 	StopsEdge bool
 
-	// Grace is how long the condition may last before it is shown and becomes an alarm. A standby's
-	// progress extends it. With 0, the finding is shown at once.
+	// Grace is how long a pending finding may last before it is shown and becomes an alarm. A standby's
+	// progress extends that of a promise. With 0, the finding is never pending.
 	Grace time.Duration
 	// Incident means that each text is a separate occurrence, whose alarm at once replaces the previous one.
 	Incident bool
@@ -104,6 +105,15 @@ func ScopeOf(f *apipb.Finding) Scope {
 
 // IsProblem reports whether a finding is shown as a problem, and not as a note.
 func IsProblem(f *apipb.Finding) bool { return f.Health != OK || KindOf(f).Problem }
+
+// Excluded begins the text with which a node reports that the cluster runs without it. Nodes compare it.
+const Excluded = "is excluded from the cluster: "
+
+// IsExcluded reports whether a running member has no leader, and has reported that the cluster runs without it.
+func IsExcluded(m *apipb.Member) bool {
+	isExclusion := func(f *apipb.Finding) bool { return NodeOutside.Matches(f) && strings.HasPrefix(f.Text, Excluded) }
+	return m.Leader == "" && slices.ContainsFunc(m.Findings, isExclusion)
+}
 
 // IsStalledDisk reports whether a finding's node stores nothing. DiskStalled is only that node's own alarm.
 func IsStalledDisk(f *apipb.Finding) bool { return DiskSlow.Matches(f) && f.Health == Unhealthy }

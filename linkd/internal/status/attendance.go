@@ -3,6 +3,7 @@ package status
 import (
 	"slices"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -34,14 +35,18 @@ func (s *snapshot) judgeClients(r *apipb.StatusResponse) {
 func (s *snapshot) attachedClients() (names []string) {
 	resuming := s.resumingSessions()
 	for session := range s.state.Sessions() {
-		connected := slices.ContainsFunc(s.clients, func(c *apipb.ClientStatus) bool {
-			return c.Name == session.Name && c.Node == session.Node && s.receivesEvents(c)
-		})
-		if connected && session.Attachment != 0 && !resuming[session.Id] {
+		if s.hasConnection(session) && session.Attachment != 0 && !resuming[session.Id] {
 			names = append(names, session.Name)
 		}
 	}
 	return distinct(names)
+}
+
+// hasConnection reports whether a session's client receives events on the session's node.
+func (s *snapshot) hasConnection(session *fsm.Session) bool {
+	return slices.ContainsFunc(s.clients, func(c *apipb.ClientStatus) bool {
+		return c.Name == session.Name && c.Node == session.Node && s.receivesEvents(c)
+	})
 }
 
 // detachedFromEdges names the required clients that have left a session on an edge, and have attached

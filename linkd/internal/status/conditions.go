@@ -20,8 +20,10 @@ type tally struct {
 	// leaderLost is true while the other nodes still follow a leader that has gone.
 	leaderLost bool
 	// unserved is true if a switch has no required client left.
-	unserved    bool
-	hasProblems bool
+	unserved bool
+	// failsClients is true if that is known to be a fault. Clients may also have left because they stop at night.
+	failsClients bool
+	hasProblems  bool
 	// cluster, edges and clients are the worst health in each scope. edges is empty if there are none.
 	cluster, edges, clients string
 }
@@ -53,8 +55,10 @@ func (t tally) conclude(r *apipb.StatusResponse) {
 	switch {
 	case t.noLeader:
 		r.Health, v.HealthWithClients, r.Service = leaderless, leaderless, serviceUnknown
-	case t.unserved:
+	case t.failsClients:
 		r.Health, v.HealthWithClients, r.Service = t.cluster, finding.Unhealthy, serviceUnserved
+	case t.unserved:
+		r.Health, v.HealthWithClients, r.Service = t.cluster, t.cluster, serviceUnserved
 	default:
 		r.Health, v.HealthWithClients, r.Service = t.cluster, t.cluster, finding.OK
 	}
@@ -66,17 +70,26 @@ func (s *snapshot) tally(found findings, withoutState bool) tally {
 		return tally{noLeader: true}
 	}
 	t := tally{
-		noLeader:    s.leader == "",
-		leaderLost:  !slices.Contains([]string{"leader", "drained"}, s.member(s.leader).GetState()),
-		unserved:    slices.ContainsFunc(found, finding.ClientsUnserved.Matches),
-		hasProblems: slices.ContainsFunc(found, finding.IsProblem),
-		cluster:     worstHealth(found, finding.Cluster),
-		clients:     worstHealth(found, finding.Clients),
+		noLeader:     s.leader == "",
+		leaderLost:   !slices.Contains([]string{"leader", "drained"}, s.member(s.leader).GetState()),
+		unserved:     slices.ContainsFunc(found, finding.ClientsUnserved.Matches),
+		failsClients: slices.ContainsFunc(found, s.failsClients),
+		hasProblems:  slices.ContainsFunc(found, finding.IsProblem),
+		cluster:      worstHealth(found, finding.Cluster),
+		clients:      worstHealth(found, finding.Clients),
 	}
 	if len(s.edges) > 0 || slices.ContainsFunc(found, (*apipb.Finding).GetEdge) {
 		t.edges = worstHealth(found, finding.Edges)
 	}
+	if t.noLeader && t.edges == finding.OK { // an edge serves nothing without one
+		t.edges = finding.Degraded
+	}
 	return t
+}
+
+// failsClients reports whether a switch has lost its clients with their nodes, or while the nodes refuse a client.
+func (s *snapshot) failsClients(f *apipb.Finding) bool {
+	return finding.ClientsUnserved.Matches(f) && (!isDeparture(f.Text) || len(s.refusedAddresses()) > 0)
 }
 
 func worstHealth(found findings, scope finding.Scope) string {

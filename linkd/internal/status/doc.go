@@ -7,8 +7,9 @@
 //   - May the next node restart? (restart.go)
 //
 // Judge runs the rules that rules.go lists, and conditions.go derives the headline and the health from
-// their findings. A new finding is one row in package finding and one rule. The other exported functions
-// describe parts of the state that both the rules and the operator API need.
+// their findings. groups.go lists each consequence below its cause, and sentence.go words an outage. A new
+// finding is one row in package finding and one rule. The other exported functions describe parts of the
+// state that both the rules and the operator API need.
 //
 // The package never opens a connection, reads a clock or remembers an earlier status.
 package status

@@ -1,12 +1,15 @@
 package status
 
 import (
+	"slices"
+
 	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 // group sorts findings into a verdict's lists.
-func group(v *apipb.Verdict, found findings) {
+func (s *snapshot) group(v *apipb.Verdict, found findings) {
+	var problems findings
 	for _, f := range found {
 		if finding.KindOf(f).Trial {
 			v.Trials = append(v.Trials, f)
@@ -14,12 +17,66 @@ func group(v *apipb.Verdict, found findings) {
 		switch {
 		case !finding.IsProblem(f):
 			v.Notes = append(v.Notes, f)
-		case finding.SiteCutOff.Matches(f):
-			v.Problems = append(v.Problems, &apipb.Problem{Finding: f, Consequences: consequences(found, f.Object)})
-		case consequences(found, f.LostSite) == nil:
-			v.Problems = append(v.Problems, &apipb.Problem{Finding: f})
+		case !repeatsRefusal(f, problems):
+			problems = append(problems, f)
 		}
 	}
+	effects := make(map[*apipb.Finding]findings) // by their cause
+	var causes findings
+	for _, f := range problems {
+		if cause := s.causeOf(f, problems); cause != nil {
+			effects[cause] = append(effects[cause], f)
+		} else {
+			causes = append(causes, f)
+		}
+	}
+	for _, f := range causes {
+		if finding.SiteCutOff.Matches(f) {
+			effects[f] = consequences(found, f.Object)
+		}
+		v.Problems = append(v.Problems, &apipb.Problem{Finding: f, Consequences: effects[f]})
+	}
+}
+
+// repeatsRefusal reports whether another node has already reported the same unknown client.
+func repeatsRefusal(f *apipb.Finding, earlier findings) bool {
+	isSame := func(other *apipb.Finding) bool { return other.Name == f.Name && other.Object == f.Object }
+	return finding.ClientRefused.Matches(f) && slices.ContainsFunc(earlier, isSame)
+}
+
+// causeOf returns the problem below which another is listed, or nil. A cause has no cause itself.
+func (s *snapshot) causeOf(f *apipb.Finding, problems findings) *apipb.Finding {
+	if cause := leaderlessCause(problems); cause != nil && s.leader == "" {
+		if f != cause && slices.Contains(leaderlessEffects, finding.KindOf(f)) {
+			return cause
+		}
+		return nil
+	}
+	for _, cause := range problems {
+		switch {
+		case s.followsFromDeparture(f, cause):
+			return cause
+		case finding.SiteCutOff.Matches(cause) && slices.Contains(consequences(problems, cause.Object), f):
+			return cause
+		}
+	}
+	return nil
+}
+
+// leaderlessEffects are the kinds that a lost quorum or a partition causes, or that are outdated without a leader.
+var leaderlessEffects = []finding.Kind{
+	finding.NoMajority, finding.NoLeader, finding.NodeUnreachable, finding.EdgeUnreachable, finding.SiteCutOff,
+	finding.NodeNotReady, finding.NodeBehind, finding.Overloaded,
+	finding.SwitchOutOfService, finding.SwitchImpaired, finding.DevicesUnheard, finding.EventsLost,
+	finding.LinkLost, finding.LinkSilent, finding.NoSpareLink, finding.ServerLost,
+}
+
+// followsFromDeparture also covers a refusal, which the departure's remedy names. A lost site comes first.
+func (s *snapshot) followsFromDeparture(f, cause *apipb.Finding) bool {
+	if !finding.ClientsUnserved.Matches(cause) || !isDeparture(cause.Text) || f.LostSite != "" {
+		return false
+	}
+	return finding.ClientRefused.Matches(f) || finding.ClientAbsent.Matches(f) && s.mayUse(f.Object, cause.Object)
 }
 
 // consequences returns the findings that are listed below a lost site, without their own remedies. It

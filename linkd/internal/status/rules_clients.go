@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/activity"
 	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -17,6 +18,14 @@ func absentClients(s *snapshot) (found findings) {
 	if s.leader == "" {
 		return nil
 	}
+	for _, c := range s.absentees() {
+		found = append(found, absence(c))
+	}
+	return found
+}
+
+// absentees returns one row for each expected client that has had a session, and receives no events.
+func (s *snapshot) absentees() (rows []*apipb.ClientStatus) {
 	missing := expectedClients(s.state)
 	for _, c := range s.clients {
 		if c.Configured && s.receivesEvents(c) {
@@ -29,9 +38,9 @@ func absentClients(s *snapshot) (found findings) {
 			continue
 		}
 		delete(missing, c.Name)
-		found = append(found, absence(c))
+		rows = append(rows, c)
 	}
-	return found
+	return rows
 }
 
 func absence(c *apipb.ClientStatus) *apipb.Finding {
@@ -55,12 +64,16 @@ func unprotectedClients(s *snapshot) (found findings) {
 		return nil
 	}
 	var withEdge, withoutEdge []string
+	pairs := ""
 	for _, c := range s.clients {
 		direct := c.Listener != "" && !c.Proxied // an older release reports neither
 		switch {
 		case !direct || !s.receivesEvents(c) || !s.canFailOver(c):
 		case s.hasOwnEdge(c):
 			withEdge = append(withEdge, c.Name)
+			if c.Kind == string(activity.CSTA) {
+				pairs = ": switch a T-Server pair over"
+			}
 		default:
 			withoutEdge = append(withoutEdge, c.Name)
 		}
@@ -71,7 +84,7 @@ func unprotectedClients(s *snapshot) (found findings) {
 				"if their node's host dies, these clients receive nothing until their own keepalive expires: %s", EnumerateFew(distinct(names))))
 		}
 	}
-	note(withEdge, "once the edge on its host serves, return each client to it: switch a T-Server pair over")
+	note(withEdge, "once the edge on its host serves, return each client to it"+pairs)
 	note(withoutEdge, "run an edge on each client's host, or connect it through HAProxy with the PROXY protocol")
 	return found
 }

@@ -31,7 +31,7 @@ func (s *snapshot) faultsOfEdge(m *apipb.Member) (found findings) {
 	if m.Error == ErrStranded.Error() {
 		return findings{finding.NodeOutside.New(finding.Degraded, m.Id, "run linkd rejoin on its host; "+remove, "(edge) is out of service: %v", ErrStranded)}
 	}
-	if text := cmp.Or(s.contactFault(m), s.unreachedVoter(m)); text != "" {
+	if text := cmp.Or(s.contactFault(m), s.unreachedVoter(m)); text != "" && !finding.IsExcluded(m) {
 		todo := remedy(text, "check that linkd is running there, and that it and the voters can reach each other's Raft ports; "+remove)
 		found = append(found, finding.EdgeUnreachable.New(finding.Degraded, m.Id, todo, "(edge) %s", text))
 	}
@@ -65,13 +65,4 @@ func coreLevel(v *fsm.State) (level uint32) {
 		level = min(cmp.Or(level, n.Level), n.Level)
 	}
 	return level
-}
-
-const askAVoter = "run linkctl status on a voter's host, to see whether the cluster has a quorum"
-
-// isPartitionedEdge reports whether the reports were gathered by an edge that reaches too few voters to
-// know the cluster's condition.
-func (s *snapshot) isPartitionedEdge() bool {
-	voters, lost := s.voters()
-	return s.observer.Edge && s.leader == "" && 2*lost >= voters
 }

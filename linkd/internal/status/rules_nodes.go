@@ -14,7 +14,7 @@ import (
 
 func unreachableNodes(s *snapshot) (found findings) {
 	for _, m := range s.members {
-		if text := s.contactFault(m); text != "" {
+		if text := s.contactFault(m); text != "" && !finding.IsExcluded(m) {
 			todo := remedy(text, "check that linkd is running there, and that the nodes can reach each other's Raft and API ports")
 			found = append(found, ofNode(m.Id, finding.NodeUnreachable.New(finding.Degraded, m.Id, todo, "%s", text)))
 		}
@@ -89,43 +89,6 @@ func laggingNodes(s *snapshot) (found findings) {
 		}
 	}
 	return found
-}
-
-func lostQuorum(s *snapshot) findings {
-	voters, lost := s.voters()
-	if voters == 0 || 2*lost < voters {
-		return nil
-	}
-	if s.observer.Edge {
-		return findings{finding.NoMajority.New(finding.Unhealthy, "", askAVoter, "%d of %d voters are unreachable from this edge", lost, voters)}
-	}
-	const remedy = "start them, or restore the network; if they will stay down, see docs/guides/power-cut.md; if their data is lost, docs/guides/backup-restore.md"
-	return findings{finding.NoMajority.New(finding.Unhealthy, "", remedy,
-		"%d of %d voters are unreachable: quorum may be lost", lost, voters)}
-}
-
-// voters counts the voters, and those of them that are unreachable.
-func (s *snapshot) voters() (all, lost int) {
-	for _, m := range s.members {
-		if m.Voter {
-			all++
-		}
-		if m.Voter && m.Error != "" {
-			lost++
-		}
-	}
-	return all, lost
-}
-
-func missingLeader(s *snapshot) findings {
-	if s.leader != "" {
-		return nil
-	}
-	if s.isPartitionedEdge() {
-		return findings{finding.NoLeader.New(finding.Unhealthy, "", "restore the network to the voters, or start them", "no leader is reachable from this edge")}
-	}
-	return findings{finding.NoLeader.New(finding.Unhealthy, "", "start the nodes that are down, or restore the network between them",
-		"no leader: changes are blocked until a quorum of voters is up")}
 }
 
 // divergedStates names two members whose states differ, unless a member reports that itself.

@@ -96,7 +96,7 @@ func TestRules(t *testing.T) {
 		"a member is down": {func(r *apipb.StatusResponse) { lost(r, 2) }, "degraded",
 			[]string{"node_unreachable n3: n3 is unreachable: connection refused"}},
 		"two are down": {func(r *apipb.StatusResponse) { lost(r, 2); lost(r, 1) }, "unhealthy",
-			[]string{"no_majority : 2 of 3 voters are unreachable: quorum may be lost", "node_unreachable n2: n2 is unreachable: connection refused", "node_unreachable n3: n3 is unreachable: connection refused"}},
+			[]string{"no_majority : 2 of 3 voters are unreachable from this node", "node_unreachable n2: n2 is unreachable: connection refused", "node_unreachable n3: n3 is unreachable: connection refused"}},
 		"a non-voter is down": {func(r *apipb.StatusResponse) { r.Members[2].Voter = false; lost(r, 2) }, "degraded",
 			[]string{"node_unreachable n3: n3 is unreachable: connection refused"}},
 		"a member is cut off": {func(r *apipb.StatusResponse) { cutOff(r, 2) }, "degraded",
@@ -114,7 +114,7 @@ func TestRules(t *testing.T) {
 				m.Leader = ""
 			}
 		}, "no_leader",
-			[]string{"no_leader : no leader: changes are blocked until a quorum of voters is up"}},
+			[]string{"no_leader : no leader is elected, so no events or requests are forwarded"}},
 		"not formed yet": {func(r *apipb.StatusResponse) {
 			r.Applied.ClusterId, r.Leader = "", ""
 			r.Members[0].Unreached = []*apipb.Unreached{{Id: "n3", Address: "n3:7400", Error: "connection refused"}}

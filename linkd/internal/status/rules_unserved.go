@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm"
@@ -9,14 +10,19 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// unservedClients reports each switch that has no required client left, if one of them was lost with its
-// node. Sessions expire and nodes return, so the alarm then sustains the finding until a client attaches.
+const unserved = "no required client of switch %s receives events"
+
+// unservedClients reports each switch that has no required client left.
 func unservedClients(s *snapshot) (found findings) {
 	if s.leader == "" {
 		return nil
 	}
 	for sw := range s.state.Switches() {
-		f := s.outageOf(sw.Name)
+		sessions := s.requiredSessions(sw.Name)
+		if slices.ContainsFunc(sessions, s.isServing) {
+			continue
+		}
+		f := cmp.Or(s.lossWithNodes(sw.Name, sessions), s.departureFrom(sw))
 		if f != nil {
 			found = append(found, f)
 		}
@@ -24,30 +30,46 @@ func unservedClients(s *snapshot) (found findings) {
 	return found
 }
 
-// outageOf returns nil unless a switch is unserved.
-func (s *snapshot) outageOf(sw string) *apipb.Finding {
-	const condition = "no required client of switch %s receives events"
-	sessions := s.requiredSessions(sw)
+// isServing reports whether a session's client receives events, or may do so on a node that has not responded.
+func (s *snapshot) isServing(session *fsm.Session) bool {
+	switch {
+	case s.servesAsIsland(session.Node, session.Switch):
+		return true
+	case !s.isAttached(session):
+		return false
+	case s.node(session.Node).Error != "":
+		return true
+	}
+	return s.hasConnection(session)
+}
+
+func (s *snapshot) isAttached(session *fsm.Session) bool {
+	return session.Attachment != 0 && s.canServe(session.Node)
+}
+
+// lossWithNodes returns nil unless a switch's sessions are all detached, and one was lost with its node.
+// Sessions expire and nodes return, so the alarm then sustains the finding until a client attaches.
+func (s *snapshot) lossWithNodes(sw string, sessions []*fsm.Session) *apipb.Finding {
+	if slices.ContainsFunc(sessions, s.isAttached) {
+		return nil
+	}
 	var lostNodes []string
 	for _, session := range sessions {
-		switch {
-		case s.servesAsIsland(session.Node, sw):
-			return nil
-		case !s.canServe(session.Node):
+		if !s.canServe(session.Node) {
 			lostNodes = append(lostNodes, session.Node)
-		case session.Attachment != 0:
-			return nil
 		}
 	}
 	if len(lostNodes) > 0 {
-		slices.Sort(lostNodes)
-		return finding.ClientsUnserved.New(finding.Unhealthy, sw, "bring back "+EnumerateFew(slices.Compact(lostNodes)), condition, sw)
+		return finding.ClientsUnserved.New(finding.Unhealthy, sw, "bring back "+EnumerateFew(distinct(lostNodes)), unserved, sw)
 	}
-	stillRequired := len(sessions) > 0 || s.missesClientOf(sw)
-	if stillRequired && s.hasAlarm(finding.ClientsUnserved, sw) {
-		return finding.ClientsUnserved.New(finding.Unhealthy, sw, "check the absent clients and their nodes", condition, sw)
+	alarm := s.alarm(finding.ClientsUnserved, sw)
+	if alarm == nil || isDeparture(alarm.Text) {
+		return nil
 	}
-	return nil
+	if len(sessions) == 0 && !s.missesClientOf(sw) {
+		return nil
+	}
+	return finding.ClientsUnserved.New(finding.Unhealthy, sw, "check the absent clients and their nodes", unserved, sw)
 }
 
 // requiredSessions lists a switch's sessions that an expected client has used.
@@ -84,10 +106,11 @@ func (s *snapshot) servesAsIsland(id, sw string) bool {
 
 // missesClientOf reports whether an expected client that may use a switch is absent.
 func (s *snapshot) missesClientOf(sw string) bool {
-	return slices.ContainsFunc(s.clients, func(c *apipb.ClientStatus) bool {
-		block, _ := s.state.Client(c.Name)
-		allowed := block.GetSwitches()
-		mayUse := len(allowed) == 0 || slices.Contains(allowed, sw) || slices.Contains(allowed, clients.AllSwitches)
-		return c.State == clientAway && mayUse
-	})
+	return slices.ContainsFunc(s.clients, func(c *apipb.ClientStatus) bool { return c.State == clientAway && s.mayUse(c.Name, sw) })
+}
+
+func (s *snapshot) mayUse(client, sw string) bool {
+	block, _ := s.state.Client(client)
+	allowed := block.GetSwitches()
+	return len(allowed) == 0 || slices.Contains(allowed, sw) || slices.Contains(allowed, clients.AllSwitches)
 }

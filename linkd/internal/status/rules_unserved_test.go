@@ -37,7 +37,7 @@ func withEdge(t *testing.T, commands string) (*fsm.State, *apipb.StatusResponse)
 	m, apply := threeSiteMachine(t)
 	apply(startEdge("first"))
 	for name := range strings.FieldsSeq(commands) {
-		apply(cmp.Or(edgeCommands[name], clientCommands[name], linkCommands[name]))
+		apply(cmp.Or(edgeCommands[name], departureCommands[name], clientCommands[name], linkCommands[name]))
 	}
 	edge := &apipb.Member{Id: "e1", Edge: true, State: "follower", Leader: "n1"}
 	if record, _ := m.View().Node("e1"); record.CutOff {
@@ -51,18 +51,19 @@ func withEdge(t *testing.T, commands string) (*fsm.State, *apipb.StatusResponse)
 func TestSwitchIsUnservedWithoutItsRequiredClients(t *testing.T) {
 	for commands, want := range map[string]string{
 		"add cut-edge":                                finding.OK,
-		"add session on-edge":                         finding.OK,
 		"add session on-edge cut-edge":                serviceUnserved,
 		"optional session on-edge cut-edge":           finding.OK,
 		"add session on-edge cut-edge moved outage":   finding.OK,
 		"add session on-edge cut-edge session second": finding.OK,
-		"add session on-edge restart":                 finding.OK,
 		"add session on-edge restart outage":          serviceUnserved,
 		"add alarm outage":                            serviceUnserved, // the session has expired
 		"optional alarm outage":                       finding.OK,
 		"add alarm outage remove":                     finding.OK,
 	} {
 		v, r := withEdge(t, commands)
+		if strings.Contains(commands, "moved") || strings.Contains(commands, "second") {
+			connectedTo("n2")(r)
+		}
 		judge(r, v)
 		if r.Service != want || r.Health != finding.OK {
 			t.Errorf("%s: service %s and health %s, want %s and ok", commands, r.Service, r.Health, want)
@@ -104,22 +105,5 @@ func TestLostSitePrecedesItsConsequences(t *testing.T) {
 	}
 	if want := []string{"site_cut_off ", "node_unreachable north", "edge_unreachable north"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestPartitionedEdgeClaimsNoQuorumLoss(t *testing.T) {
-	v, r := withEdge(t, "")
-	r.Leader = ""
-	for i := range 3 {
-		lost(r, i)
-	}
-	Judge(r, v, 1, Observer{ID: "e1", Edge: true})
-	if got := r.Survival.Text; !strings.HasPrefix(got, "Edge e1 has lost the cluster") || r.Health != leaderless {
-		t.Errorf("%s %q", r.Health, got)
-	}
-	for _, f := range r.Findings {
-		if strings.Contains(f.Text, "quorum") {
-			t.Errorf("finding %q", f.Text)
-		}
 	}
 }

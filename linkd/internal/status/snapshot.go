@@ -16,6 +16,7 @@ type snapshot struct {
 	switches []*apipb.SwitchStatus
 	links    []*apipb.LinkInfo // of every node
 	clients  []*apipb.ClientStatus
+	observed []*apipb.ClientStatus // as the nodes have reported them
 
 	state  *fsm.State
 	nowMS  int64            // log time
@@ -68,11 +69,14 @@ func MemberOf(r *apipb.StatusResponse, id string) *apipb.Member {
 }
 
 // hasAlarm reports whether an object has an active alarm of a kind.
-func (s *snapshot) hasAlarm(k finding.Kind, object string) bool {
+func (s *snapshot) hasAlarm(k finding.Kind, object string) bool { return s.alarm(k, object) != nil }
+
+// alarm returns an object's active alarm of a kind, or nil.
+func (s *snapshot) alarm(k finding.Kind, object string) *fsm.Alarm {
 	for a := range s.state.Alarms() {
 		if a.ClearedMs == 0 && a.Name == k.Name && a.Object == object {
-			return true
+			return a
 		}
 	}
-	return false
+	return nil
 }

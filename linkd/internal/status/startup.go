@@ -8,9 +8,12 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// startupFindings explains why this node has no usable state, if it has none. If complete is true, the
+// startupFindings explains why this node or the voters have no usable state, if they have none. If complete is true, the
 // rules must not run, because they would judge an empty or outdated cluster.
 func (s *snapshot) startupFindings(applied *apipb.Applied) (found findings, complete bool) {
+	if s.leader == "" && s.observer.Stalemate != nil {
+		return findings{s.observer.Stalemate}, true
+	}
 	rejected := s.leader == "" && s.observer.DataRejected
 	self := &apipb.Member{Id: s.observer.ID, Findings: s.observer.Findings}
 	// The advice to start a rejected node's former members could cause a split brain after a recovery.
@@ -32,11 +35,10 @@ func unloadedState(s *snapshot, self *apipb.Member, formed bool) (found findings
 	notReady := func(text string) findings {
 		return findings{ofNode(self.Id, finding.NodeNotReady.New(finding.Degraded, self.Id, "", "%s", text))}
 	}
-	voters, lost := s.voters()
 	switch {
 	case formed && joining != nil:
 		return findings{joining}, true
-	case formed && s.leader == "" && (outside == nil || 2*lost >= voters):
+	case formed && s.leader == "" && (outside == nil || !s.reachesQuorum()):
 		return notReady("has the cluster's data, and loads it once a quorum of voters is up"), false
 	case outside != nil:
 		return findings{outside}, true

@@ -2,7 +2,6 @@ package status
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/survival"
@@ -51,17 +50,4 @@ func survivalOf(layout *survival.Layout) *apipb.Survival {
 	}
 	s.Survives = !slices.ContainsFunc(s.Losses, func(l *apipb.Loss) bool { return !l.Survived })
 	return s
-}
-
-// outageSentence replaces the survival sentence while clients receive nothing. Otherwise it is empty.
-func (s *snapshot) outageSentence(found findings) string {
-	if s.isPartitionedEdge() {
-		return fmt.Sprintf("Edge %s has lost the cluster, and serves no clients: %s.", s.observer.ID, askAVoter)
-	}
-	for _, f := range found {
-		if finding.ClientsUnserved.Matches(f) {
-			return fmt.Sprintf("No required client of switch %s receives events: %s.", f.Object, f.Todo)
-		}
-	}
-	return ""
 }

@@ -24,14 +24,17 @@ type Observer struct {
 	DataRejected bool
 	// Findings are the node's own. They are needed only while it has no state, or DataRejected is true.
 	Findings []*apipb.Finding
+	// Stalemate is nil unless too many voters have outdated data ever to elect a leader.
+	Stalemate *apipb.Finding
 }
 
 // Judge adds the verdict, and every field that follows from it, to the gathered reports. nowMS is log time.
 func Judge(r *apipb.StatusResponse, v *fsm.State, nowMS int64, o Observer) {
 	addCover(r)
+	observed := r.Clients
 	r.Clients = clientsOf(v, r)
 	s := newSnapshot(r, v, nowMS)
-	s.observer = o
+	s.observer, s.observed = o, observed
 	if v.ClusterID() != "" && v.Island() == nil {
 		s.layout = survival.Observed(v, r)
 	}
@@ -43,7 +46,7 @@ func Judge(r *apipb.StatusResponse, v *fsm.State, nowMS int64, o Observer) {
 	}
 	r.Verdict = new(apipb.Verdict)
 	r.Findings, r.Verdict.Pending = s.splitPending(found)
-	group(r.Verdict, r.Findings)
+	s.group(r.Verdict, r.Findings)
 	s.tally(r.Findings, withoutState).conclude(r)
 
 	s.judgeClients(r)
@@ -65,12 +68,19 @@ func (s *snapshot) applyRules(found findings) findings {
 // splitPending sets aside the findings in their grace period. The leader times it, and ends it with the alarm.
 func (s *snapshot) splitPending(found findings) (shown, pending findings) {
 	for _, f := range found {
-		kind := finding.KindOf(f)
-		if kind.Grace > 0 && !s.hasAlarm(kind, f.Object) {
+		if hasGrace(f) && !s.hasAlarm(finding.KindOf(f), f.Object) {
 			pending = append(pending, f)
 		} else {
 			shown = append(shown, f)
 		}
 	}
 	return shown, pending
+}
+
+// hasGrace is false for clients that were lost with their node, because they cannot return soon.
+func hasGrace(f *apipb.Finding) bool {
+	if finding.ClientsUnserved.Matches(f) {
+		return isDeparture(f.Text)
+	}
+	return finding.KindOf(f).Grace > 0
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -42,10 +43,26 @@ var reportChanges = map[string]func(*apipb.StatusResponse){
 	"no-agent":   reporting("n2", finding.AgentMissing, finding.OK),
 	"at-e1":      connectedTo("e1"),
 	"at-n2":      connectedTo("n2"),
+	"cisco":      func(r *apipb.StatusResponse) { r.Clients[0].Kind = "cisco" },
+	"n2-down":    func(r *apipb.StatusResponse) { lost(r, 1) },
+	"ts-silent":  func(r *apipb.StatusResponse) { r.Clients[0].State = clientSilent },
+	"ts-gone":    func(r *apipb.StatusResponse) { MemberOf(r, "e1").ListenersKnown = true },
+	"ts-left":    leftListenerOf("pbx"),
+	"left-west":  leftListenerOf("west"),
+	"refused":    refuseEverywhere("192.0.2.7", "192.0.2.8"),
+	"pbx-down":   func(r *apipb.StatusResponse) { r.Switches[0].Status = "disabled" },
+	"pbx-silent": func(r *apipb.StatusResponse) { r.Links[0].SilentMs = 7250 },
+	"with-west": func(r *apipb.StatusResponse) {
+		r.Switches = append(r.Switches, &apipb.SwitchStatus{Name: "west", Status: "normal"})
+	},
 }
 
 // judged returns the status of a protected cluster with an edge, after some commands and changes.
 func judged(t *testing.T, commands, changes string) *apipb.StatusResponse {
+	return judgedBy(t, Observer{Uptime: time.Hour}, commands, changes)
+}
+
+func judgedBy(t *testing.T, o Observer, commands, changes string) *apipb.StatusResponse {
 	v, r := withEdge(t, "link "+commands)
 	for _, m := range r.Members {
 		m.State = "follower"
@@ -54,7 +71,7 @@ func judged(t *testing.T, commands, changes string) *apipb.StatusResponse {
 	for name := range strings.FieldsSeq(changes) {
 		reportChanges[name](r)
 	}
-	judge(r, v)
+	Judge(r, v, v.TimeMS(), o)
 	return r
 }
 
@@ -90,9 +107,9 @@ func TestVerdictAnswersItsQuestions(t *testing.T) {
 		{"optional", "", "ok ok ok []"},
 		{"add", "at-e1", "ok ok ok []"},
 		{"add session on-edge", "at-e1", "ok ok ok [attached]"},
-		{"add session on-edge", "at-e1 e1-drained", "ok ok degraded [missing]"},
-		{"add session on-edge restart", "at-e1", "ok ok ok [missing unsettled]"},
-		{"add session on-edge restart", "", "ok ok degraded [missing unsettled]"},
+		{"add session on-edge", "at-e1 e1-drained", "ok ok degraded [missing pending]"},
+		{"add session on-edge restart", "at-e1", "ok ok ok [missing pending unsettled]"},
+		{"add session on-edge restart", "", "ok ok degraded [missing pending unsettled]"},
 		{"add session on-edge cut-edge", "", "ok unhealthy unserved [missing]"},
 	} {
 		r := judged(t, c.commands, c.changes)
@@ -108,14 +125,16 @@ func TestLostSiteIsOneProblemUnlessOnlyOnePartHasFailed(t *testing.T) {
 		t.Errorf("with its voter and its edge: %v", p)
 	}
 	v := new(apipb.Verdict)
-	group(v, slices.DeleteFunc(r.Findings, finding.EdgeUnreachable.Matches))
+	(&snapshot{leader: "n1"}).group(v, slices.DeleteFunc(r.Findings, finding.EdgeUnreachable.Matches))
 	if len(v.Problems) != 3 || v.Problems[0].Consequences != nil {
 		t.Errorf("with only its voter: %v", v.Problems)
 	}
 }
 
 func TestClientOnAVoterIsSentBackToItsEdge(t *testing.T) {
-	for changes, want := range map[string]string{"at-n2": "run an edge", "at-n2 own-edge": "return each client"} {
+	for changes, want := range map[string]string{
+		"at-n2": "run an edge", "at-n2 own-edge": "to it: switch a T-Server pair over", "at-n2 own-edge cisco": "to it (docs",
+	} {
 		notes := judged(t, "add", changes).Verdict.Notes
 		if len(notes) != 1 || !strings.Contains(notes[0].Todo, want) {
 			t.Errorf("%s: got %v, want %q", changes, notes, want)

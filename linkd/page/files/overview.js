@@ -3,20 +3,20 @@ import {ask, hear, know, mayAct, seldom} from "./api.js";
 import {causes, span} from "./history.js";
 import {$, ago, count, el, nodeLink, number, table, time} from "./page.js";
 import {maxSwitches, topology} from "./topology.js";
-import {headline, notes, problems} from "./verdict.js";
+import {headline, isLeaderless, notes, problems} from "./verdict.js";
 
 export async function overview() {
   const [status, {failover}, rates, sites] = await Promise.all([ask("Status"), seldom("Failover"), seldom("Rates"), seldom("Sites")]);
-  const may = mayAct();
+  const may = mayAct() && !isLeaderless(status);
   know(status.members.map(m => m.apiAddress));
   return [
     headline(status),
     problems(status),
-    el("section", {}, topology({...status, clients: drawnClients(status)}, $("view").clientWidth)),
+    el("section", {}, topology({...status, clients: drawnClients(status), leaderless: isLeaderless(status)}, $("view").clientWidth)),
     notes(status),
     el("section", {}, el("h2", {}, "Nodes"), nodes(status, may)),
     (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),
-    sites.sites?.length > 1 && sites.sites.some(s => s.dns) && siteList(sites),
+    sites.sites?.length > 1 && sites.sites.some(s => s.dns) && siteList(sites, isLeaderless(status)),
     failover && failover.kind != "start" && lastFailover(failover),
     el("p", {class: "more"}, el("a", {href: "#history"}, "All failovers and alarms")),
   ];
@@ -33,7 +33,7 @@ function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {
   const over = {last: number(lastMs) || number(status.applied.nowMs), every: number(everyMs) || 10000};
   return el("section", {class: "switch"},
     el("h2", {}, `Switch ${s.name}: ${s.status}${s.reason ? ", " + s.reason : ""}`),
-    el("p", {class: "summary"}, `${number(s.monitored)} of ${count(s.devices, "DN")} monitored.`,
+    el("p", {class: "summary"}, isLeaderless(status) && "Old count: ", `${number(s.monitored)} of ${count(s.devices, "DN")} monitored.`,
       !s.monitored && " The switch reports no calls until a CTI client starts a monitor, or monitor_all = true is set for its provisioned DNs."),
     el("div", {class: "plots"}, plot("calls/s", r.calls, over), plot("events/s", r.events, over), plot("ms round trip to the switch", r.roundTrip, over)),
     s.servers ? servers(s, links, status) : undrawnLinks(s, links, status),
@@ -43,7 +43,7 @@ function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {
 }
 
 function linkButtons(s, links, status) {
-  if (s.servers || !status.leader) return [];
+  if (s.servers) return [];
   const standbys = Object.keys(links).filter(name => linkState(s, links[name], status) == "standby");
   return standbys.map(name => act(`Make link ${name} active`, `Make ${name} the active link of switch ${s.name}?`,
     "Holdline switches over now. Clients stay connected and calls are not affected.", "ChangeLink", {link: name, action: "SWITCH"}));
@@ -86,9 +86,9 @@ function serverState({state, sameAs, sinceMs}, now) {
 }
 
 /** siteList counts the calls and DNs of the sites that have DNs. */
-function siteList({sites, dnsWithoutSite, callsWithoutSite}) {
+function siteList({sites, dnsWithoutSite, callsWithoutSite}, isOld) {
   const filter = (view, s, text) => el("a", {href: `#${view}/@${encodeURIComponent(s.name)}`}, text);
-  return el("section", {}, el("h2", {}, "Calls and DNs by site"),
+  return el("section", {}, el("h2", {}, "Calls and DNs by site", isOld && " (old counts)"),
     table([], sites.filter(s => s.dns).map(s => [
       s.name, filter("calls", s, count(s.calls, "call")), filter("dns", s, count(s.dns, "DN")),
       s.outOfService && el("span", {class: "bad"}, `${s.outOfService} out of service`),
@@ -104,12 +104,12 @@ export function nodeState(m, now) {
 
 export const uptime = (m, now) => !m.error && m.sinceMs && ago(now - number(m.sinceMs));
 
-function nodes({members, applied, leader}, may) {
+function nodes({members, applied}, may) {
   const now = number(applied.nowMs);
   return table(["Node", "Site", "State", "Uptime", "Version", "Lag", ""], members.map(m => [
     m.edge ? el("span", {}, nodeLink(m.id), " (edge)") : nodeLink(m.id), m.site,
     m.error ? el("span", {class: "bad", title: m.error}, m.state) : nodeState(m, now), uptime(m, now), m.version, !m.error && lag(m),
-    may && !m.error && [leader && switchoverButton(m), drainButton(m)],
+    may && !m.error && [switchoverButton(m), drainButton(m)],
   ]));
 }
 

@@ -113,9 +113,9 @@ function drawReplication(edge, y, from, to) {
 
 /**
  * topology draws the operator API's members, switches and links, into so many px if they fit. Each client
- * has a name and a node, and is lost if it receives no events.
+ * has a name and a node, and is lost if it receives no events. A leaderless cluster replicates nothing.
  */
-export function topology({members, switches = [], links = [], clients = []}, room) {
+export function topology({members, switches = [], links = [], clients = [], leaderless = false}, room) {
   const switchBoxes = switches.slice(0, maxSwitches).map(s => ({name: s.name, classes: "", lines: ["switch " + s.name]}));
   const switchBox = name => switchBoxes.find(s => s.name == name);
   const servers = switches.flatMap(s => s.servers ?? []);
@@ -154,8 +154,8 @@ export function topology({members, switches = [], links = [], clients = []}, roo
   const label = [...linkBoxes, ...nodes, ...edges, ...absent].map(b => b.lines.join(" ")).join(", ");
   const drawing = svg("svg", {width, height, role: "img", "aria-label": label},
     sites.map(site => drawSite(site, sitesY, sitesEnd - sitesY)),
-    up.length > 1 ? svg("path", {class: "raft", d: `M${up[0].x} ${nodesY + up[0].height / 2}H${up.at(-1).x}`}) : [],
-    edges.filter(e => !e.down && up.length).map(e => drawReplication(e, nodesY + up[0].height / 2, up[0].x, up.at(-1).x)),
+    !leaderless && up.length > 1 ? svg("path", {class: "raft", d: `M${up[0].x} ${nodesY + up[0].height / 2}H${up.at(-1).x}`}) : [],
+    edges.filter(e => !leaderless && !e.down && up.length).map(e => drawReplication(e, nodesY + up[0].height / 2, up[0].x, up.at(-1).x)),
     linkBoxes.map(link => drawLine(switchBox(link.sw), link, link.kind)),
     connections,
     serving.map(n => drawLine(n, n.clients, n.down ? "down" : "active")),

@@ -1,5 +1,5 @@
 // The node's verdict: its headline, problems and notes.
-import {count, el} from "./page.js";
+import {count, el, time} from "./page.js";
 
 /** verdictOf also serves a node before 0.17, which sends no verdict. The page can fail over to one during an upgrade. */
 function verdictOf({verdict, health, findings = []}) {
@@ -12,12 +12,16 @@ function verdictOf({verdict, health, findings = []}) {
   };
 }
 
+/** isLeaderless tells whether the cluster can commit nothing, so that its state is old and no command works. */
+export const isLeaderless = status => ["no_leader", "leader_lost"].includes(verdictOf(status).condition);
+
 export function headline(status) {
   const verdict = verdictOf(status);
   return el("section", {class: "verdict " + verdict.condition},
     el("h1", {}, verdict.headline),
     status.survival && el("p", {class: "survival"}, status.survival.text),
-    el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}, ${count(status.streams, "event stream")}`,
+    el("p", {}, isLeaderless(status) && status.applied.timeMs && `Old counts, from ${time(status.applied.timeMs, true)}: `,
+      `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}, ${count(status.streams, "event stream")}`,
       verdict.recentGaps > 0 && [", ", el("a", {href: "#history"}, `${count(verdict.recentGaps, "gap")} in the last 24 hours`)]));
 }
 

@@ -1,0 +1,45 @@
+package node
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestEveryNodeReportsVotersThatAreAllRejectedCopies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := threeAndEdge(t)
+		defer c.end()
+		c.takeImages("n1", "n3")
+		c.virtual.say(c.nodes["n2"], "only in the image of n2")
+		c.takeImages("n2")
+		c.commitSome("lost")
+		c.restoreImages(voterIDs...)
+		time.Sleep(10 * time.Second)
+		for id, n := range c.nodes {
+			if s := n.Stalemate(t.Context()); s == nil || !slices.Equal(s.Outdated, voterIDs) || s.Newest != "n2" {
+				t.Errorf("%s reports %+v", id, s)
+			}
+		}
+		c.down("n2")
+		if s := c.nodes["n1"].Stalemate(t.Context()); s == nil || !slices.Equal(s.Unreachable, []string{"n2"}) {
+			t.Errorf("without n2, n1 reports %+v", s)
+		}
+	})
+}
+
+func TestOneCopyIsNoStalemate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _, old, behind := withOldImage(t)
+		defer c.end()
+		c.up(old)
+		c.up(behind)
+		time.Sleep(10 * time.Second)
+		for id, n := range c.nodes {
+			if s := n.Stalemate(t.Context()); s != nil {
+				t.Errorf("the third voter could restore the quorum, but %s reports %+v", id, s)
+			}
+		}
+	})
+}
