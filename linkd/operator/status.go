@@ -15,6 +15,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -72,7 +73,6 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 			r = other
 		}
 	}
-	var foremost uint64
 	for i, m := range r.Members {
 		if its, ok := said[m.Id]; ok {
 			own := status.MemberOf(its, m.Id)
@@ -85,7 +85,6 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 				}
 			}
 			r.Members[i] = own
-			foremost = max(foremost, own.Applied)
 			continue
 		}
 		m.State, m.Error = "unreachable", "its address is not known yet"
@@ -101,13 +100,23 @@ func (s *Service) gather(ctx context.Context) *apipb.StatusResponse {
 			}
 		}
 	}
-	for _, m := range r.Members {
-		if m.Error == "" && m.State != "island" {
+	countBehind(r.Members)
+	r.Links, r.Streams, r.Clients = links, streams, uses
+	return r
+}
+
+// countBehind compares the members' applied indexes. An excluded member can have another history, so its index says nothing.
+func countBehind(members []*apipb.Member) {
+	current := slices.DeleteFunc(slices.Clone(members), func(m *apipb.Member) bool { return m.Error != "" || finding.IsExcluded(m) })
+	var foremost uint64
+	for _, m := range current {
+		foremost = max(foremost, m.Applied)
+	}
+	for _, m := range current {
+		if m.State != "island" {
 			m.Behind = foremost - m.Applied
 		}
 	}
-	r.Links, r.Streams, r.Clients = links, streams, uses
-	return r
 }
 
 // worth orders the answers by whose word on the cluster counts: the leader's of the

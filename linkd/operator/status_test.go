@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/finding"
 	"github.com/holdline/holdline/linkd/internal/status"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -117,5 +118,16 @@ func TestASilentMemberIsNamed(t *testing.T) {
 	r := statusAt(t, 2*ask, silent.Addr().String(), l.Addr().String())
 	if m := status.MemberOf(r, "n2"); m.State != "unreachable" || m.Error != "no response in time" {
 		t.Errorf("n2 is %s: %q", m.State, m.Error)
+	}
+}
+
+func TestExcludedMemberPutsNoOtherBehind(t *testing.T) {
+	exclusion := []*apipb.Finding{NodeOutside.Finding(Degraded, "n3", "", finding.Excluded+"it has another history")}
+	members := []*apipb.Member{{Applied: 100, Leader: "n1"}, {Applied: 98, Leader: "n1"}, {Applied: 5000, Findings: exclusion}}
+	countBehind(members)
+	for i, want := range []uint64{0, 2, 0} {
+		if members[i].Behind != want {
+			t.Errorf("member %d is %d behind, want %d", i+1, members[i].Behind, want)
+		}
 	}
 }

@@ -113,6 +113,7 @@ func divergedStates(s *snapshot) findings {
 func hashMismatch(a, b *apipb.Member) string {
 	switch {
 	case a.Hash == "" || b.Hash == "" || a.Version != b.Version:
+	case finding.IsExcluded(a) || finding.IsExcluded(b): // it reports the cause itself
 	case a.HashIndex == b.HashIndex && a.Hash != b.Hash:
 		return fmt.Sprintf("%s and %s after entry %d", a.Id, b.Id, a.HashIndex)
 	case a.HashIndex < b.HashIndex && b.HashIndex <= a.Applied:

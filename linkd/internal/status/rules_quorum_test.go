@@ -85,7 +85,7 @@ func TestExcludedVoterIsOneProblemAndDoesNotCount(t *testing.T) {
 	for _, m := range r.Members {
 		m.State = "follower"
 	}
-	r.Members[2].Leader = ""
+	r.Members[2].Leader, r.Members[2].Hash = "", "0000"
 	r.Members[2].Findings = findings{finding.NodeOutside.New(finding.Degraded, "n3", "", finding.Excluded+"it has another history")}
 	judge(r, v)
 	if got := outline(r); !slices.Equal(got, []string{"node_outside:"}) || !strings.Contains(r.Survival.Text, "leave no quorum") {
