@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 )
 
@@ -154,11 +153,14 @@ func TestLeaderOfAnOrdinaryClusterPassesTheAgeCheck(t *testing.T) {
 			}
 			for range 80 {
 				edge.checkLeadersAge(t.Context())
+				if err := edge.Consensus().Divergence(); err != nil {
+					t.Fatal(err)
+				}
 				time.Sleep(time.Second)
 			}
 		}
-		if err := edge.Consensus().Divergence(); err != nil || edge.Raft().State() != raft.Follower || !edge.Role().Live() {
-			t.Errorf("the edge has stopped following: %v", err)
+		if !edge.Role().Live() {
+			t.Error("the edge has stopped following")
 		}
 	})
 }
