@@ -69,6 +69,7 @@ type Group struct {
 	silence   silence
 	duties    []Duty
 	ended     context.CancelFunc
+	closeLog  context.CancelFunc // ends the proposer
 	running   sync.WaitGroup
 }
 
@@ -130,13 +131,15 @@ func (g *Group) Start(ctx context.Context, t raft.Transport) error {
 		return fmt.Errorf("start Raft on node %s: %w", g.o.ID, err)
 	}
 	ctx, g.ended = context.WithCancel(context.WithoutCancel(ctx))
+	proposing, closeLog := context.WithCancel(ctx)
+	g.closeLog = closeLog
 	node.NotifyOfCommits(g.servesClients)
 	node.PaceSnapshots(g.replica.Late)
 	g.raft = node.Raft()
 	g.late.node.Store(node)
 	g.late.raft.Store(g.raft)
 	g.raft.RegisterObserver(g.contact())
-	g.running.Go(func() { g.proposer.Run(ctx) })
+	g.running.Go(func() { g.proposer.Run(proposing) })
 	g.running.Go(func() { g.watchLeader(ctx) })
 	g.running.Go(func() { g.lead(ctx) })
 	snapshot := func() { g.snapshot(ctx) }
@@ -154,6 +157,9 @@ func (g *Group) Stop(hangUp func() error) error {
 	g.running.Wait()
 	return errors.Join(hangUp(), g.late.node.Load().Shutdown())
 }
+
+// CloseLog fails all pending and later proposals. Call it after Start.
+func (g *Group) CloseLog() { g.closeLog() }
 
 // LastContact is when this member last heard from a leader. Call it after Start.
 func (g *Group) LastContact() time.Time { return g.late.node.Load().LastContact() }

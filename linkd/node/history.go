@@ -29,6 +29,7 @@ func (n *Node) watchHistory(ctx context.Context) {
 		if evidence := n.Consensus().Divergence(); evidence != nil {
 			n.log.Error("Raft log has another history than the leader's", "evidence", evidence)
 			n.admitter.observe(admission.Observation{Event: admission.Diverged})
+			_, _ = n.admitter.round(ctx, n.admitter.inspectRunning) // an edge rejoins at once; it fails only when ctx ends
 			return
 		}
 	}

@@ -1,12 +1,16 @@
 package node
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/proposer"
 )
 
 var voterIDs = []string{"n1", "n2", "n3"}
@@ -104,6 +108,12 @@ func TestEdgeAheadOfRestoredVotersSetsItsDataAside(t *testing.T) {
 					case why := <-c.ceded["e1"]:
 						if why != OtherHistory {
 							t.Errorf("the reason is %q", why)
+						}
+						synctest.Wait()
+						ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+						defer cancel()
+						if _, err := edge.Log().Propose(ctx, new(fsmpb.Command)); !errors.Is(err, proposer.ErrClosed) {
+							t.Errorf("a proposal would delay the edge's restart: %v", err)
 						}
 					case <-time.After(30 * time.Second):
 						t.Errorf("the edge keeps its data, and follows %q", edge.Role().Leader())

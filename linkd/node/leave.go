@@ -15,6 +15,9 @@ func (a *admitter) discard(ctx context.Context, reason string) admission.Observa
 	n := a.node
 	err := n.o.Renounce(reason, func() error { return n.leaveCluster(ctx) })
 	if err == nil {
+		if n.raftRuns() && n.Diverged() { // its clients' last proposals would only delay the restart
+			n.CloseLog()
+		}
 		return admission.Observation{Event: admission.Released}
 	}
 	if !n.raftRuns() && n.o.RejoinRequested() && n.quorumNeedsVote(ctx) {

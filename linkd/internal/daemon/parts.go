@@ -46,7 +46,7 @@ func (d *daemon) parts(ctx context.Context) []part {
 		//   - Goroutines of group: the proposer, the leader watch, the duties' runner and Raft snapshots.
 		//   - Duties of group: the feature level, log time and commit announcements.
 		//   - Goroutines of node: the crash watch and its updates, admission, the directories' ages, the first
-		//     election and state hash comparisons.
+		//     election, and the comparisons of histories and state hashes.
 		//   - Duties of node: the voters, reachability and probes of edges.
 		{name: "Raft", start: func(context.Context) error { return startRaft(ctx, d.env, d.node) }},
 
