@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/xsiviews"
+	"github.com/holdline/holdline/linkd/links/internal/xsp"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -24,107 +26,109 @@ const (
 	defaultCallAuditRate = 50
 )
 
-// auditCalls checks devices with live calls until the connection ends.
-func (vs *views) auditCalls() {
-	if vs.o.Audit == 0 {
+// callAudit checks the devices that have live calls. One goroutine runs it.
+type callAudit struct {
+	*link
+	// rate is in devices per second.
+	rate int
+	// window has a value for each check that is under way.
+	window chan struct{}
+	// next is when the next check may start.
+	next time.Time
+	// busySince has the time from which each device has had calls without a check.
+	busySince map[string]time.Time
+}
+
+func newCallAudit(l *link) *callAudit {
+	return &callAudit{link: l, rate: cmp.Or(l.o.CallAuditRate, defaultCallAuditRate), window: make(chan struct{}, max(1, l.o.MaxOutstanding/4))}
+}
+
+// run returns when the connection has ended.
+func (a *callAudit) run() {
+	if a.o.Audit == 0 {
 		return
 	}
-	rate := cmp.Or(vs.o.CallAuditRate, defaultCallAuditRate)
-	window := make(chan struct{}, max(1, vs.o.MaxOutstanding/4))
-	next := time.Now()
-	for range vs.Every(time.Second) {
-		if vs.backOff(forAuditing...) > 0 {
+	for range a.conn.Every(time.Second) {
+		if a.conn.BackOff(xsp.ForAuditing...) > 0 {
 			continue // audits do not compete with the retries
 		}
 		var due []string
-		vs.InTurn(func() { due = vs.dueForAudit(time.Now()) })
-		for _, device := range due[:min(len(due), rate)] {
-			if !vs.Pause(time.Until(next)) {
-				return
+		a.conn.InTurn(func() { due = a.dueDevices() })
+		for _, device := range due[:min(len(due), a.rate)] {
+			if a.awaitTurn() {
+				a.start(device)
 			}
-			select {
-			case window <- struct{}{}:
-			case <-vs.Done():
-				return
-			}
-			next = time.Now().Add(time.Second / time.Duration(rate))
-			still := false
-			vs.InTurn(func() {
-				if still = vs.needsAudit(device, time.Now()); still {
-					vs.byDevice[device].busySince = time.Now() // a device that fails must not block the others
-				}
-			})
-			if !still {
-				<-window
-				continue
-			}
-			vs.audit(device, func(bool) { <-window })
 		}
 	}
 }
 
-// audit checks one device's calls.
-func (vs *views) audit(device string, done func(ok bool)) {
-	if vs.o.kind(device) != person { // it has a single package
-		vs.subs.refreshAs(device, true, done)
+// dueDevices updates busySince, and lists the devices that need a check, oldest first. It must be called in turn.
+func (a *callAudit) dueDevices() (due []string) {
+	before := a.busySince
+	a.busySince = make(map[string]time.Time)
+	for _, device := range a.views.BusyDevices() {
+		a.busySince[device] = cmp.Or(before[device], time.Now())
+		if a.isDue(device) {
+			due = append(due, device)
+		}
+	}
+	slices.SortFunc(due, func(x, y string) int { return cmp.Or(a.busySince[x].Compare(a.busySince[y]), cmp.Compare(x, y)) })
+	return due
+}
+
+// isDue reports whether a device has had calls for callAuditAge without a check or a snapshot. It must be called in turn.
+func (a *callAudit) isDue(device string) bool {
+	age := min(time.Since(a.busySince[device]), time.Since(a.subs.SnapshotAt(device)))
+	return age >= callAuditAge && a.conn.Sink != nil && a.subs.Watches(device) && len(a.views.Live(device)) > 0
+}
+
+// awaitTurn keeps the rate, and takes a place in the window. It returns false if the connection has ended.
+func (a *callAudit) awaitTurn() bool {
+	a.conn.Pause(time.Until(a.next))
+	select {
+	case a.window <- struct{}{}:
+	case <-a.conn.Done():
+	}
+	a.next = time.Now().Add(time.Second / time.Duration(a.rate))
+	return a.conn.Err() == nil
+}
+
+// start begins a device's check if it is still due, and frees its place in the window afterwards.
+func (a *callAudit) start(device string) {
+	done := func(bool) { <-a.window }
+	var due bool
+	a.conn.InTurn(func() { due = a.isDue(device) })
+	if !due {
+		done(true)
 		return
 	}
-	vs.afterBackOff(driver.Background, forQuerying, func(ctx context.Context) {
-		if vs.unchanged(ctx, device) {
+	a.busySince[device] = time.Now() // a device that fails must not block the others
+	if !a.users.IsPerson(device) {   // it has a single package
+		a.subs.RefreshForAudit(device, done)
+		return
+	}
+	a.conn.AfterBackOff(driver.Background, xsp.ForQuerying, func(ctx context.Context) {
+		if a.isUnchanged(ctx, device) {
 			done(true)
 		} else {
-			vs.subs.refreshAs(device, true, done)
+			a.subs.RefreshForAudit(device, done)
 		}
 	}, func(error) { done(false) })
 }
 
-// unchanged reports whether the server has a user's calls as their last events reported them.
-func (vs *views) unchanged(ctx context.Context, device string) bool {
-	var halves []half
-	vs.InTurn(func() {
-		for _, h := range vs.of(device).live() {
-			halves = append(halves, *h)
-		}
-	})
+// isUnchanged reports whether the server has a user's calls as their last events reported them.
+func (a *callAudit) isUnchanged(ctx context.Context, device string) bool {
+	var halves []xsiviews.Half
+	a.conn.InTurn(func() { halves = a.views.Live(device) })
 	for _, h := range halves {
 		began := time.Now()
-		call, err := vs.client.User(vs.userID(device)).Call(ctx, h.id, false)
-		if vs.took(began, err) != nil {
+		call, err := a.userAt(device).Call(ctx, h.ID, false)
+		if a.conn.Observe(began, err) != nil {
 			return errors.Is(err, xsi.ErrOverload) // a refresh would add to the load
 		}
-		controllable := call.AllowAnswer == h.allowAnswer && call.AllowRetrieve == h.allowTalk
-		if call.State != h.state || call.ExtTrackingID != h.tracking || call.RecordingState != h.recording || !controllable {
+		if !h.Matches(call) {
 			return false
 		}
 	}
 	return true
-}
-
-// dueForAudit lists the devices that need a snapshot, those that have waited longest first.
-func (vs *views) dueForAudit(now time.Time) (due []string) {
-	for device := range vs.byDevice {
-		if vs.needsAudit(device, now) {
-			due = append(due, device)
-		}
-	}
-	slices.SortFunc(due, func(a, b string) int {
-		return cmp.Or(vs.byDevice[a].busySince.Compare(vs.byDevice[b].busySince), cmp.Compare(a, b))
-	})
-	return due
-}
-
-// needsAudit reports whether a device has had calls for callAuditAge since its last snapshot.
-func (vs *views) needsAudit(device string, now time.Time) bool {
-	v := vs.byDevice[device]
-	if v == nil || vs.Sink == nil {
-		return false
-	}
-	switch {
-	case len(v.live()) == 0:
-		v.busySince = time.Time{}
-		return false
-	case v.busySince.IsZero():
-		v.busySince = now
-	}
-	return now.Sub(v.busySince) >= callAuditAge && vs.subs.Watches(device)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/xsiintake"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -18,44 +19,28 @@ type userEvent struct {
 	data xsi.EventData
 }
 
-// callWith is a state in which every call has the parties 1000 and 6000.
-type callWith struct{ known }
-
-func (callWith) Call(string) (driver.Part, bool) {
-	return driver.Part{Parties: []driver.Party{{Device: "1000"}, {Device: "6000"}}}, true
-}
-
-// subscribedRig has two users and a route point whose first snapshots were empty, and a function that numbers their events.
+// subscribedRig has two users and a route point whose first snapshots were empty, and a function that numbers their
+// events. In its state, every call has the parties 1000 and 6000.
 func subscribedRig(t *testing.T) (*rig, func(userEvent)) {
 	r, numbers := newRig(t), map[string]int{}
-	r.c.o.State = callWith{known: known{r: r}}
-	for _, user := range []string{"1000", "1001", "6000"} {
-		r.watch(user)
-		r.c.views.of(user).whole = true
-	}
-	return r, func(e userEvent) {
-		a := r.event(e.user, e.data)
-		numbers[e.user]++
-		a.event.SequenceNumber = numbers[e.user]
-		r.c.inbox.take(a)
+	r.state.AnyCall.Parties = []driver.Party{{Device: "1000"}, {Device: "6000"}}
+	r.watchIdle("1000", "1001", "6000")
+	return r, func(u userEvent) {
+		e := r.event(u.user, u.data)
+		numbers[u.user]++
+		e.SequenceNumber = numbers[u.user]
+		r.take(e)
 	}
 }
 
 // mapped returns the new facts that change a connection.
 func (r *rig) mapped() (facts []string) {
-	r.c.InTurn(func() { facts = strings.Split(r.new(), "; ") })
+	r.c.InTurn(func() { facts = strings.Split(r.Take(), "; ") })
 	return slices.DeleteFunc(facts, func(f string) bool { return f == "" || strings.HasPrefix(f, "callinformation") })
 }
 
 // commitAll reports every fact so far as applied.
-func (r *rig) commitAll() {
-	r.c.InTurn(func() {
-		for _, settle := range r.settled {
-			settle(true)
-		}
-		r.settled = nil
-	})
-}
+func (r *rig) commitAll() { r.c.InTurn(func() { r.Settle(true) }) }
 
 // interleave shuffles events, and keeps each user's in order.
 func interleave(events []userEvent, rnd *rand.Rand) (shuffled []userEvent) {
@@ -136,7 +121,7 @@ func TestFactsDoNotDependOnTheOrderBetweenUsers(t *testing.T) {
 
 // Two phones ring at once, so the first one's exit never comes.
 func TestEventWithoutItsCauseIsMappedAtTheLimit(t *testing.T) {
-	for sinceClaim, limit := range map[time.Duration]time.Duration{0: failoverWait, time.Minute: causeWait} {
+	for sinceClaim, limit := range map[time.Duration]time.Duration{0: xsiintake.FailoverWait, time.Minute: xsiintake.CauseWait} {
 		synctest.Test(t, func(t *testing.T) {
 			r, receive := subscribedRig(t)
 			time.Sleep(sinceClaim)
@@ -148,7 +133,7 @@ func TestEventWithoutItsCauseIsMappedAtTheLimit(t *testing.T) {
 			r.want(strings.Join(r.mapped(), "; "), "delivered x/1000 calling=+555 called=1000")
 			time.Sleep(2 * time.Millisecond)
 			r.want(strings.Join(r.mapped(), "; "), "delivered x/1001 calling=+555 called=1001; established x/1001 calling=+555 called=1001")
-			time.Sleep(3 * gapWait)
+			time.Sleep(5 * time.Second)
 			r.want(strings.Join(r.mapped(), "; "), "") // the wait is no gap
 		})
 	}
@@ -157,13 +142,13 @@ func TestEventWithoutItsCauseIsMappedAtTheLimit(t *testing.T) {
 // The server holds 1000's next event until the slow commit of its previous one.
 func TestEffectWaitsWhileACommitDelaysItsCause(t *testing.T) {
 	for name, test := range map[string]struct{ commit, wait time.Duration }{
-		"slow commit":    {3 * time.Second, 3*time.Second + causeWait},
-		"stalled commit": {time.Minute, time.Minute + causeWait},
+		"slow commit":    {3 * time.Second, 3*time.Second + xsiintake.CauseWait},
+		"stalled commit": {time.Minute, time.Minute + xsiintake.CauseWait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r, receive := subscribedRig(t)
-				time.Sleep(failoverWait)
+				time.Sleep(xsiintake.FailoverWait)
 				receive(userEvent{"1000", told(xsi.CallReceived, call("a", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
 				commit := time.AfterFunc(test.commit, r.commitAll)
 				defer commit.Stop()
@@ -189,14 +174,14 @@ func TestBusyDeviceDelaysAnEffectOnlyUntilTheLimit(t *testing.T) {
 		receive(userEvent{"1000", told(xsi.CallReceived, ringing)})
 		receive(userEvent{"1001", told(xsi.CallReceived, call("b", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
 		began := time.Now()
-		for time.Since(began) < 2*causeLimit && !slices.Contains(r.mapped(), "delivered x/1001 calling=+555 called=1001") {
+		for time.Since(began) < 2*xsiintake.CauseLimit && !slices.Contains(r.mapped(), "delivered x/1001 calling=+555 called=1001") {
 			r.commitAll()
 			receive(userEvent{"1000", told(xsi.CallUpdated, ringing)})
 			time.Sleep(time.Second)
 			synctest.Wait()
 		}
-		if waited := time.Since(began); waited != causeLimit {
-			t.Errorf("the effect waited %s, want %s", waited, causeLimit)
+		if waited := time.Since(began); waited != xsiintake.CauseLimit {
+			t.Errorf("the effect waited %s, want %s", waited, xsiintake.CauseLimit)
 		}
 	})
 }
@@ -212,9 +197,9 @@ func TestEventThatAwaitsItsCausePrecedesOneOutsideItsCount(t *testing.T) {
 			receive(userEvent{"1001", told(xsi.CallReceived, call("b", "x", xsi.Terminator, xsi.CallAlerting, "1000"))})
 			r.want(strings.Join(r.mapped(), "; "), "")
 			next := r.event("1001", told(xsi.CallAnswered, call("b", "x", xsi.Terminator, xsi.CallActive, "1000")))
-			change(next.event)
-			r.c.subs.put("1001", &xsi.Subscription{SubscriptionID: next.event.SubscriptionID})
-			r.c.inbox.take(next)
+			change(next)
+			r.c.link.subs.Put(next.SubscriptionID, "1001")
+			r.take(next)
 			got := strings.Join(r.mapped(), "; ")
 			if !strings.HasPrefix(got, "delivered x/1001") || !strings.Contains(got, "established x/1001") {
 				t.Errorf("%s: %s", name, got)

@@ -1,20 +1,17 @@
-// Package xsilink drives one link to a BroadWorks: one XSP, with Xsi-Events and Xsi-Actions (package xsi). It
-// subscribes, sends requests, and maps the server's events to facts.
+// Package xsilink drives one link to a BroadWorks: one XSP, with Xsi-Events and Xsi-Actions (package xsi).
 //
-// Events come from one of two sources (source.go):
+// An event passes four steps, each in a package under linkd/links/internal:
 //
-//	shared set    All nodes' channels are in one channel set, and the leader's has the first priority. An
-//	              event is acknowledged once it is committed. Otherwise the server must send it again, and
-//	              the state machine knows it by its ID. See channels.go, inbox.go and order.go.
-//	hot standby   Each node has its own set and subscriptions, and acknowledges at once. Package ownset pairs
-//	              their events with the Raft log. See standby.go, ownchannel.go and ownfeed.go.
+//	source    sharedset or hotstandby receives it, and delivers each subscription's events in order.
+//	order     xsiintake has it wait for its cause at another user.
+//	mapping   xsiviews maps it to facts and notes, by the last reported state of its device.
+//	commit    xsiintake proposes those. The shared set then acknowledges the event.
 //
-// Either way, an event waits for its cause at another user (causes.go). The views then map it to facts, by
-// what was last reported of its device. Views and the order of events are replicated (notes.go).
+// Open chooses the source (open.go), and Lead begins a failover (lead.go). Package xsp has the connection to the
+// XSP, xsisubs the subscriptions, and xsiusers the user IDs.
 //
-// A refresh of a subscription brings a snapshot (refresh.go). doubts.go recognises the failover of an
-// Application Server, and callaudit.go finds users and queues whose calls differ from the state. Routing is in
-// routing.go and offers.go, and supervision in supervision.go and supervisorfacts.go.
+// This package itself carries out the clients' requests (execute.go), and finds what events have failed to
+// report (audits.go, services.go).
 //
-// The package never chooses a link, decides what is monitored, or repeats a request that may have been obeyed.
+// The package never chooses a link, decides what is monitored, or repeats a request that may have been carried out.
 package xsilink

@@ -2,132 +2,66 @@ package xsilink
 
 import (
 	"context"
-	"errors"
-	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// forwardTypes are the forwardingTypes of ECMA-323 for the forwardings.
-var forwardTypes = map[xsi.EventType]string{
-	xsi.CallForwardingAlways:   "forwardImmediate",
-	xsi.CallForwardingBusy:     "forwardBusy",
-	xsi.CallForwardingNoAnswer: "forwardNoAns",
+// agentStates has BroadWorks' states by RequestedAgentState (ECMA-323).
+var agentStates = map[string]xsi.AgentState{
+	"loggedOn": xsi.AgentSignIn, "loggedOff": xsi.AgentSignOut, "ready": xsi.AgentAvailable,
+	"notReady": xsi.AgentUnavailable, "workingAfterCall": xsi.AgentWrapUp,
 }
 
-// serviceFact maps how do not disturb or a forwarding is set; nil: it is neither.
-func (vs *views) serviceFact(device string, e *xsi.ServiceEvent) *fsmpb.Fact {
-	on := e.Active != nil && *e.Active && !e.Unassigned
-	if e.Type == xsi.DoNotDisturb {
-		return feature(device, &fsmpb.FeatureEvent{Type: fsmpb.EventType_DO_NOT_DISTURB, On: on})
+// forwardServices are the services by the forwardingTypes of ECMA-323; forwarding
+// without a type is immediate.
+var forwardServices = map[string]xsi.ServiceName{
+	"":                 xsi.ServiceCallForwardingAlways,
+	"forwardImmediate": xsi.ServiceCallForwardingAlways,
+	"forwardBusy":      xsi.ServiceCallForwardingBusy,
+	"forwardNoAns":     xsi.ServiceCallForwardingNoAnswer,
+}
+
+// feature is action for a request that changes a user's settings. Both results are nil for any other.
+func (r *request) feature() (a act, refusal *fsmpb.Outcome) {
+	q := r.Request
+	service := func(s xsi.Service) act {
+		return func(r *request, ctx context.Context) error { return r.user.SetService(ctx, s) }
 	}
-	kind, ok := forwardTypes[e.Type]
-	if !ok {
-		return nil
-	}
-	to := number(e.ForwardTo)
-	if g, hosts := vs.desks.guestAt(device); hosts && !on && e.Type == xsi.CallForwardingAlways {
-		on, to = true, g.agent // the event is the guest's, to whom the host is forwarded
-	}
-	return feature(device, &fsmpb.FeatureEvent{Type: fsmpb.EventType_FORWARDING, On: on, Forward: &fsmpb.Forward{Type: kind, On: on, Destination: to}})
-}
-
-func feature(device string, e *fsmpb.FeatureEvent) *fsmpb.Fact {
-	e.Via, e.Device = device, device
-	return &fsmpb.Fact{Body: &fsmpb.Fact_Feature{Feature: e}}
-}
-
-// How do not disturb and the forwardings were set while nobody listened: the interface's
-// public facts don't say whether a subscription or its refresh tells. So each is asked
-// for once, behind everything else, when a user is first subscribed to, and after each gap. An event
-// counts for more than the answer, which may be older. A new leader does not ask again, because the
-// answer could overtake events that are still to be redelivered.
-
-// services are the services by the packages that tell of them.
-var services = map[xsi.Package]xsi.ServiceName{
-	xsi.PackageDoNotDisturb:           xsi.ServiceDoNotDisturb,
-	xsi.PackageCallForwardingAlways:   xsi.ServiceCallForwardingAlways,
-	xsi.PackageCallForwardingBusy:     xsi.ServiceCallForwardingBusy,
-	xsi.PackageCallForwardingNoAnswer: xsi.ServiceCallForwardingNoAnswer,
-}
-
-// serviceOf is one user's service, by the type of its event.
-type serviceOf struct {
-	device string
-	event  xsi.EventType
-}
-
-func serviceNamed(device string, name xsi.ServiceName) serviceOf {
-	return serviceOf{device, xsi.EventType(name + "Event")}
-}
-
-// forgetServices notes that a device's service events may be outdated.
-func (vs *views) forgetServices(device string) {
-	vs.changed[device] = true
-	for _, name := range services {
-		delete(vs.services, serviceNamed(device, name))
-	}
-}
-
-// recheckServices queries a device's services after a gap, unless that is already queued. It must be
-// called in turn.
-func (vs *views) recheckServices(device string) {
-	vs.forgetServices(device)
-	for _, p := range vs.subs.packages(device) {
-		name, ok := services[p]
-		if of := serviceNamed(device, name); ok && !vs.looking[of] {
-			vs.looking[of] = true
-			vs.lookLater(device, name)
+	switch q.Service {
+	case fsmpb.Service_SET_AGENT_STATE:
+		state, ok := agentStates[q.Option]
+		switch {
+		case !ok:
+			return nil, refuse("operation", "invalidAgentState")
+		case q.Group != "" && !r.o.GenesysConnector && (q.AgentId == "" || q.AgentId == q.Device):
+			return nil, refuse("operation", "invalidAgentGroup") // BroadWorks has one state for all queues
 		}
+		if a = r.hotDesk(state); a != nil {
+			return a, nil
+		}
+		if q.AgentId != "" && q.AgentId != r.users.AgentID(q.Device) {
+			return nil, refuse("operation", "invalidAgentIdentifier") // an agent is the user
+		}
+		return func(r *request, ctx context.Context) error { return r.user.SetAgent(ctx, agentSetting(state, q)) }, nil
+	case fsmpb.Service_SET_DO_NOT_DISTURB:
+		return service(xsi.Service{Name: xsi.ServiceDoNotDisturb, Active: &q.On}), nil
+	case fsmpb.Service_SET_FORWARDING:
+		s := xsi.Service{Name: forwardServices[q.Option], Active: &q.On}
+		if s.Name == "" {
+			return nil, refuse("operation", "invalidForwardingType")
+		}
+		if q.On {
+			s.ForwardTo = xsi.Address{URI: q.Destination} // empty: where it went before
+		}
+		return service(s), nil
 	}
+	return nil, nil
 }
 
-// refreshServices refreshes the extra subscriptions to services that an earlier link has made. The server
-// then repeats their events (§4.7.8, §4.7.13), whose numbers show whether it has dropped any since.
-func (s *subscriptions) refreshServices(device string) {
-	for _, p := range s.packages(device) {
-		if _, ok := services[p]; ok {
-			s.refreshPackage(device, p)
-		}
+func agentSetting(state xsi.AgentState, q *fsmpb.Request) xsi.CallCenter {
+	if state != xsi.AgentUnavailable {
+		return xsi.CallCenter{State: state}
 	}
-}
-
-// lookAtServices asks how the services of a device are.
-func (vs *views) lookAtServices(device string) {
-	for _, p := range vs.subs.packages(device) {
-		if name, ok := services[p]; ok {
-			vs.lookLater(device, name)
-		}
-	}
-}
-
-func (vs *views) lookLater(device string, name xsi.ServiceName) {
-	dropped := func(error) { delete(vs.looking, serviceNamed(device, name)) }
-	vs.afterBackOff(driver.Idle, forQuerying, func(ctx context.Context) { vs.lookAt(ctx, device, name) }, dropped)
-}
-
-func (vs *views) lookAt(ctx context.Context, device string, name xsi.ServiceName) {
-	of := serviceNamed(device, name)
-	told := false
-	if vs.InTurn(func() { told = vs.services[of]; delete(vs.looking, of) }); told {
-		return
-	}
-	began := time.Now()
-	s, err := vs.client.User(vs.userID(device)).Service(ctx, name)
-	if err = vs.took(began, err); err != nil {
-		if errors.Is(err, xsi.ErrOverload) && vs.subs.Watches(device) {
-			vs.lookLater(device, name)
-		} else if ctx.Err() == nil && !refused(err) { // who lacks the service has it off
-			vs.log.Info("cannot query a user service: its state is unknown until it changes", "device", device, "service", name, "error", err)
-		}
-		return
-	}
-	vs.InTurn(func() {
-		if !vs.services[of] && vs.subs.Watches(device) {
-			vs.services[of], vs.changed[device] = true, true
-			vs.Tell(vs.serviceFact(device, &xsi.ServiceEvent{Type: of.event, Active: s.Active, ForwardTo: s.ForwardTo}))
-		}
-	})
+	return xsi.CallCenter{State: state, UnavailableCode: q.Reason}
 }

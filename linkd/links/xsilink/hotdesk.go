@@ -1,13 +1,13 @@
 package xsilink
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"sync"
+	"time"
 
-	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/xsiusers"
+	"github.com/holdline/holdline/linkd/links/internal/xsp"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -16,79 +16,27 @@ import (
 // and its DN stands for the guest's user in subscriptions, events and requests. The state has the
 // association as the agent ID at the host, so every leader knows it.
 
-// guest is a user that is logged on at a host.
-type guest struct{ agent, user string }
+// vacateRetry follows a failure to end an association.
+const vacateRetry = 2 * time.Second
 
-// desks are the associations of guests with hosts.
-type desks struct {
-	mu       sync.Mutex
-	guests   map[string]guest  // by the host's DN
-	hosts    map[string]string // DNs by the guest's user ID
-	changing map[string]bool   // hosts' DNs and guests' user IDs
-}
-
-func (d *desks) guestAt(host string) (guest, bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	g, ok := d.guests[host]
-	return g, ok
-}
-
-func (d *desks) hostOf(user string) string {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.hosts[user]
-}
-
-// set stores a host's guest; the zero guest ends the association.
-func (d *desks) set(host string, g guest) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	delete(d.hosts, d.guests[host].user)
-	if delete(d.guests, host); g != (guest{}) {
-		d.guests[host], d.hosts[g.user] = g, host
-	}
-}
-
-// change runs do, unless the host or the guest has another association or is being changed.
-func (d *desks) change(host string, g guest, do func() error) error {
-	d.mu.Lock()
-	busy := d.changing[host] || d.changing[g.user]
-	taken := cmp.Or(d.guests[host].user, g.user) != g.user || cmp.Or(d.hosts[g.user], host) != host
-	if !busy && !taken {
-		d.changing[host], d.changing[g.user] = true, true
-	}
-	d.mu.Unlock()
+// changeDesk runs change, unless the host or the guest has another association or is being changed.
+func (l *link) changeDesk(host string, g xsiusers.Guest, change func() error) error {
+	release, err := l.users.Reserve(host, g)
 	switch {
-	case busy:
+	case errors.Is(err, xsiusers.ErrChanging):
 		return reject("systemResourceAvailibility", "resourceBusy")
-	case taken:
+	case err != nil:
 		return reject("operation", "invalidAgentState")
 	}
-	defer func() {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		delete(d.changing, host)
-		delete(d.changing, g.user)
-	}()
-	return do()
-}
-
-// agentID is the ID of the agent at a device, which is also its number.
-func (l *link) agentID(device string) string {
-	g, _ := l.desks.guestAt(device)
-	return cmp.Or(g.agent, device)
-}
-
-func (l *link) guest(agent string) guest {
-	return guest{agent, l.ownUserID(cmp.Or(l.dn(agent), agent))}
+	defer release()
+	return change()
 }
 
 // inheritGuests reads the associations that earlier leaders made.
 func (l *link) inheritGuests() {
 	if l.o.Hoteling && l.o.GenesysConnector {
-		for host, agent := range l.o.state().Guests() {
-			l.desks.set(host, l.guest(agent))
+		for host, agent := range l.state.Guests() {
+			l.users.SetGuest(host, l.users.AsGuest(agent))
 		}
 	}
 }
@@ -96,27 +44,27 @@ func (l *link) inheritGuests() {
 // hotDesk finds the action of a SetAgentState that begins or ends hoteling; nil for any other.
 func (r *request) hotDesk(state xsi.AgentState) act {
 	q := r.Request
-	g, hosts := r.desks.guestAt(q.Device)
-	named := q.AgentId != "" && q.AgentId != r.agentID(q.Device)
+	g, hosts := r.users.GuestAt(q.Device)
+	named := q.AgentId != "" && q.AgentId != r.users.AgentID(q.Device)
 	switch {
 	case !r.o.Hoteling:
 		return nil
-	case !r.o.GenesysConnector && named && r.dn(q.AgentId) != "" && q.Group == "":
+	case !r.o.GenesysConnector && named && r.users.DN(q.AgentId) != "" && q.Group == "":
 		return func(r *request, ctx context.Context) error { return r.visit(ctx, state) }
 	case !r.o.GenesysConnector, !named && (!hosts || state != xsi.AgentSignOut):
 		return nil
 	case named:
-		g = r.guest(q.AgentId)
+		g = r.users.AsGuest(q.AgentId)
 	}
-	if g.user == r.ownUserID(q.Device) {
+	if g.User == r.users.OwnUserID(q.Device) {
 		return nil
 	}
 	return func(r *request, ctx context.Context) error {
-		return r.desks.change(q.Device, g, func() error {
+		return r.changeDesk(q.Device, g, func() error {
 			if state != xsi.AgentSignOut {
 				return r.occupy(ctx, g, state)
 			}
-			if err := r.client.User(g.user).SetAgent(ctx, xsi.CallCenter{State: state}); err != nil && (!hosts || !refused(err)) {
+			if err := r.conn.Client.User(g.User).SetAgent(ctx, xsi.CallCenter{State: state}); err != nil && (!hosts || !xsp.Refused(err)) {
 				return err
 			}
 			return r.vacate(ctx, q.Device, g)
@@ -127,9 +75,9 @@ func (r *request) hotDesk(state xsi.AgentState) act {
 // visit sets the state of a guest whose calls and events stay at its own DN.
 func (r *request) visit(ctx context.Context, state xsi.AgentState) error {
 	q := r.Request
-	guest := r.client.User(r.userID(r.dn(q.AgentId)))
+	guest := r.userAt(r.users.DN(q.AgentId))
 	if state == xsi.AgentSignIn {
-		if err := guest.SetHotelingHost(ctx, r.userID(q.Device)); err != nil {
+		if err := guest.SetHotelingHost(ctx, r.users.UserID(q.Device)); err != nil {
 			return err
 		}
 	}
@@ -137,9 +85,9 @@ func (r *request) visit(ctx context.Context, state xsi.AgentState) error {
 	switch {
 	case state == xsi.AgentSignOut && err == nil:
 		return guest.SetHotelingHost(ctx, "")
-	case state == xsi.AgentSignIn && refused(err):
+	case state == xsi.AgentSignIn && xsp.Refused(err):
 		if back := guest.SetHotelingHost(xsi.Unthrottled(ctx), ""); back != nil {
-			r.log.Warn("hoteling guest stays at its host although its sign-in was refused", "device", q.Device, "error", back)
+			r.conn.Log.Warn("hoteling xsiusers.Guest stays at its host although its sign-in was refused", "device", q.Device, "error", back)
 		}
 	}
 	return err
@@ -147,10 +95,10 @@ func (r *request) visit(ctx context.Context, state xsi.AgentState) error {
 
 // occupy logs a guest on at the request's device. The association comes first, because BroadWorks
 // checks both users with it. A later step that is refused undoes the association.
-func (r *request) occupy(ctx context.Context, g guest, state xsi.AgentState) error {
+func (r *request) occupy(ctx context.Context, g xsiusers.Guest, state xsi.AgentState) error {
 	device := r.Request.Device
-	host, visitor := r.client.User(r.ownUserID(device)), r.client.User(g.user)
-	if err := visitor.SetHotelingHost(ctx, r.ownUserID(device)); errors.Is(err, xsi.ErrNotFound) {
+	host, visitor := r.conn.Client.User(r.users.OwnUserID(device)), r.conn.Client.User(g.User)
+	if err := visitor.SetHotelingHost(ctx, r.users.OwnUserID(device)); errors.Is(err, xsi.ErrNotFound) {
 		return reject("operation", "invalidAgentIdentifier")
 	} else if err != nil {
 		return err
@@ -158,21 +106,22 @@ func (r *request) occupy(ctx context.Context, g guest, state xsi.AgentState) err
 	if state == xsi.AgentSignIn {
 		state = xsi.AgentUnavailable
 	}
-	setting, hostIsAgent := agentSetting(state, r.Request), false
-	err := host.SetService(ctx, xsi.Service{Name: xsi.ServiceCallForwardingAlways, Active: new(true), ForwardTo: xsi.Address{URI: g.agent}})
+	setting := agentSetting(state, r.Request)
+	err := host.SetService(ctx, xsi.Service{Name: xsi.ServiceCallForwardingAlways, Active: new(true), ForwardTo: xsi.Address{URI: g.Agent}})
 	if err == nil {
 		err = signIn(ctx, visitor, setting)
 	}
 	if err != nil {
 		if back := r.vacate(xsi.Unthrottled(ctx), device, g); back != nil {
-			r.log.Warn("hoteling guest stays at its host although its sign-in was refused", "device", device, "error", back)
+			r.conn.Log.Warn("hoteling xsiusers.Guest stays at its host although its sign-in was refused", "device", device, "error", back)
 		}
 		return err
 	}
-	r.InTurn(func() { v := r.views.of(device); hostIsAgent = v.agent != nil || !v.agentKnown })
-	if hostIsAgent {
-		if err := host.SetAgent(ctx, xsi.CallCenter{State: xsi.AgentSignOut}); err != nil && !refused(err) {
-			r.log.Warn("hoteling host not signed out", "device", device, "error", err)
+	var signedIn, known bool
+	r.conn.InTurn(func() { signedIn, known = r.views.Agent(device) })
+	if signedIn || !known {
+		if err := host.SetAgent(ctx, xsi.CallCenter{State: xsi.AgentSignOut}); err != nil && !xsp.Refused(err) {
+			r.conn.Log.Warn("hoteling host not signed out", "device", device, "error", err)
 		}
 	}
 	r.rebind(ctx, device, g, &xsi.AgentStateInfo{State: state, UnavailableCode: setting.UnavailableCode})
@@ -181,79 +130,68 @@ func (r *request) occupy(ctx context.Context, g guest, state xsi.AgentState) err
 
 // signIn signs an agent in, who may be signed in already, and sets its state.
 func signIn(ctx context.Context, agent xsi.User, to xsi.CallCenter) error {
-	if err := agent.SetAgent(ctx, xsi.CallCenter{State: xsi.AgentSignIn}); err != nil && !refused(err) {
+	if err := agent.SetAgent(ctx, xsi.CallCenter{State: xsi.AgentSignIn}); err != nil && !xsp.Refused(err) {
 		return err
 	}
 	return agent.SetAgent(ctx, to)
 }
 
 // vacate cancels a host's forwarding and ends its association with a guest.
-func (q *requests) vacate(ctx context.Context, device string, g guest) error {
+func (q *requests) vacate(ctx context.Context, device string, g xsiusers.Guest) error {
 	off := xsi.Service{Name: xsi.ServiceCallForwardingAlways, Active: new(false)}
-	if err := q.client.User(q.ownUserID(device)).SetService(ctx, off); err != nil && !refused(err) {
+	if err := q.conn.Client.User(q.users.OwnUserID(device)).SetService(ctx, off); err != nil && !xsp.Refused(err) {
 		return err
 	}
-	if err := q.client.User(g.user).SetHotelingHost(ctx, ""); err != nil && !refused(err) {
+	if err := q.conn.Client.User(g.User).SetHotelingHost(ctx, ""); err != nil && !xsp.Refused(err) {
 		return err
 	}
-	if _, hosts := q.desks.guestAt(device); hosts {
-		q.rebind(ctx, device, guest{}, nil)
+	if _, hosts := q.users.GuestAt(device); hosts {
+		q.rebind(ctx, device, xsiusers.Guest{}, nil)
 	}
 	return nil
 }
 
 // vacateLater ends the association of a guest that has signed out, however it did that.
 func (q *requests) vacateLater(device string) {
-	g, hosts := q.desks.guestAt(device)
+	g, hosts := q.users.GuestAt(device)
 	if !hosts {
 		return
 	}
-	q.later(driver.Watching, func(ctx context.Context) {
-		signedOut := false
-		q.InTurn(func() { signedOut = q.views.of(device).agent == nil })
-		if now, _ := q.desks.guestAt(device); now != g || !signedOut {
+	q.conn.Later(driver.Watching, func(ctx context.Context) {
+		var signedIn bool
+		q.conn.InTurn(func() { signedIn, _ = q.views.Agent(device) })
+		if now, _ := q.users.GuestAt(device); now != g || signedIn {
 			return
 		}
-		if q.desks.change(device, g, func() error { return q.vacate(ctx, device, g) }) != nil {
-			q.Go(func() {
-				if q.Pause(tapRetry) {
-					q.vacateLater(device)
-				}
-			})
+		if q.changeDesk(device, g, func() error { return q.vacate(ctx, device, g) }) != nil {
+			q.conn.After(vacateRetry, func() { q.vacateLater(device) })
 		}
 	}, nil)
 }
 
 // rebind makes a host's DN stand for a guest in some state, or with the zero guest for its own user again.
-func (q *requests) rebind(ctx context.Context, device string, g guest, state *xsi.AgentStateInfo) {
-	subs, vs := q.views.subs, q.views
-	watched, own := subs.Watches(device), q.device(g.user)
-	subs.end(ctx, device)
-	ownWatched := subs.Watches(own)
-	subs.end(ctx, own)
-	q.InTurn(func() {
+func (q *requests) rebind(ctx context.Context, device string, g xsiusers.Guest, state *xsi.AgentStateInfo) {
+	watched, own := q.subs.Watches(device), q.users.Device(g.User)
+	q.subs.Unsubscribe(ctx, device)
+	ownWatched := q.subs.Watches(own)
+	q.subs.Unsubscribe(ctx, own)
+	q.conn.InTurn(func() {
 		if ownWatched {
-			q.log.Warn("hoteling guest is also a monitored DN: its events are reported at the host until it logs off", "device", own, "host", device)
-			q.Tell(vs.agentFact(fsmpb.EventType_AGENT_LOGGED_OFF, own, ""))
-			vs.forget(own)
-			subs.ended(own)
+			q.conn.Log.Warn("hoteling xsiusers.Guest is also a monitored DN: its events are reported at the host until it logs off", "device", own, "host", device)
+			q.tell(q.views.LogOff(own))
+			q.subs.Ended(own)
 		}
-		q.Tell(vs.agentFact(fsmpb.EventType_AGENT_LOGGED_OFF, device, ""))
-		q.desks.set(device, g)
-		vs.forget(device)
-		q.Tell(vs.serviceFact(device, &xsi.ServiceEvent{Type: xsi.CallForwardingAlways}))
-		if state != nil {
-			for _, f := range vs.agentFacts(device, state) {
-				q.Tell(f)
-			}
-		}
+		q.tell(q.views.LogOff(device))
+		q.users.SetGuest(device, g)
+		q.tell(q.views.Rebind(device, state)...)
 	})
 	if !watched {
 		return
 	}
-	if subs.subscribe(ctx, device); subs.Watches(device) {
-		vs.lookAtServices(device)
+	q.subs.Subscribe(ctx, device) // the state's monitor goes on, and needs no fact
+	if q.subs.Watches(device) {
+		q.services.query(device)
 	} else {
-		q.InTurn(func() { subs.ended(device) })
+		q.conn.InTurn(func() { q.subs.Ended(device) })
 	}
 }

@@ -10,28 +10,10 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
+	"github.com/holdline/holdline/linkd/links/internal/xsp"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/xsi"
 )
-
-// kind is what sort of device has to be subscribed to.
-type kind int
-
-const (
-	person     kind = iota // a user
-	queue                  // the virtual user that is a call center
-	routePoint             // the virtual user that is a route point
-)
-
-func (o *Options) kind(device string) kind {
-	switch o.State.Kind(device) {
-	case fsmpb.DeviceKind_ACD:
-		return queue
-	case fsmpb.DeviceKind_ROUTE_POINT:
-		return routePoint
-	}
-	return person
-}
 
 // Replicated is implemented by a driver.State that has what BroadWorks' snapshots do not show.
 type Replicated interface {
@@ -48,12 +30,6 @@ type Replicated interface {
 var _ Replicated = contract.State(nil)
 
 func (o *Options) state() contract.State { return contract.StateOf(o.State) }
-
-// liveCall returns the state's call with a tracking ID; it has no parties if there is none.
-func (o *Options) liveCall(tracking string) (call driver.Part) {
-	call, _ = o.state().Call(tracking)
-	return call
-}
 
 // Options of a link. Every field must be set, but for those that say otherwise.
 type Options struct {
@@ -87,15 +63,14 @@ type Options struct {
 	SetID         string // channel set, the same on all nodes and for ever
 	ApplicationID string // unique for each cluster under one user
 
-	// State is what the link may ask of the state. While its last claim was made for others,
-	// events that come here are sent on to them.
+	// State is the replicated state.
 	State driver.State
 
 	// Keep stores collected digits outside the Raft log; nil: they are dropped.
 	Keep func(secret []byte) *fsmpb.SecretRef
 
 	Logger hclog.Logger
-	Trace  *trace.Source // keeps what is said; nil: nobody does
+	Trace  *trace.Source // records the messages; nil: they are not recorded
 	// Odd, if set, counts what was forgiven or skipped, by what it was.
 	Odd func(what string)
 
@@ -105,3 +80,33 @@ type Options struct {
 
 // hasHost reports whether the connection belongs to a node that can have its own subscriptions.
 func (o *Options) hasHost() bool { return o.node != nil && o.state().Host() != nil }
+
+// sharedNames are those of the cluster's shared channel set.
+func (o *Options) sharedNames() xsp.Names {
+	return xsp.Names{SetID: o.SetID, ApplicationID: o.ApplicationID, Controller: o.Controller}
+}
+
+// ofXSP returns the options of the connection to the XSP.
+func (o *Options) ofXSP(names xsp.Names) xsp.Options {
+	return xsp.Options{
+		Link: o.Link, Names: names, Limits: o.Limits,
+		Servers: o.Servers, Self: o.Self, Dial: o.Dial, Alternatives: o.Alternatives, Siblings: o.siblings,
+		TLSConfig: o.TLSConfig, Version: o.Version, Throttle: o.Throttle,
+		User: o.User, Password: o.Password, ReadPassword: o.ReadPassword, Credentials: o.Credentials,
+		Expires: o.Expires, Heartbeat: o.Heartbeat,
+		Logger: o.Logger, Trace: o.keep, Odd: o.Odd,
+	}
+}
+
+// siblings returns the XSPs of this node's other connections to the switch.
+func (o *Options) siblings() (others []*xsp.Conn) {
+	if o.Siblings == nil {
+		return nil
+	}
+	for _, conn := range o.Siblings() {
+		if other, ok := conn.(*Conn); ok {
+			others = append(others, other.link.conn)
+		}
+	}
+	return others
+}

@@ -12,6 +12,8 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/linkd/links/internal/xsiintake"
+	"github.com/holdline/holdline/linkd/links/internal/xsitest"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -54,10 +56,9 @@ func newPickupRig(t *testing.T) *pickupRig {
 	}}}})
 	r.pbx.Watch(users...)
 	r.rig, r.take = subscribedRig(t)
-	r.c.o.State = known{r: r.rig}
-	r.watch("1002")
-	r.c.views.of("1002").whole = true
-	time.Sleep(failoverWait)
+	r.state.AnyCall.Parties = nil
+	r.watchIdle("1002")
+	time.Sleep(xsiintake.FailoverWait)
 	return r
 }
 
@@ -71,16 +72,16 @@ func (r *pickupRig) play(events []userEvent, interval time.Duration) (received [
 	}
 	for range events {
 		r.commitAll()
-		time.Sleep(2 * causeWait)
+		time.Sleep(2 * xsiintake.CauseWait)
 	}
 	var facts []*fsmpb.Fact
-	r.c.InTurn(func() { facts, r.facts = r.facts, nil })
+	r.c.InTurn(func() { facts, r.Facts = r.Facts, nil })
 	for _, f := range facts {
 		r.pbx.Fact(f)
 	}
 	_ = r.pbx.View().Feed().After(from, func(record *fsm.Record) bool {
 		if c := record.GetCall(); c != nil && c.Type != fsmpb.EventType_CALL_INFORMATION {
-			received = append(received, fmt.Sprint(word(c.Type), " ", c.Device))
+			received = append(received, fmt.Sprint(xsitest.Word(c.Type), " ", c.Device))
 		}
 		return true
 	})
@@ -136,7 +137,7 @@ func checkPickup(t *testing.T, caller string, events []userEvent, interval time.
 	r.play(pickupEvents(caller, ringingCall), 0)
 	received := r.play(events, interval)
 	r.want(r.describe(), "[["+caller+":CONNECTED 1002:CONNECTED]] doubts 0")
-	tracking := r.c.views.byDevice["1002"].halves[0].tracking
+	tracking := r.c.link.views.Live("1002")[0].Tracking
 	r.play(pickupEvents(caller, "1002 Released "+tracking+" CALLER, CALLER Released "+tracking+" 1002"), 0)
 	r.want(r.describe(), "[] doubts 0")
 	if t.Failed() {
@@ -156,16 +157,12 @@ func TestPickupIsDivertedAndEstablished(t *testing.T) {
 	})
 }
 
-type level16 struct{ known }
-
-func (level16) Level() uint32 { return 16 }
-
 func TestPickupRequestsASnapshotBelowLevel17(t *testing.T) {
 	r, take := subscribedRig(t)
-	r.c.o.State = level16{known{r: r}}
+	r.state.AnyCall.Parties, r.state.FeatureLevel = nil, 16
 	for _, e := range pickupEvents("+555", "1001 Received x CALLER, 1001 PickedUp y CALLER") {
-		r.new()
+		r.Take()
 		take(e)
 	}
-	r.want(r.new(), "callinformation y/1001 was=x; lost 1001")
+	r.want(r.Take(), "callinformation y/1001 was=x; lost 1001")
 }

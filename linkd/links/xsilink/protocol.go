@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/xsp"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/xsi"
 )
@@ -83,6 +84,9 @@ func (s *Settings) PasswordPath() string { return cmp.Or(s.TokenFile, s.Password
 // TokenPath returns the file of the Bearer token; empty if a password is used.
 func (s *Settings) TokenPath() string { return s.TokenFile }
 
+// throttleKey finds a server's xsi.Throttle in driver.Link.Memory.
+type throttleKey string
+
 func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	o := Options{
 		Link: l.Name, Settings: setting.Of[Settings](l.Options), Limits: l.Limits, Self: l.Own, Alternatives: l.Alternatives, Dial: l.Dial,
@@ -97,7 +101,7 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	}
 	var err error
 	if l.TokenFile != "" {
-		o.Credentials = (&tokenFile{path: l.TokenFile, log: l.Logger.With("link", l.Name)}).credentials
+		o.Credentials = xsp.TokenFile(l.TokenFile, l.Logger.With("link", l.Name))
 		if _, err = o.Credentials(ctx); err != nil {
 			return nil, fmt.Errorf("token for switch %s: %w", l.Switch, err)
 		}
@@ -116,11 +120,29 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 		return nil, err
 	}
 	for _, a := range l.Addresses {
-		o.Servers = append(o.Servers, o.urlOf(a))
+		o.Servers = append(o.Servers, xsp.URL(a, o.TLSConfig))
 	}
 	conn, err := Open(ctx, o)
 	if err != nil {
 		return nil, err
 	}
 	return conn, nil
+}
+
+// testLogin implements driver.Protocol.TestLogin.
+func testLogin(ctx context.Context, l *driver.Link) error {
+	if l.TokenFile != "" { // the open connection uses a new token at once
+		return nil
+	}
+	s := setting.Of[Settings](l.Options)
+	password, err := l.Password()
+	if err != nil {
+		return err
+	}
+	config, err := l.TLS(s.TLS, "")
+	if err != nil {
+		return err
+	}
+	o := &xsp.Options{Servers: []string{xsp.URL(l.Address, config)}, Dial: l.Dial, TLSConfig: config, Limits: l.Limits, Version: s.Version, User: s.User}
+	return xsp.TestLogin(ctx, o, password)
 }

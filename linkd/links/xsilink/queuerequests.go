@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/xsiviews"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -19,14 +20,14 @@ func (r *request) atQueue() act {
 	case fsmpb.Service_CLEAR_CALL:
 		device = r.queueOf(r.First.GetCall())
 	case fsmpb.Service_CLEAR_CONNECTION:
-		if device != "" && r.dn(device) == "" { // an external caller
+		if device != "" && r.users.DN(device) == "" { // an external caller
 			device = r.queueOf(r.First.Call)
 		}
 	case fsmpb.Service_DEFLECT_CALL, fsmpb.Service_SINGLE_STEP_TRANSFER:
 	default:
 		return nil
 	}
-	if device == "" || r.o.kind(device) == person {
+	if device == "" || r.users.IsPerson(device) {
 		return nil
 	}
 	return func(r *request, ctx context.Context) error {
@@ -37,13 +38,13 @@ func (r *request) atQueue() act {
 		if err := r.still(); err != nil {
 			return &rejection{err: err}
 		}
-		switch user, s := r.userID(device), r.Request.Service; {
-		case r.o.kind(device) == routePoint:
-			return r.client.RoutePoint(user).Release(ctx, id)
+		switch user, s := r.users.UserID(device), r.Request.Service; {
+		case r.users.IsRoutePoint(device):
+			return r.conn.Client.RoutePoint(user).Release(ctx, id)
 		case s == fsmpb.Service_CLEAR_CALL || s == fsmpb.Service_CLEAR_CONNECTION:
-			return r.client.ACD(user).Release(ctx, id)
+			return r.conn.Client.ACD(user).Release(ctx, id)
 		default:
-			return r.client.ACD(user).BlindTransfer(ctx, id, r.Request.Destination)
+			return r.conn.Client.ACD(user).BlindTransfer(ctx, id, r.Request.Destination)
 		}
 	}
 }
@@ -51,9 +52,9 @@ func (r *request) atQueue() act {
 // queueOf is the queue or route point at which a call's only talking party waits; empty if there is none.
 func (r *request) queueOf(tracking string) (queue string) {
 	talking := 0
-	for _, p := range r.o.liveCall(tracking).Parties {
+	for _, p := range r.liveCall(tracking).Parties {
 		switch {
-		case talks(p):
+		case xsiviews.Talks(p):
 			talking++
 		case p.State == fsmpb.ConnectionState_QUEUED_STATE:
 			queue = p.Device
@@ -67,20 +68,21 @@ func (r *request) queueOf(tracking string) (queue string) {
 
 // entryID is the callId of the request's call at a queue or route point.
 func (r *request) entryID(ctx context.Context, queue string) (id string, err error) {
-	names := append(r.o.liveCall(r.First.Call).Tracking, r.First.Call)
-	r.InTurn(func() {
-		if found := r.views.of(queue).which(func(h *half) bool { return h.goesBy(names...) }); len(found) > 0 {
-			id = found[0].id
+	names := append(r.liveCall(r.First.Call).Tracking, r.First.Call)
+	r.conn.InTurn(func() {
+		entries := r.views.Live(queue)
+		if i := slices.IndexFunc(entries, func(h xsiviews.Half) bool { return h.GoesBy(names...) }); i >= 0 {
+			id = entries[i].ID
 		}
 	})
 	if id != "" {
 		return id, nil
 	}
-	if r.o.kind(queue) == routePoint {
-		entry, err := r.queued(ctx, r.client.RoutePoint(r.userID(queue)))
+	if r.users.IsRoutePoint(queue) {
+		entry, err := r.queued(ctx, r.conn.Client.RoutePoint(r.users.UserID(queue)))
 		return entry.CallID, err
 	}
-	all, err := r.client.ACD(r.userID(queue)).Queue(ctx)
+	all, err := r.conn.Client.ACD(r.users.UserID(queue)).Queue(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -15,7 +15,9 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/hotstandby"
 	"github.com/holdline/holdline/linkd/links/internal/ownset"
+	"github.com/holdline/holdline/linkd/links/internal/xsiintake"
 	"github.com/holdline/holdline/transport/xsi"
 	"google.golang.org/protobuf/proto"
 )
@@ -56,53 +58,51 @@ func loadRecording(t *testing.T, name string) (events []timedEvent) {
 	return events
 }
 
-// atLevel is a state at a feature level.
-type atLevel struct {
-	known
-	level uint32
+// receiveShared delivers an event of the shared channel set.
+func (r *rig) receiveShared(e *xsi.SubscriptionEvent) {
+	r.subscribeOnce(e, e.SubscriptionID)
+	r.take(e)
 }
 
-func (s atLevel) Level() uint32 { return s.level }
+// receiveOwn delivers an event of the node's own subscriptions.
+func (r *rig) receiveOwn(e *xsi.SubscriptionEvent) {
+	device := r.subscribeOnce(e, hotstandby.SubscriptionOf(e.Target()))
+	r.feed(ownset.Item{Kind: ownset.Event, Device: device, User: e.Target(), Event: e, At: time.Now()})
+}
 
-// receive delivers an event from the shared channel set, or from the node's own subscriptions.
-func (r *rig) receive(e *xsi.SubscriptionEvent) {
-	i := r.c.inbox
-	device, subscription := i.device(e.Target()), e.SubscriptionID
-	if i.readsOwnSet {
-		subscription = ownPrefix + e.Target()
+// subscribeOnce gives an event's device a subscription, unless it has one.
+func (r *rig) subscribeOnce(e *xsi.SubscriptionEvent, subscription string) (device string) {
+	device = r.c.link.users.Device(e.Target())
+	if !r.c.Watches(device) {
+		r.c.link.subs.Put(subscription, device)
 	}
-	if _, ok := i.subs.Name(device); !ok {
-		i.subs.put(device, &xsi.Subscription{SubscriptionID: subscription})
-	}
-	if !i.readsOwnSet {
-		i.take(arrival{event: e, at: time.Now()})
-		return
-	}
-	i.Hear(func() {
-		i.enterItem(ownset.Item{Kind: ownset.Event, Device: device, User: e.Target(), Event: e, At: time.Now()})
-	})
-	i.InTurn(func() { i.setFeedTime(time.Time{}) })
+	return device
 }
 
 // replay returns the facts of a recording, with their notes.
 func replay(t *testing.T, events []timedEvent, level uint32, hotStandby bool) (facts []*fsmpb.Fact) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		r.c.o.State, r.c.readsOwnSet = atLevel{known{r: r}, level}, hotStandby
-		time.Sleep(failoverWait)
+		r.state.FeatureLevel = level
+		receive := r.receiveShared
+		if hotStandby {
+			receive = r.receiveOwn
+			r.c.standbys = hotstandby.NewSource(r.c.link.standbyOptions(), r.c.intake, r.c.link.views)
+		}
+		time.Sleep(xsiintake.FailoverWait)
 		start := time.Now()
 		for _, e := range events {
 			time.Sleep(time.Until(start.Add(e.at)))
 			synctest.Wait() // a timer that is due goes first
-			r.receive(e.event)
+			receive(e.event)
 			r.commitAll()
 		}
 		for range events {
-			time.Sleep(2 * causeWait)
+			time.Sleep(2 * xsiintake.CauseWait)
 			synctest.Wait()
 			r.commitAll()
 		}
-		r.c.InTurn(func() { facts = r.facts })
+		r.c.InTurn(func() { facts = r.Facts })
 	})
 	return facts
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/xsiviews"
+	"github.com/holdline/holdline/linkd/links/internal/xsp"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -17,67 +19,18 @@ import (
 
 // Route implements driver.Conn. The route point's subscription brings its calls.
 func (c *Conn) Route(device string, done func(up, answered bool), aborted func()) {
-	if !c.o.state().Routes() {
+	if !c.link.state.Routes() {
 		c.Line.Route(device, done, aborted)
 		return
 	}
 	c.InTurn(func() {
 		up := &fsmpb.RouterUp{Device: device, Up: true}
-		if device != "" && c.o.kind(device) != routePoint {
+		if device != "" && !c.link.users.IsRoutePoint(device) {
 			up = &fsmpb.RouterUp{Device: device, Category: "operation", Value: "invalidDeviceID"}
 		}
 		c.Tell(driver.RouterFact(up))
 		done(up.Up, true)
 	})
-}
-
-// starts are the numbers of the treatments, by the events that start them.
-var starts = map[xsi.EventType]string{
-	"RoutePointBusyStartedEvent": "0", "RoutePointMOHStartedEvent": "1", "RoutePointRingbackStartedEvent": "2",
-	"RoutePointSilenceStartedEvent": "3", xsi.RoutePointTreatmentStarted: "4",
-}
-
-// routePointFacts maps an event about one call at a route point.
-func (vs *views) routePointFacts(point string, e *xsi.RoutePointEvent) []*fsmpb.Fact {
-	w := vs.point(point, &e.Entry)
-	report := func(end *fsmpb.RouteEnded) {
-		end.SwitchRoute = strings.Clone(e.Entry.CallID)
-		w.facts = append(w.facts, &fsmpb.Fact{Body: &fsmpb.Fact_RouteEnded{RouteEnded: end}})
-	}
-	switch {
-	case treatments[e.Type] != "":
-		return w.treated(e)
-	case !vs.o.state().Routes():
-	case starts[e.Type] != "":
-		w.tell(fsmpb.EventType_PLAY, point, "normal").Message = starts[e.Type]
-		return w.facts
-	case e.Type == xsi.RoutePointCallAdded:
-		return append(w.happens(change{typ: e.Type}), vs.routeRequests(point, e.Entry)...)
-	case e.Type == xsi.RoutePointCallOfferedToAgent:
-		if vs.o.state().KeepsOffers() {
-			report(&fsmpb.RouteEnded{Offered: true})
-		}
-	case e.Type == xsi.RoutePointCallAnsweredByAgent:
-		report(&fsmpb.RouteEnded{IsUsed: true, Used: named(w.agent)})
-	case e.Type == xsi.RoutePointCallTransferred && e.Redirect != nil:
-		report(&fsmpb.RouteEnded{IsUsed: true, Used: named(number(e.Redirect.Address))})
-	case e.Type == xsi.RoutePointCallBounced && e.Redirect == nil && !w.removed:
-		report(&fsmpb.RouteEnded{Reroute: true})
-	}
-	return w.happens(change{typ: e.Type, to: e.Redirect, treated: e.TreatmentStarted})
-}
-
-// routeRequests asks for routes for the incoming calls. A call that already has a dialogue keeps it.
-func (vs *views) routeRequests(point string, entries ...xsi.RoutePointEntry) (facts []*fsmpb.Fact) {
-	for _, x := range entries {
-		if x.AnsweringUser == "" && !x.Outgoing && vs.o.state().Routes() {
-			facts = append(facts, &fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: &fsmpb.RouteRequested{
-				SwitchRoute: strings.Clone(x.CallID), Device: point, Call: &fsmpb.SwitchConn{Call: strings.Clone(x.ExtTrackingID), Device: point},
-				Calling: vs.party(x.RemoteParty), Current: named(point), Durable: true,
-			}}})
-		}
-	}
-	return facts
 }
 
 // atRoutePoint finds the action for a request about a call at a route point. Both are nil for any
@@ -90,7 +43,7 @@ func (r *request) atRoutePoint() (a act, refusal *fsmpb.Outcome) {
 	case fsmpb.Service_ROUTE_SELECT, fsmpb.Service_ROUTE_END:
 		device, gone = q.Device, refuse("operation", fsm.LeftRoutePoint)
 	case fsmpb.Service_DEFLECT_CALL, fsmpb.Service_SINGLE_STEP_TRANSFER:
-		if r.o.kind(device) != routePoint {
+		if !r.users.IsRoutePoint(device) {
 			return nil, nil
 		}
 	case fsmpb.Service_STOP_PLAYING: // there is no such action, but a treatment replaces the one before
@@ -104,11 +57,11 @@ func (r *request) atRoutePoint() (a act, refusal *fsmpb.Outcome) {
 	default:
 		return nil, nil
 	}
-	if r.o.kind(device) != routePoint {
+	if !r.users.IsRoutePoint(device) {
 		return nil, gone
 	}
 	return func(r *request, ctx context.Context) error {
-		return r.whileWaiting(ctx, device, action == nil, gone, func(point xsi.RoutePoint, entry xsi.RoutePointEntry, o *offer) error {
+		return r.whileWaiting(ctx, device, action == nil, gone, func(point xsi.RoutePoint, entry xsi.RoutePointEntry, o xsiviews.Offer) error {
 			switch {
 			case action != nil:
 				return point.Act(ctx, entry.CallID, action)
@@ -123,17 +76,16 @@ func (r *request) atRoutePoint() (a act, refusal *fsmpb.Outcome) {
 // whileWaiting runs an action on the request's call, if that waits at a route point and is not
 // offered to an agent. Otherwise the outcome is gone; a selection that is sent again ends here.
 // Actions that move the call run one at a time.
-func (r *request) whileWaiting(ctx context.Context, device string, moves bool, gone *fsmpb.Outcome, do func(xsi.RoutePoint, xsi.RoutePointEntry, *offer) error) error {
-	point := r.client.RoutePoint(r.userID(device))
+func (r *request) whileWaiting(ctx context.Context, device string, moves bool, gone *fsmpb.Outcome, do func(xsi.RoutePoint, xsi.RoutePointEntry, xsiviews.Offer) error) error {
+	point := r.conn.Client.RoutePoint(r.users.UserID(device))
 	entry, err := r.queued(ctx, point)
 	if err != nil {
 		return lookupFailed(err, gone)
 	}
-	var o *offer
-	r.InTurn(func() { o = r.views.of(device).offer(entry.CallID) })
+	var o xsiviews.Offer
+	r.conn.InTurn(func() { o = r.views.Offer(device, entry.CallID) })
 	if moves {
-		o.moving <- struct{}{} // its holder is bounded by the request timeout
-		defer func() { <-o.moving }()
+		defer r.moving.lock(entry.CallID)() // its holder is bounded by the request timeout
 	}
 	if err := r.stillWaits(ctx, entry, o, gone); err != nil {
 		return err
@@ -142,7 +94,7 @@ func (r *request) whileWaiting(ctx context.Context, device string, moves bool, g
 }
 
 // stillWaits fails if a call is offered, or the request has expired meanwhile.
-func (r *request) stillWaits(ctx context.Context, entry xsi.RoutePointEntry, o *offer, gone *fsmpb.Outcome) error {
+func (r *request) stillWaits(ctx context.Context, entry xsi.RoutePointEntry, o xsiviews.Offer, gone *fsmpb.Outcome) error {
 	switch is, err := r.isOffered(ctx, entry, o); {
 	case err != nil:
 		return lookupFailed(err, gone)
@@ -178,31 +130,15 @@ func (r *request) queued(ctx context.Context, point xsi.RoutePoint) (xsi.RoutePo
 	return all[i], nil
 }
 
-// station is the DN that a name means, if that is a station; otherwise it is empty.
-func (l *link) station(name string) string {
-	if dn := l.dn(name); dn != "" && l.o.kind(dn) == person {
-		return dn
-	}
-	return ""
-}
-
 // distribute offers a call to a station, so that it comes back if it is not answered. It transfers
 // a call to any other destination, and to a station that is not an agent of the route point.
-func (r *request) distribute(ctx context.Context, point xsi.RoutePoint, entry xsi.RoutePointEntry, o *offer, gone *fsmpb.Outcome) error {
-	if agent := r.station(r.Request.Destination); agent != "" {
-		var before offerState
-		r.InTurn(func() { before, o.state, o.agent = o.state, offerUnknown, agent })
-		err := point.Act(ctx, entry.CallID, &xsi.RoutePointDistribute{AgentID: r.userID(agent)})
-		r.InTurn(func() {
-			switch {
-			case o.state != offerUnknown: // an event has overtaken the response
-			case err == nil:
-				o.state, o.bounced = offered, entry.Bounced
-			case xsi.NotObeyed(err):
-				o.state, o.agent = before, ""
-			}
-		})
-		if !refused(err) {
+func (r *request) distribute(ctx context.Context, point xsi.RoutePoint, entry xsi.RoutePointEntry, o xsiviews.Offer, gone *fsmpb.Outcome) error {
+	if agent := r.users.Station(r.Request.Destination); agent != "" {
+		var finish func(error)
+		r.conn.InTurn(func() { finish = o.Distribute(agent, entry.Bounced) })
+		err := point.Act(ctx, entry.CallID, &xsi.RoutePointDistribute{AgentID: r.users.UserID(agent)})
+		r.conn.InTurn(func() { finish(err) })
+		if !xsp.Refused(err) {
 			return err
 		}
 		if entry, err = r.queued(ctx, point); err != nil {

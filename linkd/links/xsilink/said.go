@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links/internal/xsiusers"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/xsi"
 )
@@ -49,7 +50,7 @@ var said = &trace.Protocol{Read: func(message []byte) trace.Message {
 		case f.Name == "type" || f.Name == "eventData.type":
 			m.Name = f.Value
 		case f.Kind == trace.Device:
-			f.Value = number(xsi.Address{URI: f.Value})
+			f.Value = xsiusers.Number(xsi.Address{URI: f.Value})
 		}
 	}
 	if len(line) > 0 {
@@ -96,7 +97,7 @@ func readLine(line string) (name string, fields []trace.Field) {
 		own := queries[key]
 		f := trace.Field{Name: key, Label: own.Label, Kind: own.Kind, Value: strings.Join(values, " ")}
 		if f.Kind == trace.Device {
-			f.Value = number(xsi.Address{URI: f.Value})
+			f.Value = xsiusers.Number(xsi.Address{URI: f.Value})
 		}
 		fields = append(fields, f)
 	}

@@ -8,12 +8,12 @@ import (
 
 func TestEventsUnderAnotherUserIDAreReported(t *testing.T) {
 	r := newRig(t)
-	r.c.subs.Put("s1000", "1000")
-	r.c.accept("1000", "1000@pbx.example")
+	r.watch("1000")
+	r.c.link.users.Accept("1000", "1000@pbx.example")
 	lacksAfter := func(target string) string {
-		e := r.event("1000", &xsi.CallSnapshot{Type: xsi.CallSubscription}).event
+		e := r.event("1000", &xsi.CallSnapshot{Type: xsi.CallSubscription})
 		e.TargetID = target
-		r.c.inbox.deliver(nil, xsi.Delivery{Document: e})
+		r.take(e)
 		return r.c.Info().Lacks
 	}
 	r.want(lacksAfter("u7@pbx.example"), `no calls are reported for 1000, whose events name another user ID: set user_id = "u7@pbx.example" for DN 1000`)

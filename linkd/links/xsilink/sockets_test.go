@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/xsitest"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/model"
 	"github.com/holdline/holdline/transport/switchsim/xsiface"
@@ -49,7 +50,7 @@ func (l *log) await(t *testing.T, what string) {
 		l.mu.Lock()
 		more := l.more
 		for _, f := range l.facts {
-			if strings.HasPrefix(brief(f), what) {
+			if strings.HasPrefix(xsitest.Brief(f), what) {
 				l.mu.Unlock()
 				return
 			}
@@ -96,7 +97,7 @@ func TestSockets(t *testing.T) {
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		},
-		State:  known{r: new(rig)},
+		State:  xsitest.NewState(),
 		Logger: hclog.NewNullLogger(),
 	})
 	if err != nil {

@@ -6,29 +6,33 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/xsiviews"
+	"github.com/holdline/holdline/linkd/links/internal/xsp"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
 // Requests to record and to listen in.
 
 func (r *request) record(ctx context.Context) error {
-	r.result.Option = r.first.id // as its events name the recording
-	return r.user.Record(ctx, r.first.id)
+	r.result.Option = r.first.ID // as its events name the recording
+	return r.user.Record(ctx, r.first.ID)
 }
 
 // listen is SingleStepConferenceCall. The joining user names the agent and not the call, so the
 // call must be the agent's active one.
 func (r *request) listen(ctx context.Context) error {
-	joins := r.client.User(r.userID(r.Request.Destination))
+	joins := r.userAt(r.Request.Destination)
 	begin := joins.BargeIn
 	if r.Request.Option == "silent" {
 		begin = joins.SilentMonitor
 	}
-	r.result.Connection = &fsmpb.SwitchConn{Call: r.first.tracking, Device: r.Request.Destination}
-	r.InTurn(func() { r.views.of(r.device).expected = cmp.Or(r.dn(r.Request.Destination), r.Request.Destination) })
-	_, err := begin(ctx, r.agentID(r.device))
+	r.result.Connection = &fsmpb.SwitchConn{Call: r.first.Tracking, Device: r.Request.Destination}
+	r.conn.InTurn(func() {
+		r.views.ExpectSupervisor(r.device, cmp.Or(r.users.DN(r.Request.Destination), r.Request.Destination))
+	})
+	_, err := begin(ctx, r.users.AgentID(r.device))
 	if xsi.NotObeyed(err) {
-		r.InTurn(func() { r.views.of(r.device).expected = "" })
+		r.conn.InTurn(func() { r.views.ExpectSupervisor(r.device, "") })
 	}
 	return err
 }
@@ -39,30 +43,9 @@ func (r *request) listen(ctx context.Context) error {
 // are transferred to each other. That is an inference: the specification has no action for leaving.
 // If BroadWorks refuses it, nothing else is tried.
 func (r *request) leaveSupervision(ctx context.Context) (supervises bool, err error) {
-	var legs []string
-	known, joined := false, false
-	r.InTurn(func() {
-		v := r.views.of(r.device)
-		known, joined = v.whole, r.first.supervises != ""
-		if r.meets && v.conference != nil && v.conference.supervised {
-			legs = slices.Clone(v.conference.members)
-			return
-		}
-		for _, h := range v.legs(r.first.supervises) {
-			legs = append(legs, h.id)
-		}
-	})
-	eventsLag := joined && !r.meets
-	mayHaveJoined := !known && len(r.o.liveCall(r.First.Call).Parties) > 2 // a new leader, or a user that is not monitored
-	if len(legs) < 2 && (eventsLag || mayHaveJoined) {
-		switch x, err := r.user.Conference(ctx); {
-		case err == nil && slices.Contains(members(x), r.first.id):
-			if r.meets = true; joined || x.Type != "" {
-				legs = members(x)
-			}
-		case err != nil && !refused(err):
-			return true, reject("systemResourceAvailibility", "resourceBusy")
-		}
+	legs, err := r.supervisorLegs(ctx)
+	if err != nil {
+		return true, reject("systemResourceAvailibility", "resourceBusy")
 	}
 	switch {
 	case len(legs) < 2:
@@ -70,10 +53,46 @@ func (r *request) leaveSupervision(ctx context.Context) (supervises bool, err er
 	case len(legs) > 2:
 		return true, reject("operation", "requestIncompatibleWithConnection")
 	}
-	if err = r.user.ConsultTransfer(ctx, legs[0], legs[1]); err == nil && !r.views.subs.tells(r.device) {
-		r.InTurn(func() { r.Tell(clearedFact(r.First.Call, r.device, r.device)) })
+	err = r.user.ConsultTransfer(ctx, legs[0], legs[1])
+	if err == nil && !r.subs.Reports(r.device) {
+		r.conn.InTurn(func() { r.tell(xsiviews.ClearedFact(r.First.Call, r.device, r.device)) })
 	}
 	return true, err
+}
+
+// supervisorLegs returns the callIds by which the request's device supervises its call. It queries the server if the
+// view may lack them.
+func (r *request) supervisorLegs(ctx context.Context) (legs []string, err error) {
+	var whole bool
+	r.conn.InTurn(func() {
+		whole = r.views.IsWhole(r.device)
+		if r.inConference {
+			legs = r.views.SupervisedConference(r.device)
+		}
+		if legs == nil {
+			legs = r.views.Legs(r.device, r.first.Supervises)
+		}
+	})
+	joined := r.first.Supervises != ""
+	eventsLag := joined && !r.inConference
+	mayHaveJoined := !whole && len(r.liveCall(r.First.Call).Parties) > 2 // a new leader, or a user that is not monitored
+	if len(legs) >= 2 || !eventsLag && !mayHaveJoined {
+		return legs, nil
+	}
+	conference, err := r.user.Conference(ctx)
+	switch {
+	case xsp.Refused(err): // it has none
+		return legs, nil
+	case err != nil:
+		return nil, err
+	case !slices.Contains(xsiviews.Members(conference), r.first.ID):
+		return legs, nil
+	}
+	r.inConference = true
+	if joined || conference.Type != "" {
+		return xsiviews.Members(conference), nil
+	}
+	return legs, nil
 }
 
 // mayListen refuses a SingleStepConferenceCall that BroadWorks would misunderstand.
@@ -82,7 +101,7 @@ func (r *request) mayListen() *fsmpb.Outcome {
 	case q.Service != fsmpb.Service_SINGLE_STEP_CONFERENCE:
 	case q.Option != "" && q.Option != "silent" && q.Option != "active":
 		return refuse("operation", "invalidParticipationType")
-	case own(r.first) != fsmpb.ConnectionState_CONNECTED:
+	case r.first.Local != fsmpb.ConnectionState_CONNECTED:
 		return refuse("stateIncompatibility", "noActiveCall")
 	}
 	return nil

@@ -40,10 +40,10 @@ func (r *rig) clears(device string) string {
 	}))
 	defer server.Close()
 	var err error
-	if r.c.client, err = xsi.NewClient(xsi.Options{URL: server.URL}); err != nil {
+	if r.c.link.conn.Client, err = xsi.NewClient(xsi.Options{URL: server.URL}); err != nil {
 		r.Fatal(err)
 	}
-	defer r.c.client.Close()
+	defer r.c.link.conn.Client.Close()
 	order := &driver.Order{
 		Request: &fsmpb.Request{Service: fsmpb.Service_CLEAR_CONNECTION, First: &fsmpb.Conn{Call: 1, Device: device}},
 		First:   &fsmpb.SwitchConn{Call: "t2", Device: device},
@@ -69,4 +69,15 @@ func TestClearingTheSupervisedCustomerReleasesItsLeg(t *testing.T) {
 	r.say("1009", told(xsi.CallAnswered, call("s2", "t2", xsi.Originator, xsi.CallActive, "+15550100")))
 	r.receives("1009", "ConferenceStartedEvent", "<conference>"+bargeInConference+"</conference>")
 	r.want(r.clears("+15550100"), "DELETE s2")
+}
+
+// receives passes an event in XML to the link, and returns its facts.
+func (r *rig) receives(device, typ, children string) string {
+	r.Helper()
+	d, _, err := xsi.Decode(fmt.Appendf(nil, `<Event xmlns="http://schema.broadsoft.com/xsi" xmlns:i="http://www.w3.org/2001/XMLSchema-instance" `+
+		`i:type="SubscriptionEvent"><eventID>e</eventID><eventData i:type="%s">%s</eventData></Event>`, typ, children))
+	if err != nil {
+		r.Fatal(err)
+	}
+	return r.say(device, d.(*xsi.SubscriptionEvent).Data)
 }

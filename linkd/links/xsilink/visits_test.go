@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links/internal/xsiintake"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -51,28 +52,27 @@ func TestBacklogOfAMovingCallIsMappedInOrder(t *testing.T) {
 			play := func(backlog []userEvent, pause time.Duration) (facts []string) {
 				synctest.Test(t, func(t *testing.T) {
 					r, receive := subscribedRig(t)
-					r.watch("1002")
-					r.c.views.of("1002").whole = true
+					r.watchIdle("1002")
 					for _, e := range c.before {
 						receive(e)
 					}
-					r.c.InTurn(r.c.inbox.expectBacklog)
+					r.c.InTurn(func() { r.c.intake.Claim(nil) })
 					for _, e := range backlog {
 						receive(e)
 						time.Sleep(pause)
 					}
-					time.Sleep(2 * causeWait)
+					time.Sleep(2 * xsiintake.CauseWait)
 					facts = r.mapped()
 				})
 				return facts
 			}
-			want := play(c.backlog, 2*causeWait)
+			want := play(c.backlog, 2*xsiintake.CauseWait)
 			if !slices.ContainsFunc(want, func(f string) bool { return strings.Contains(f, "/1002 calling=+555") }) {
 				t.Fatalf("the call does not reach 1002: %q", want)
 			}
 			pause := time.Millisecond
 			if c.before != nil { // the parties of a known call are awaited for longer
-				pause = 2 * causeWait
+				pause = 2 * xsiintake.CauseWait
 			}
 			for seed := range uint64(30) {
 				if got := play(interleave(c.backlog, rand.New(rand.NewPCG(seed, 1))), pause); !slices.Equal(got, want) {
@@ -86,8 +86,8 @@ func TestBacklogOfAMovingCallIsMappedInOrder(t *testing.T) {
 func TestNewCallWaitsOnlyJustAfterAFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, receive := subscribedRig(t)
-		r.c.InTurn(r.c.inbox.expectBacklog)
-		time.Sleep(failoverWait + time.Millisecond)
+		r.c.InTurn(func() { r.c.intake.Claim(nil) })
+		time.Sleep(xsiintake.FailoverWait + time.Millisecond)
 		receive(userEvent{"1001", told(xsi.CallReceived, call("a", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
 		r.want(strings.Join(r.mapped(), "; "), "delivered x/1001 calling=+555 called=1001")
 	})

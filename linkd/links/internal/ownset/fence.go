@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/xsp"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -145,7 +146,7 @@ func mayHaveSucceeded(err error) bool {
 	if wasAttempted || hasStatus {
 		return !xsi.NotObeyed(err)
 	}
-	return errors.Is(err, ErrNoResponse)
+	return errors.Is(err, xsp.ErrNoResponse)
 }
 
 func ignoreSnapshot() *request { return &request{done: func(bool) {}} }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links/internal/xsp"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -59,7 +60,7 @@ func TestNoFenceWhileASnapshotFromBeforeAHoleMayCome(t *testing.T) {
 }
 
 func TestNoFenceWhileTheSnapshotOfALostResponseMayCome(t *testing.T) {
-	for _, failure := range []error{&xsi.RequestError{Sent: true, Err: io.EOF}, ErrNoResponse} {
+	for _, failure := range []error{&xsi.RequestError{Sent: true, Err: io.EOF}, xsp.ErrNoResponse} {
 		withCover(t, func(r *rig) {
 			feed := r.claim()
 			r.failure.Store(&failure)
@@ -125,7 +126,7 @@ func TestNoFenceAfterAGatewayTimeout(t *testing.T) {
 func TestResyncIsNotTheOverdueSnapshot(t *testing.T) {
 	withCover(t, func(r *rig) {
 		feed := r.claim()
-		r.failure.Store(&ErrNoResponse)
+		r.failure.Store(&xsp.ErrNoResponse)
 		r.wantFence(feed, false)
 		r.receive(&xsi.CallSnapshot{Type: xsi.CallSubscriptionResync})
 		r.wantFence(feed, false)

@@ -2,7 +2,6 @@ package ownset
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -16,10 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// ErrNoResponse is a Server's error for a request that it has sent, and no longer waits for.
-var ErrNoResponse = errors.New("no response")
-
-// Server sends requests for the node's own application. A class is the request's priority.
+// Server sends requests for the node's own application. A class is the request's priority. A request
+// that was sent, and is no longer waited for, fails with xsp.ErrNoResponse.
 type Server interface {
 	Subscribe(ctx context.Context, user string, p xsi.Package) (*xsi.Subscription, error)
 	Refresh(ctx context.Context, class driver.Class, id string) (*xsi.Subscription, error)

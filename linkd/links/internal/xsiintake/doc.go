@@ -1,0 +1,13 @@
+// Package xsiintake takes the ordered items of a BroadWorks source, and turns them into committed facts.
+//
+// A source (package sharedset or hotstandby) delivers each stream's events once and in order. Between them it
+// reports a gap, a new count or the end of a subscription (intake.go). An event then passes three steps:
+//
+//	causewait.go   It waits for its cause, which is another user's event. visits.go adds a rule for failovers.
+//	commit.go      Package xsiviews maps it, and its facts go to the Raft log with the changed notes.
+//	signs.go       It may show that an Application Server has failed over.
+//
+// Every method must be called in the connection's turn.
+//
+// The package never reads a channel, orders events by their numbers, or knows which source it has.
+package xsiintake

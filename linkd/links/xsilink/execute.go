@@ -1,0 +1,87 @@
+package xsilink
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/xsi"
+)
+
+// requests carries out the clients' requests.
+type requests struct {
+	*link
+	services *services
+	// taps needs the connection's turn.
+	taps []*tap
+	// moving serialises the requests that move a route point's call.
+	moving callLocks
+}
+
+func newRequests(l *link, s *services) *requests { return &requests{link: l, services: s} }
+
+// Execute implements driver.Conn. A client's request becomes one or a few requests of Xsi-Actions (§3.5.4).
+//
+// While the server spreads events over several nodes, those of different users lose their order. So requests wait
+// until this link receives them all.
+func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
+	c.link.conn.Later(driver.Traffic, func(ctx context.Context) {
+		select {
+		case <-c.source.Exclusive():
+		case <-ctx.Done():
+		}
+		result, err := c.requests.carryOut(ctx, intent, order)
+		c.InTurn(func() {
+			if err == nil {
+				result.Intent = intent
+				c.Tell(driver.OutcomeFact(result))
+			}
+			done(err)
+		})
+	}, done)
+}
+
+func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*driver.Order, error)) (*fsmpb.Outcome, error) {
+	o, err := order()
+	if err != nil {
+		return nil, err
+	}
+	ctx = xsi.ForCallControl(ctx)
+	still := func() error {
+		_, err := order()
+		return err
+	}
+	r := &request{requests: q, Order: o, still: still, result: &fsmpb.Outcome{Result: fsmpb.OutcomeResult_DONE}}
+	act, refusal := r.action(ctx)
+	if refusal != nil {
+		return refusal, nil
+	}
+	if r.looked { // that took a while
+		if err := still(); err != nil {
+			return nil, err
+		}
+	}
+	err = q.conn.Observe(time.Now(), act(r, ctx))
+	if no, ok := errors.AsType[*rejection](err); ok {
+		return no.outcome, no.err
+	}
+	switch status, answered := errors.AsType[*xsi.StatusError](err); {
+	case err == nil:
+		q.conn.InTurn(func() { q.noteTap(o) })
+		return r.result, nil
+	case !xsi.NotObeyed(err):
+		q.conn.Log.Warn("request outcome unknown", "intent", intent, "error", err)
+		return nil, driver.ErrTimeout
+	case answered:
+		refusal := refuse(r.refusal(err))
+		code := 0
+		if status.Info != nil {
+			code = status.Info.ErrorCode
+		}
+		q.conn.Log.Info("request refused", "intent", intent, "status", status.Status, "code", code, "told", refusal.Value) // whom it was about may be nobody's business
+		return refusal, nil
+	}
+	return nil, errors.Join(driver.ErrNotWritten, err)
+}
