@@ -45,7 +45,7 @@ func (s *Set) compareWithTargets() (unwanted, incomplete []string) {
 	defer s.mu.Unlock()
 	s.loadTargets()
 	for name, d := range s.devices {
-		if !d.mirrors && !d.fed && s.targets[name].User != d.user {
+		if !d.mirrors && d.feedPhase() == unfed && s.targets[name].User != d.user {
 			unwanted = append(unwanted, name)
 		}
 	}
@@ -96,7 +96,7 @@ func (s *Set) targetToMirror(name string) (Target, bool) {
 	defer s.mu.Unlock()
 	d, t := s.devices[name], s.targets[name]
 	switch holder := s.byUser[t.User]; {
-	case d != nil && d.fed:
+	case d != nil && d.feedPhase() != unfed:
 		return Target{}, false
 	case d != nil && d.user != t.User:
 		return Target{}, true

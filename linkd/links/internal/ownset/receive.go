@@ -147,7 +147,7 @@ func (s *Set) take(sub *subscription, e *xsi.SubscriptionEvent) {
 		s.takeSnapshot(sub, e)
 	case sum != uncounted:
 		s.takeCounted(sub, e, sum)
-	case sub.fed:
+	case sub.flows():
 		s.forward(sub.device, Item{Kind: Event, Event: e, At: time.Now()})
 	}
 }
@@ -161,10 +161,10 @@ func (s *Set) takeCounted(sub *subscription, e *xsi.SubscriptionEvent, sum uint3
 	}
 	outcome := d.pairs.Received(event)
 	s.noteOutcome(d, outcome)
-	if !sub.fed || outcome == pairing.Repeated {
+	if !sub.flows() || outcome == pairing.Repeated {
 		return
 	}
-	if isCopy := d.debt.Skips(event); !isCopy {
+	if isCopy := d.entry.debt.Skips(event); !isCopy {
 		s.forwardCounted(d, event)
 	}
 }
@@ -187,7 +187,7 @@ func (s *Set) takeSnapshot(sub *subscription, e *xsi.SubscriptionEvent) {
 	isResync := strings.HasSuffix(string(e.Data.EventType()), "ResyncEvent")
 	if request := sub.snapshots.oldest(); request != nil && !isResync {
 		if request.feed != nil && request.feed == s.feed {
-			sub.fed = d.fed
+			sub.release()
 			s.forward(d, item)
 		}
 		sub.snapshots.finish(request, true)
@@ -195,12 +195,12 @@ func (s *Set) takeSnapshot(sub *subscription, e *xsi.SubscriptionEvent) {
 	}
 	// Either the server has lost updates, or an earlier fence has ended at a snapshot that was not its own.
 	if !isResync {
-		sub.snapshots.overdue = max(sub.snapshots.overdue-1, 0)
+		sub.snapshots.noteLate()
 	}
 	d.pairs.Break()
 	switch {
-	case !sub.fed, !isResync && sub.snapshots.mayBeLate():
-	case d.debt.IsOpen():
+	case !sub.flows(), !isResync && sub.snapshots.mayBeLate():
+	case d.expectsCopies():
 		s.lose(d, "the server lost updates")
 	default:
 		s.forward(d, item)

@@ -136,12 +136,12 @@ func (s *Set) finishRound(ctx context.Context, d *device) {
 	s.mu.Lock()
 	logged := d.pairs.AwaitsFence()
 	s.mu.Unlock()
-	passed := logged && s.passFence(ctx, driver.Idle, d)
+	hasPassed := logged && s.passFence(ctx, driver.Idle, d)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer d.pairs.Abandon()
 	switch {
-	case passed && !d.awaitsLateSnapshot():
+	case hasPassed && d.snapshotPhase() == inStep:
 		missing, surplus := d.pairs.Finish()
 		s.noteDifference(d, missing, surplus)
 	case logged: // the active link receives the device's events, and this node may not

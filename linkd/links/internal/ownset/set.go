@@ -112,11 +112,8 @@ type device struct {
 	// retry paces rounds that achieve nothing.
 	retry backOff
 
-	// fed is true if the Feed has the device's events. debt has the copies that it must skip.
-	fed  bool
-	debt pairing.Debt[counted]
-	// resumed is partial as of the claim, until the Feed has that event.
-	resumed *fsmpb.Fact
+	// entry is nil while the device is unfed.
+	entry *entry
 }
 
 // counted is one side's copy of an event.

@@ -34,8 +34,6 @@ type subscription struct {
 	refreshedAt time.Time
 	// restartReported is true if the count of the device's calls has restarted, and this one's has yet to.
 	restartReported bool
-	// fed is true if its events go to the Feed. Without cover, they do so from a new snapshot on.
-	fed bool
 }
 
 func (sub *subscription) hasSnapshots() bool {
@@ -141,13 +139,12 @@ func (s *Set) add(ctx context.Context, d *device, p xsi.Package, subscribe Subsc
 	}
 	sub := s.attach(d, p, made)
 	sub.refreshedAt = time.Now()
-	sub.fed = d.fed
 	if sub.hasSnapshots() {
 		first := ignoreSnapshot()
-		if d.fed {
+		if sub.flows() {
 			first.feed = s.feed
 		}
-		sub.snapshots.requests = append(sub.snapshots.requests, first)
+		sub.snapshots.open = append(sub.snapshots.open, first)
 		s.limitWait(sub, first)
 	}
 	for _, e := range s.arrivals.takeUnknown(sub.id) {
@@ -166,7 +163,7 @@ func (s *Set) adopt(d *device, p xsi.Package) bool {
 	listed := s.unused[subject{d.user, p}]
 	if listed.inherited {
 		delete(s.unused, subject{d.user, p})
-		s.attach(d, p, &listed.Subscription)
+		s.attach(d, p, &listed.Subscription).hold()
 	}
 	return listed.inherited
 }
@@ -189,7 +186,7 @@ func (s *Set) attach(d *device, p xsi.Package, granted *xsi.Subscription) *subsc
 func (s *Set) detach(sub *subscription) {
 	d := sub.device
 	d.subscriptions = slices.DeleteFunc(d.subscriptions, func(other *subscription) bool { return other == sub })
-	sub.fed = false
+	sub.release()
 	delete(s.byID, sub.id)
 	s.renewals.Forget(sub.id)
 	s.subscriptionsChanged(d)
@@ -203,7 +200,7 @@ func (s *Set) ended(id string) {
 	}
 	s.detach(sub)
 	s.forward(sub.device, Item{Kind: End})
-	sub.device.setFed(false)
+	sub.device.entry = nil
 }
 
 // subscriptionsChanged ends a device's cover, after a change of its subscriptions on either side.
