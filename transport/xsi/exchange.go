@@ -143,9 +143,20 @@ func redirected(from *url.URL, r *http.Response) (*url.URL, error) {
 	return to, nil
 }
 
-// do sends a request and reads the answer, nil if it is empty, within the timeout.
-// The error is a *StatusError or a *RequestError.
+// do is doOnce, repeated for as long as the function of WithResend permits.
 func (s *server) do(ctx context.Context, q request) (Document, error) {
+	again, _ := ctx.Value(resend{}).(func(error) bool)
+	for {
+		d, err := s.doOnce(ctx, q)
+		if again == nil || !errors.Is(err, ErrOverload) || !again(err) {
+			return d, err
+		}
+	}
+}
+
+// doOnce sends a request and reads the answer, nil if it is empty, within the timeout.
+// The error is a *StatusError or a *RequestError.
+func (s *server) doOnce(ctx context.Context, q request) (Document, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.opt.Timeout)
 	defer cancel()
 	r, _, sent, err := s.send(ctx, q)

@@ -122,6 +122,7 @@ func (t *Throttle) admit(ctx context.Context, q request) error {
 type (
 	exempt  struct{}
 	control struct{}
+	resend  struct{}
 )
 
 // ForCallControl returns a context whose queries count as call control, because they are a step of
@@ -133,6 +134,12 @@ func ForCallControl(ctx context.Context) context.Context {
 // Unthrottled returns a context whose requests are sent even during a back-off. It is for the
 // single request that undoes the first half of a refused operation.
 func Unthrottled(ctx context.Context) context.Context { return context.WithValue(ctx, exempt{}, true) }
+
+// WithResend returns a context whose requests are sent again after an ErrOverload, which shows that they were not
+// carried out. again receives that error. It must wait for the back-off, or return false.
+func WithResend(ctx context.Context, again func(overload error) bool) context.Context {
+	return context.WithValue(ctx, resend{}, again)
+}
 
 // Withheld reports whether a Throttle kept a request from being sent. Such an error is also an
 // ErrOverload.

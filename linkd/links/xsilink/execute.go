@@ -1,6 +1,7 @@
 package xsilink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -43,17 +44,19 @@ func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done 
 	}, done)
 }
 
+// carryOut returns a request's outcome, or the error for driver.Conn.Execute.
 func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*driver.Order, error)) (*fsmpb.Outcome, error) {
 	o, err := order()
 	if err != nil {
 		return nil, err
 	}
-	ctx = xsi.ForCallControl(ctx)
 	still := func() error {
 		_, err := order()
 		return err
 	}
 	r := &request{requests: q, Order: o, still: still, result: &fsmpb.Outcome{Result: fsmpb.OutcomeResult_DONE}}
+	r.deadline = cmp.Or(o.Deadline, time.Now().Add(q.o.RequestTimeout))
+	ctx = xsi.WithResend(xsi.ForCallControl(ctx), r.awaitCapacity)
 	act, refusal := r.action(ctx)
 	if refusal != nil {
 		return refusal, nil
@@ -63,25 +66,33 @@ func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*d
 			return nil, err
 		}
 	}
-	err = q.conn.Observe(time.Now(), act(r, ctx))
+	began, pausedBefore := time.Now(), r.paused
+	err = act(r, ctx)
+	q.conn.Observe(began.Add(r.paused-pausedBefore), err) // a back-off is no part of the round trip
+	return r.outcomeOf(intent, err)
+}
+
+// outcomeOf is carryOut's result for the error of an act.
+func (r *request) outcomeOf(intent uint64, err error) (*fsmpb.Outcome, error) {
 	if no, ok := errors.AsType[*rejection](err); ok {
 		return no.outcome, no.err
 	}
-	switch status, answered := errors.AsType[*xsi.StatusError](err); {
+	switch status, responded := errors.AsType[*xsi.StatusError](err); {
 	case err == nil:
-		q.conn.InTurn(func() { q.noteTap(o) })
+		r.conn.InTurn(func() { r.noteTap(r.Order) })
 		return r.result, nil
 	case !xsi.NotObeyed(err):
-		q.conn.Log.Warn("request outcome unknown", "intent", intent, "error", err)
+		r.conn.Log.Warn("request outcome unknown", "intent", intent, "error", err)
 		return nil, driver.ErrTimeout
-	case answered:
+	case !responded, status.Is(xsi.ErrOverload) && r.conn.Err() != nil: // the next link may send it
+		return nil, errors.Join(driver.ErrNotWritten, err)
+	default:
 		refusal := refuse(r.refusal(err))
 		code := 0
 		if status.Info != nil {
 			code = status.Info.ErrorCode
 		}
-		q.conn.Log.Info("request refused", "intent", intent, "status", status.Status, "code", code, "told", refusal.Value) // whom it was about may be nobody's business
+		r.conn.Log.Info("request refused", "intent", intent, "status", status.Status, "code", code, "told", refusal.Value) // the error may name a party
 		return refusal, nil
 	}
-	return nil, errors.Join(driver.ErrNotWritten, err)
 }

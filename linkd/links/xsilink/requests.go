@@ -3,6 +3,7 @@ package xsilink
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -17,6 +18,9 @@ type request struct {
 	still  func() error // returns why it may no longer be sent, or nil
 	looked bool         // the server had to be queried for a call
 	result *fsmpb.Outcome
+	// deadline ends the wait for an overloaded server, and paused is how long that has taken.
+	deadline time.Time
+	paused   time.Duration
 
 	// device is the one whose user acts at BroadWorks.
 	device string
