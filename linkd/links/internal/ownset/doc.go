@@ -7,7 +7,8 @@
 //	rounds.go    It runs the rounds that begin a device's cover, and that find differences.
 //
 // The active link decides what is subscribed, and notes each device's Target in the state. The other
-// nodes copy those subscriptions (mirror.go), so they need no rules for user IDs or hot desking.
+// nodes copy those subscriptions (mirror.go), so they need no rules for user IDs or hot desking. That work and the
+// rounds slow down when the server is overloaded (pace.go).
 //
 // The active link reads the Set through a Feed. It receives each device's packages as one stream, which
 // continues the Raft log exactly or else has a reported gap.

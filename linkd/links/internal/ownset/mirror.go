@@ -2,6 +2,7 @@ package ownset
 
 import (
 	"context"
+	"slices"
 	"time"
 )
 
@@ -72,6 +73,7 @@ func (s *Set) maySubscribe() bool {
 }
 
 func (s *Set) mirrorDevice(ctx context.Context, name string) {
+	s.pace.wait(ctx, s.countMissing(name)) // before the reservation, for which a claim would wait
 	release, err := s.reserve(ctx, name)
 	if err != nil {
 		return
@@ -88,6 +90,24 @@ func (s *Set) mirrorDevice(ctx context.Context, name string) {
 			return
 		}
 	}
+}
+
+// countMissing returns how many subscriptions mirrorDevice would request.
+func (s *Set) countMissing(name string) (missing int) {
+	t, ok := s.targetToMirror(name)
+	if !ok {
+		return 0
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range t.Packages {
+		d := s.devices[name]
+		has := d != nil && slices.Contains(d.target().Packages, p)
+		if !has && !s.unused[subject{t.User, p}].inherited {
+			missing++
+		}
+	}
+	return missing
 }
 
 // targetToMirror returns what a device's subscriptions are to become, or false if they must stay as they are.
@@ -108,6 +128,7 @@ func (s *Set) targetToMirror(name string) (Target, bool) {
 
 // noteFailure pauses the subscriptions. The active link has the same one, so a refusal points to a limit.
 func (s *Set) noteFailure(name string, err error) {
+	s.pace.note(err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.o.Server.Refused(err) {

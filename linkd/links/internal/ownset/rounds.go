@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -20,6 +19,8 @@ const (
 	maxRoundPause = 4 * time.Second
 	// roundWaits, times Options.SnapshotWait, bounds the wait for the active link's fences.
 	roundWaits = 3
+	// roundRequests is what a round costs for one user: three fences, of which the active link passes one, of two packages.
+	roundRequests = 6
 )
 
 // round is a pairing round for up to atOnce devices.
@@ -42,9 +43,14 @@ func (b *backOff) attempt() {
 	b.pause = min(max(2*b.pause, sweepEvery), maxRoundPause)
 }
 
-// runRounds takes each device that needs it through one round.
+// runRounds takes each device that needs it through one round. A slowed standby makes its rounds smaller, because the
+// active link sends its share of the requests at once.
 func (s *Set) runRounds(ctx context.Context) {
-	for devices := range slices.Chunk(s.dueDevices(), atOnce) {
+	for due := s.dueDevices(); len(due) > 0 && ctx.Err() == nil; {
+		perSecond := int(min(s.pace.rate()/roundRequests, atOnce))
+		devices := due[:min(max(perSecond, 1), len(due))]
+		due = due[len(devices):]
+		s.pace.wait(ctx, roundRequests*len(devices))
 		each(devices, func(d *device) { s.confirm(ctx, d) })
 		s.awaitActiveLink(ctx, devices)
 		each(devices, func(d *device) { s.finishRound(ctx, d) })

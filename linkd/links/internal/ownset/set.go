@@ -61,6 +61,7 @@ type Set struct {
 	o Options
 	// listed is closed once the server's subscriptions are known.
 	listed chan struct{}
+	pace   *pace
 
 	mu      sync.Mutex
 	devices map[string]*device
@@ -130,6 +131,7 @@ func New(o Options) *Set {
 	return &Set{
 		o:        o,
 		listed:   make(chan struct{}),
+		pace:     newPace(),
 		devices:  make(map[string]*device),
 		byUser:   make(map[string]*device),
 		byID:     make(map[string]*subscription),

@@ -127,6 +127,7 @@ func (s *Set) refresh(ctx context.Context, class driver.Class, sub *subscription
 		s.mu.Unlock()
 	}
 	granted, err := s.o.Server.Refresh(ctx, class, sub.id)
+	s.pace.note(err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
