@@ -71,6 +71,8 @@ HTTP
       token        {"token": "new"}   accept only this Bearer token
       password     {"token": "new"}   accept only this password
       subscriptionlimit {"count": 100}
+      ratelimit    {"count": 50}
+      notagent     {"device": "1000"}
       terminate    {"link": 1, "reason": "Expired"}
       forgetset    {"alive": false}
       forgetsubscription {"device": "1000", "count": 0}

@@ -56,7 +56,7 @@ func TestOverloadRepeatsOnlyTheRefusedStepOfAConsultation(t *testing.T) {
 		if reply := r.Reply(r.Request(q), 5*time.Second); reply.GetDone().Result != fsmpb.OutcomeResult_DONE {
 			t.Errorf("the response is %v", reply)
 		}
-		for service, want := range map[string]int{"hold": 1, "talk": 0, "new": 1} {
+		for service, want := range map[string]int{"Hold": 1, "Talk": 0, "new": 1} {
 			if _, done := r.Asked(service); done != want {
 				t.Errorf("%s was carried out %d times, want %d", service, done, want)
 			}

@@ -55,6 +55,8 @@ import (
 //	token        accept only this Bearer {"token": "new"} from now on
 //	password     accept only the password {"token": "new"} from now on
 //	subscriptionlimit  allow {"count": 100} subscriptions from now on
+//	ratelimit    allow {"count": 50} requests a second from now on
+//	notagent     refuse a subscription of {"device": "1000"} to Call Center Agent alone from now on
 //	terminate    end the channels of {"link": 1} with a {"reason": "Expired"}
 //	forgetset    let all channel sets vanish, with their subscriptions, without a word; with {"alive": true} the heartbeats
 //	             of their channels are answered as before

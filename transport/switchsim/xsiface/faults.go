@@ -107,6 +107,12 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		}
 	case "subscriptionlimit":
 		f.opt.MaxSubscriptions = x.Count
+	case "ratelimit":
+		f.opt.Rate = float64(x.Count)
+	case "notagent":
+		for _, u := range f.book.all {
+			u.notAgent = u.notAgent || u.device.ID == x.Device
+		}
 	case "cut":
 		if !x.Cut.Valid() {
 			return true, fmt.Errorf("cut the stream: %q is not one of whole, anywhere", x.Cut)

@@ -93,7 +93,7 @@ func (x *subscriptions) add(s *subscription) error {
 		if packages[p].has == nil {
 			return forbidden("The event package " + p + " is not available.")
 		}
-		if s.user != nil && s.user.device.Kind != packages[p].of {
+		if s.user != nil && (s.user.device.Kind != packages[p].of || s.lacksService()) {
 			return forbidden("The user doesn't have the event package " + p + ".")
 		}
 	}
@@ -114,6 +114,11 @@ func (x *subscriptions) add(s *subscription) error {
 	x.f.counts.Subscribed++
 	x.grant(s)
 	return nil
+}
+
+// lacksService reports whether the subscription's only package needs a service that its user does not have.
+func (s *subscription) lacksService() bool {
+	return s.user.notAgent && slices.Equal(s.packages, []string{"Call Center Agent"})
 }
 
 // isFullFor returns whether a user has as many subscriptions to a package as Options.MaxPerPackage allows.

@@ -19,6 +19,7 @@ type user struct {
 	halves     []*half
 	conference *conference // that the user controls
 	offHook    bool
+	notAgent   bool   // it lacks the Call Center service, so only a list of packages may name that (§4.2.4.6)
 	agent      string // the state that was told last, "" if the user is no agent
 	agentSince time.Time
 	groups     map[string]model.AgentState // the queues that the user is an agent of

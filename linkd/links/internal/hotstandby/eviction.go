@@ -16,12 +16,6 @@ import (
 
 // At the server's limit on subscriptions, the active link's come first. It deletes those of other nodes
 // itself, because they may be dead.
-//
-// A limit can apply to the login, or to each user and package. Another node's subscription to the same user and
-// package, a rival, makes room under either, and shows that the user has the service.
-//
-// No error code tells a limit from a missing service. So without a rival, the link first tries a subscription
-// that only a limit can prevent, and harms no standby if that succeeds.
 
 const (
 	// victimsFor is how long a list of other nodes' subscriptions is used.
@@ -29,12 +23,6 @@ const (
 	// maxFutile bounds the evictions for one subscription. A standby can take the room that one has made.
 	maxFutile = 3
 )
-
-// subject is one package of one user.
-type subject struct {
-	user  string
-	event xsi.Package
-}
 
 // evictor makes the subscriptions of an active link. It is safe for concurrent use.
 type evictor struct {
@@ -62,19 +50,28 @@ func (e *evictor) subscribe(ctx context.Context, user string, p xsi.Package) (*x
 		return nil, err
 	}
 	made, err := e.server.Subscribe(ctx, user, p)
-	mayEvict := xsp.Refused(err) && !errors.Is(err, xsi.ErrNotFound) && e.mayEvictFor(subject{user, p})
-	needsRoom := mayEvict && (e.findRival(ctx, user, p) != "" || e.isAtLimit(ctx))
 	e.access.Release(1)
-	if !needsRoom {
-		return made, err
-	}
-	for range maxFutile {
+	for try := 0; try < maxFutile && e.needsRoom(ctx, subject{user, p}, err); try++ {
 		made, err = e.evictAndSubscribe(ctx, user, p)
-		if !xsp.Refused(err) {
-			break
-		}
 	}
 	return made, err
+}
+
+// needsRoom reports whether an eviction may help a subscription that has had some result. Without a rival, it harms no
+// standby unless the test for a limit fails.
+func (e *evictor) needsRoom(ctx context.Context, x subject, result error) bool {
+	if !xsp.Refused(result) || errors.Is(result, xsi.ErrNotFound) || e.access.Acquire(ctx, 1) != nil {
+		return false
+	}
+	defer e.access.Release(1)
+	if !e.mayEvictFor(x) {
+		return false
+	}
+	if rivals, _ := e.path.rivals(ctx, x); len(rivals) > 0 {
+		return true
+	}
+	user := e.feed.UserWith(e.path.o.Users.PersonPackages()[0])
+	return user == "" || xsp.Refused(e.server.testRoom(ctx, user))
 }
 
 func (e *evictor) mayEvictFor(x subject) bool {
@@ -88,10 +85,7 @@ func (e *evictor) evictAndSubscribe(ctx context.Context, user string, p xsi.Pack
 		return nil, err
 	}
 	defer e.access.Release(math.MaxInt32)
-	victim := e.findRival(ctx, user, p)
-	if victim == "" {
-		victim = e.nextVictim(ctx)
-	}
+	victim := e.chooseVictim(ctx, subject{user, p})
 	if victim == "" || !e.path.conn.Commits() { // a deposed leader would evict its successor
 		return e.server.Subscribe(ctx, user, p)
 	}
@@ -104,37 +98,11 @@ func (e *evictor) evictAndSubscribe(ctx context.Context, user string, p xsi.Pack
 	return made, err
 }
 
-// otherApplications lists the cluster's other applications in the order of their eviction: the shared one, those
-// of silent nodes, and then the nodes' from the last on.
-func (e *evictor) otherApplications() []string {
-	state := e.path.o.State
-	nodes := state.Host().Nodes()
-	slices.Reverse(nodes)
-	applications := []string{e.path.o.Shared.ApplicationID}
-	for _, node := range slices.Concat(state.UnheardNodes(), nodes) {
-		if node != state.Node() {
-			applications = append(applications, NamesOf(e.path.o.Shared, node).ApplicationID)
-		}
+// chooseVictim returns the ID of a rival, or else of any other application's subscription, or "".
+func (e *evictor) chooseVictim(ctx context.Context, x subject) string {
+	if rivals, _ := e.path.rivals(ctx, x); len(rivals) > 0 { // after an error there are none
+		return rivals[0].SubscriptionID
 	}
-	return applications
-}
-
-// findRival returns the ID of another application's subscription to a user and package, or "".
-func (e *evictor) findRival(ctx context.Context, user string, p xsi.Package) string {
-	listed, _ := e.path.conn.Client.Subscriptions(ctx, xsi.SubscriptionQuery{TargetID: user}) // after an error there is none
-	for _, application := range e.otherApplications() {
-		for _, x := range listed {
-			hasPackage := x.Event == p || slices.Contains(x.Packages, p)
-			if hasPackage && x.ApplicationID == application && e.path.isOfThisSwitch(x) {
-				return x.SubscriptionID
-			}
-		}
-	}
-	return ""
-}
-
-// nextVictim returns the ID of any other application's subscription, or "".
-func (e *evictor) nextVictim(ctx context.Context) string {
 	e.listVictims(ctx)
 	if len(e.victims) == 0 {
 		return ""
@@ -152,7 +120,7 @@ func (e *evictor) listVictims(ctx context.Context) {
 	if time.Since(e.listedAt) < victimsFor {
 		return
 	}
-	for _, application := range e.otherApplications() {
+	for _, application := range e.path.otherApplications() {
 		e.victims, _ = e.path.ofThisSwitch(ctx, e.path.conn, application) // after an error, the audit tries the subscription again
 		if len(e.victims) > 0 {
 			break
@@ -160,21 +128,4 @@ func (e *evictor) listVictims(ctx context.Context) {
 	}
 	slices.SortFunc(e.victims, func(a, b xsi.Subscription) int { return strings.Compare(a.TargetID, b.TargetID) })
 	e.listedAt = time.Now()
-}
-
-// isAtLimit subscribes a monitored user to a second package of calls, and deletes that subscription again.
-func (e *evictor) isAtLimit(ctx context.Context) bool {
-	second := xsi.PackageBasicCall
-	if e.path.o.Users.PersonPackages()[0] == second {
-		second = xsi.PackageStandardCall
-	}
-	user := e.feed.UserWith(e.path.o.Users.PersonPackages()[0])
-	if user == "" {
-		return true
-	}
-	made, err := e.server.Subscribe(ctx, user, second)
-	if err == nil {
-		_ = e.server.Unsubscribe(ctx, made.SubscriptionID) // otherwise an audit deletes it
-	}
-	return xsp.Refused(err)
 }

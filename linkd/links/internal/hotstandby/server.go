@@ -17,11 +17,16 @@ type server struct {
 	channelWait time.Duration
 }
 
+// channel waits for the standby's channel.
+func (s server) channel(ctx context.Context) (*channel, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.channelWait)
+	defer cancel()
+	return s.standby.awaitChannel(ctx)
+}
+
 // request runs send when it is its turn, and waits for the result.
 func (s server) request(ctx context.Context, class driver.Class, send func(context.Context, *channel) error) error {
-	waiting, cancel := context.WithTimeout(ctx, s.channelWait)
-	defer cancel()
-	ch, err := s.standby.awaitChannel(waiting)
+	ch, err := s.channel(ctx)
 	if err != nil {
 		return err
 	}

@@ -6,9 +6,6 @@ import (
 	"time"
 )
 
-// limitPause is how long a standby makes no subscription after the server has refused one.
-const limitPause = 30 * time.Second
-
 // setTarget follows a change of a device's note. The caller holds the lock.
 func (s *Set) setTarget(name string, t Target) {
 	if t.User == "" {
@@ -17,7 +14,7 @@ func (s *Set) setTarget(name string, t Target) {
 		s.targets[name] = t
 	}
 	if d := s.devices[name]; d != nil {
-		s.subscriptionsChanged(d)
+		s.targetChanged(d)
 	}
 }
 
@@ -29,8 +26,14 @@ func (s *Set) loadTargets() {
 	s.targets = Targets(s.o.Cluster.Notes())
 	s.targetsLoaded = true
 	for _, d := range s.devices {
-		s.subscriptionsChanged(d)
+		s.targetChanged(d)
 	}
+}
+
+// targetChanged has the device's refused packages tried again. The caller holds the lock.
+func (s *Set) targetChanged(d *device) {
+	d.lacking = nil
+	s.subscriptionsChanged(d)
 }
 
 // mirror makes the subscriptions equal to those of the active link.
@@ -85,8 +88,12 @@ func (s *Set) mirrorDevice(ctx context.Context, name string) {
 	}
 	d := s.trim(ctx, name, t)
 	for _, p := range t.Packages {
-		if err := s.add(ctx, d, p, s.o.Server.Subscribe); err != nil {
-			s.noteFailure(name, err)
+		err := s.add(ctx, d, p, s.o.Server.Subscribe)
+		if s.o.Server.Refused(err) && p != t.Packages[0] {
+			err = s.examineRefusal(ctx, d, p, err)
+		}
+		if err != nil {
+			s.noteFailure(d, err)
 			return
 		}
 	}
@@ -122,22 +129,8 @@ func (s *Set) targetToMirror(name string) (Target, bool) {
 		return Target{}, true
 	case holder != nil && holder != d: // a hoteling guest's own DN, whose note is about to be deleted
 		return Target{}, false
+	case d != nil:
+		return d.obtainable(t), s.maySubscribe() && !d.isPaused()
 	}
 	return t, s.maySubscribe()
-}
-
-// noteFailure pauses the subscriptions. The active link has the same one, so a refusal points to a limit.
-func (s *Set) noteFailure(name string, err error) {
-	s.pace.note(err)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.o.Server.Refused(err) {
-		s.pausedUntil = time.Now().Add(time.Second)
-		return
-	}
-	if !s.limited {
-		s.o.Logger.Warn("hot standby's subscription refused: check the server's limit on subscriptions", "device", name, "error", err)
-	}
-	s.limited = true
-	s.pausedUntil = time.Now().Add(limitPause)
 }

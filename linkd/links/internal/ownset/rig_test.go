@@ -73,6 +73,8 @@ func (*rig) List(context.Context) ([]xsi.Subscription, error) {
 	return []xsi.Subscription{{SubscriptionID: "s", TargetID: target.User, Event: target.Packages[0]}}, nil
 }
 
+func (*rig) LacksService(context.Context, string, xsi.Package) (bool, error) { return false, nil }
+
 func (*rig) Unsubscribe(context.Context, string) error { return nil }
 func (*rig) Refused(err error) bool                    { return errors.Is(err, errGone) }
 func (*rig) Watch(func(*fsmpb.Fact)) func()            { return func() {} }

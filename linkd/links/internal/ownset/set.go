@@ -22,6 +22,9 @@ type Server interface {
 	Refresh(ctx context.Context, class driver.Class, id string) (*xsi.Subscription, error)
 	Unsubscribe(ctx context.Context, id string) error
 	List(ctx context.Context) ([]xsi.Subscription, error)
+	// LacksService follows a refused subscription to a user whose calls are subscribed. It reports whether no limit
+	// can have caused that.
+	LacksService(ctx context.Context, user string, p xsi.Package) (bool, error)
 	// Refused reports whether an error would recur however often its request were repeated.
 	Refused(error) bool
 }
@@ -100,8 +103,12 @@ type device struct {
 	name, user string
 	// subscriptions begins with that of the calls.
 	subscriptions []*subscription
-	// mirrors is true if they are those of the device's Target.
+	// mirrors is true if they are those of the device's Target, apart from lacking.
 	mirrors bool
+	// lacking has the Target's packages whose services the user lacks. They have no events.
+	lacking []xsi.Package
+	// pausedUntil is when a standby may subscribe again after a refusal at a limit.
+	pausedUntil time.Time
 
 	pairs pairing.Device[counted]
 	// partial is the last fact of an event whose other facts are not committed yet; nil: there is none.

@@ -177,6 +177,7 @@ func (s *Set) attach(d *device, p xsi.Package, granted *xsi.Subscription) *subsc
 	} else {
 		d.subscriptions = append(d.subscriptions, sub)
 	}
+	d.lacking = slices.DeleteFunc(d.lacking, func(other xsi.Package) bool { return other == p })
 	s.byID[sub.id] = sub
 	s.noteGrant(sub, granted)
 	s.subscriptionsChanged(d)
@@ -208,7 +209,7 @@ func (s *Set) subscriptionsChanged(d *device) {
 	d.pairs.Break()
 	d.fencedAt = time.Time{}
 	d.retry = backOff{}
-	d.mirrors = d.target().Equal(s.targets[d.name])
+	d.mirrors = d.target().Equal(d.obtainable(s.targets[d.name]))
 }
 
 func (s *Set) noteGrant(sub *subscription, granted *xsi.Subscription) {

@@ -64,3 +64,9 @@ func (d *device) target() Target {
 	}
 	return t
 }
+
+// obtainable returns a target without the packages whose services the device's user lacks.
+func (d *device) obtainable(t Target) Target {
+	t.Packages = slices.DeleteFunc(slices.Clone(t.Packages), func(p xsi.Package) bool { return slices.Contains(d.lacking, p) })
+	return t
+}
