@@ -21,7 +21,7 @@ import (
 // After each the truths are equal, and agents who were busy only through calls that
 // don't exist any more take the next one.
 //
-// Planted by hand, each seen to fail: a failover is never recognised (xsilink/doubts.go);
+// Planted by hand, each seen to fail: a failover is never recognised (xsiintake/signs.go);
 // a snapshot's absent parties stay; an event is answered before it is committed.
 func TestBroadWorks(t *testing.T) {
 	short.Skip(t)
