@@ -10,6 +10,9 @@
 // Open chooses the source (open.go), and Lead begins a failover (lead.go). Package xsp has the connection to the
 // XSP, xsisubs the subscriptions, and xsiusers the user IDs.
 //
+// The views and the order of events belong to one goroutine at a time. A function that "must be called in turn" runs
+// inside driver.Facts.InTurn or Hear, which also keeps the facts in their order.
+//
 // This package itself carries out the clients' requests (execute.go), and finds what events have failed to
 // report (audits.go, services.go).
 //

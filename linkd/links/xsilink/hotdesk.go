@@ -41,33 +41,43 @@ func (l *link) inheritGuests() {
 	}
 }
 
-// hotDesk finds the action of a SetAgentState that begins or ends hoteling; nil for any other.
+// hotDesk returns the act of a SetAgentState that concerns a hoteling guest, or nil for any other.
 func (r *request) hotDesk(state xsi.AgentState) act {
 	q := r.Request
-	g, hosts := r.users.GuestAt(q.Device)
-	named := q.AgentId != "" && q.AgentId != r.users.AgentID(q.Device)
+	namesOther := q.AgentId != "" && q.AgentId != r.users.AgentID(q.Device)
 	switch {
 	case !r.o.Hoteling:
 		return nil
-	case !r.o.GenesysConnector && named && r.users.DN(q.AgentId) != "" && q.Group == "":
+	case r.o.GenesysConnector:
+		return r.connectorHotDesk(state, namesOther)
+	case namesOther && r.users.DN(q.AgentId) != "" && q.Group == "":
 		return func(r *request, ctx context.Context) error { return r.visit(ctx, state) }
-	case !r.o.GenesysConnector, !named && (!hosts || state != xsi.AgentSignOut):
-		return nil
-	case named:
-		g = r.users.AsGuest(q.AgentId)
 	}
-	if g.User == r.users.OwnUserID(q.Device) {
+	return nil
+}
+
+// connectorHotDesk is hotDesk with Settings.GenesysConnector. namesOther is true if the request's agent is not the
+// one at its device.
+func (r *request) connectorHotDesk(state xsi.AgentState, namesOther bool) act {
+	device := r.Request.Device
+	g, hosts := r.users.GuestAt(device)
+	if namesOther {
+		g = r.users.AsGuest(r.Request.AgentId)
+	}
+	guestSignsOut := hosts && state == xsi.AgentSignOut
+	if !namesOther && !guestSignsOut || g.User == r.users.OwnUserID(device) {
 		return nil
 	}
 	return func(r *request, ctx context.Context) error {
-		return r.changeDesk(q.Device, g, func() error {
+		return r.changeDesk(device, g, func() error {
 			if state != xsi.AgentSignOut {
 				return r.occupy(ctx, g, state)
 			}
-			if err := r.conn.Client.User(g.User).SetAgent(ctx, xsi.CallCenter{State: state}); err != nil && (!hosts || !xsp.Refused(err)) {
-				return err
+			err := r.conn.Client.User(g.User).SetAgent(ctx, xsi.CallCenter{State: state})
+			if err == nil || hosts && xsp.Refused(err) { // a guest may have signed out already
+				return r.vacate(ctx, device, g)
 			}
-			return r.vacate(ctx, q.Device, g)
+			return err
 		})
 	}
 }
@@ -87,7 +97,7 @@ func (r *request) visit(ctx context.Context, state xsi.AgentState) error {
 		return guest.SetHotelingHost(ctx, "")
 	case state == xsi.AgentSignIn && xsp.Refused(err):
 		if back := guest.SetHotelingHost(xsi.Unthrottled(ctx), ""); back != nil {
-			r.conn.Log.Warn("hoteling xsiusers.Guest stays at its host although its sign-in was refused", "device", q.Device, "error", back)
+			r.conn.Log.Warn("hoteling guest stays at its host although its sign-in was refused", "device", q.Device, "error", back)
 		}
 	}
 	return err
@@ -113,7 +123,7 @@ func (r *request) occupy(ctx context.Context, g xsiusers.Guest, state xsi.AgentS
 	}
 	if err != nil {
 		if back := r.vacate(xsi.Unthrottled(ctx), device, g); back != nil {
-			r.conn.Log.Warn("hoteling xsiusers.Guest stays at its host although its sign-in was refused", "device", device, "error", back)
+			r.conn.Log.Warn("hoteling guest stays at its host although its sign-in was refused", "device", device, "error", back)
 		}
 		return err
 	}
@@ -177,7 +187,7 @@ func (q *requests) rebind(ctx context.Context, device string, g xsiusers.Guest, 
 	q.subs.Unsubscribe(ctx, own)
 	q.conn.InTurn(func() {
 		if ownWatched {
-			q.conn.Log.Warn("hoteling xsiusers.Guest is also a monitored DN: its events are reported at the host until it logs off", "device", own, "host", device)
+			q.conn.Log.Warn("hoteling guest is also a monitored DN: its events are reported at the host until it logs off", "device", own, "host", device)
 			q.tell(q.views.LogOff(own))
 			q.subs.Ended(own)
 		}

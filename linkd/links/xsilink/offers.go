@@ -40,7 +40,7 @@ func (r *request) isOffered(ctx context.Context, entry xsi.RoutePointEntry, o xs
 	return state == xsiviews.Offered, nil
 }
 
-// receives asks the server whether a station has an incoming call with a tracking ID.
+// receives queries whether a station has an incoming call with a tracking ID.
 func (r *request) receives(ctx context.Context, station, tracking string) (bool, error) {
 	if station == "" {
 		return false, nil
@@ -52,7 +52,7 @@ func (r *request) receives(ctx context.Context, station, tracking string) (bool,
 	return slices.ContainsFunc(calls, func(c *xsi.Call) bool { return c.ExtTrackingID == tracking && c.Personality == xsi.Terminator }), err
 }
 
-// callsOf asks the server for a station's calls.
+// callsOf queries a station's calls.
 func (r *request) callsOf(ctx context.Context, station string) (calls []*xsi.Call, err error) {
 	user := r.userAt(station)
 	list, err := user.Calls(ctx)

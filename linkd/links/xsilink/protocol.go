@@ -20,7 +20,7 @@ func Protocol() driver.Protocol {
 	return driver.Protocol{Name: "broadworks", Level: 2, Forgets: true, Settings: (*Settings)(nil), Open: open, TestLogin: testLogin, Said: said}
 }
 
-// Settings are what a BroadWorks has of its own.
+// Settings are those of the broadworks block.
 type Settings struct {
 	User string `hcl:"user,required" form:"text"` // whose channels and subscriptions these are
 	// PasswordFile holds the user's password, and nothing else. It is the node's own:
@@ -38,14 +38,14 @@ type Settings struct {
 	// Packages are the event packages that people are subscribed to, calls first; none:
 	// those of defaultPackages.
 	Packages []xsi.Package `hcl:"packages" form:"text"`
-	// Expires is asked for channels and subscriptions, which are renewed at half of
+	// Expires is requested for channels and subscriptions, which are renewed at half of
 	// what is granted.
 	Expires time.Duration `hcl:"expires" unit:"s" range:"1h..8760h" default:"24h"`
 	// Heartbeat is the time between two of a channel: half of the server's eventTimeout.
 	Heartbeat time.Duration `hcl:"heartbeat" range:"1s..5m" default:"15s"`
-	// Hold is how long a node that doesn't lead keeps an event that comes to it.
+	// Hold is how long a follower keeps an event that comes to it.
 	Hold time.Duration `hcl:"hold" range:"250ms..8s" default:"2s"`
-	// Audit is the time between two looks at the server's list of subscriptions. 0 turns
+	// Audit is the time between two comparisons with the server's list of subscriptions. 0 turns
 	// this off, and the audit of live calls too.
 	Audit time.Duration `hcl:"audit" range:"10s..24h" off:"true" default:"1m"`
 	// CallAuditRate is how many devices with live calls are audited per second; 0: 50. It has no

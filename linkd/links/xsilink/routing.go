@@ -15,8 +15,6 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// Routing at route points. A dialogue is named by the callId of its queue entry.
-
 // Route implements driver.Conn. The route point's subscription brings its calls.
 func (c *Conn) Route(device string, done func(up, answered bool), aborted func()) {
 	if !c.link.state.Routes() {
@@ -115,7 +113,7 @@ func lookupFailed(err error, gone *fsmpb.Outcome) error {
 	return reject("systemResourceAvailibility", "resourceBusy")
 }
 
-// queued asks the server for the request's call. A new leader's view may not have it yet.
+// queued queries the request's call. A new leader's view may not have it yet.
 func (r *request) queued(ctx context.Context, point xsi.RoutePoint) (xsi.RoutePointEntry, error) {
 	all, err := point.Queue(ctx)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// keep has the trace keep what crosses the wire: a line, and the document below it.
+// keep passes a message to the trace: a line, and the document below it.
 func (o *Options) keep(sent bool, line string, document []byte) {
 	if isRoutineHeartbeat(line, document) {
 		return
@@ -34,7 +34,7 @@ func isRoutineHeartbeat(line string, document []byte) bool {
 	return line == "" && bytes.Contains(document, []byte("<ChannelHeartBeat"))
 }
 
-// said reads it for people.
+// said decodes those messages for linkctl trace.
 var said = &trace.Protocol{Read: func(message []byte) trace.Message {
 	line, document, _ := bytes.Cut(message, []byte("\n"))
 	var m trace.Message
@@ -46,7 +46,7 @@ var said = &trace.Protocol{Read: func(message []byte) trace.Message {
 		f := &m.Fields[i]
 		switch {
 		case f.Name == "userId" && forOther:
-			f.Kind = trace.Ref // who subscribed
+			f.Kind = trace.Ref // the subscriber
 		case f.Name == "type" || f.Name == "eventData.type":
 			m.Name = f.Value
 		case f.Kind == trace.Device:
@@ -62,16 +62,16 @@ var said = &trace.Protocol{Read: func(message []byte) trace.Message {
 	return m
 }}
 
-// namesIn are the parts of a path behind which somebody's name stands, and what that is.
+// namesIn has the parts of a path that an ID follows, with the kind of that ID.
 var namesIn = map[string]trace.Kind{
 	"user": trace.Device, "routepoint": trace.Device, "callcenter": trace.Device, "calls": trace.Part, "ConsultTransfer": trace.Part, "channel": trace.Ref, "channelset": trace.Ref,
 	"subscription": trace.Monitor, "ApplicationController": trace.Plain,
 }
 
-// actions stand behind calls and channel where no name does.
+// actions can follow calls and channel in the place of an ID.
 var actions = []string{"new", "DirectedCallPickupBargeIn", "SilentMonitor", "Conference", "HookStatus", "eventresponse"}
 
-// readLine reads a request's method and path, which an answer has behind its status.
+// readLine reads a request's method and path. In a response, they follow the status.
 func readLine(line string) (name string, fields []trace.Field) {
 	words := strings.Fields(line)
 	u, err := url.Parse(words[len(words)-1])
@@ -114,7 +114,7 @@ func party(label string) trace.Element { return trace.Element{Kind: trace.Device
 
 func plain(label string) trace.Element { return trace.Element{Kind: trace.Plain, Label: label} }
 
-// elements are those of Xsi that aren't hidden, or not as texts are. A person's name is one.
+// elements classifies the elements of Xsi. The trace hides any other as text, such as a person's name.
 var elements = trace.Elements{
 	"extTrackingId": {Kind: trace.Call}, "externalTrackingId": {Kind: trace.Call},
 	"callId": {Kind: trace.Part}, "networkCallId": {Kind: trace.Ref}, "answeringCallId": {Kind: trace.Part}, "wrapUpCallId": {Kind: trace.Part},

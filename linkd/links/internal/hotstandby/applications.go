@@ -40,8 +40,7 @@ func (p *path) nodeApplications() (ids []string) {
 func (p *path) purgeApplications() {
 	var noted []string
 	_ = json.Unmarshal([]byte(p.o.State.Note(applicationsKey)), &noted) // without the note there are none
-	known := slices.Clone(noted)
-	known = append(known, p.o.Shared.ApplicationID) // purgeIfUnused drops it again if it is this connection's
+	known := append(slices.Clone(noted), p.o.Shared.ApplicationID)      // purgeIfUnused drops it again if it is this connection's
 	for range p.conn.Every(settingPoll) {
 		known = append(known, p.nodeApplications()...)
 		slices.Sort(known)

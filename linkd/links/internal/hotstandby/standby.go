@@ -14,8 +14,7 @@ import (
 )
 
 // A node's set has a single channel, because a server may spread events over all channels and lose those of a dead
-// one. The node's connections open none. They only offer their paths to the XSPs,
-// and the channel takes the best of those.
+// one. The node's connections open none. They only offer their paths to the XSPs, and the channel takes the best one.
 
 const (
 	// reviewEvery is the period of the search for the best path.

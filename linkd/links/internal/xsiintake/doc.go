@@ -7,7 +7,7 @@
 //	commit.go      Package xsiviews maps it, and its facts go to the Raft log with the changed notes.
 //	signs.go       It may show that an Application Server has failed over.
 //
-// Every method must be called in the connection's turn.
+// Every method must be called in the connection's turn (driver.Facts.InTurn).
 //
 // The package never reads a channel, orders events by their numbers, or knows which source it has.
 package xsiintake
