@@ -2,11 +2,9 @@ package ownset
 
 import (
 	"context"
+	"slices"
 	"time"
 )
-
-// limitPause is how long a standby makes no subscription after the server has refused one.
-const limitPause = 30 * time.Second
 
 // setTarget follows a change of a device's note. The caller holds the lock.
 func (s *Set) setTarget(name string, t Target) {
@@ -16,7 +14,7 @@ func (s *Set) setTarget(name string, t Target) {
 		s.targets[name] = t
 	}
 	if d := s.devices[name]; d != nil {
-		s.subscriptionsChanged(d)
+		s.targetChanged(d)
 	}
 }
 
@@ -28,8 +26,14 @@ func (s *Set) loadTargets() {
 	s.targets = Targets(s.o.Cluster.Notes())
 	s.targetsLoaded = true
 	for _, d := range s.devices {
-		s.subscriptionsChanged(d)
+		s.targetChanged(d)
 	}
+}
+
+// targetChanged has the device's refused packages tried again. The caller holds the lock.
+func (s *Set) targetChanged(d *device) {
+	d.lacking = nil
+	s.subscriptionsChanged(d)
 }
 
 // mirror makes the subscriptions equal to those of the active link.
@@ -45,7 +49,7 @@ func (s *Set) compareWithTargets() (unwanted, incomplete []string) {
 	defer s.mu.Unlock()
 	s.loadTargets()
 	for name, d := range s.devices {
-		if !d.mirrors && !d.fed && s.targets[name].User != d.user {
+		if !d.mirrors && d.feedPhase() == unfed && s.targets[name].User != d.user {
 			unwanted = append(unwanted, name)
 		}
 	}
@@ -72,6 +76,7 @@ func (s *Set) maySubscribe() bool {
 }
 
 func (s *Set) mirrorDevice(ctx context.Context, name string) {
+	s.pace.wait(ctx, s.countMissing(name)) // before the reservation, for which a claim would wait
 	release, err := s.reserve(ctx, name)
 	if err != nil {
 		return
@@ -83,11 +88,33 @@ func (s *Set) mirrorDevice(ctx context.Context, name string) {
 	}
 	d := s.trim(ctx, name, t)
 	for _, p := range t.Packages {
-		if err := s.add(ctx, d, p, s.o.Server.Subscribe); err != nil {
-			s.noteFailure(name, err)
+		err := s.add(ctx, d, p, s.o.Server.Subscribe)
+		if s.o.Server.Refused(err) && p != t.Packages[0] {
+			err = s.examineRefusal(ctx, d, p, err)
+		}
+		if err != nil {
+			s.noteFailure(d, err)
 			return
 		}
 	}
+}
+
+// countMissing returns how many subscriptions mirrorDevice would request.
+func (s *Set) countMissing(name string) (missing int) {
+	t, ok := s.targetToMirror(name)
+	if !ok {
+		return 0
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range t.Packages {
+		d := s.devices[name]
+		has := d != nil && slices.Contains(d.target().Packages, p)
+		if !has && !s.unused[subject{t.User, p}].inherited {
+			missing++
+		}
+	}
+	return missing
 }
 
 // targetToMirror returns what a device's subscriptions are to become, or false if they must stay as they are.
@@ -96,27 +123,14 @@ func (s *Set) targetToMirror(name string) (Target, bool) {
 	defer s.mu.Unlock()
 	d, t := s.devices[name], s.targets[name]
 	switch holder := s.byUser[t.User]; {
-	case d != nil && d.fed:
+	case d != nil && d.feedPhase() != unfed:
 		return Target{}, false
 	case d != nil && d.user != t.User:
 		return Target{}, true
 	case holder != nil && holder != d: // a hoteling guest's own DN, whose note is about to be deleted
 		return Target{}, false
+	case d != nil:
+		return d.obtainable(t), s.maySubscribe() && !d.isPaused()
 	}
 	return t, s.maySubscribe()
-}
-
-// noteFailure pauses the subscriptions. The active link has the same one, so a refusal points to a limit.
-func (s *Set) noteFailure(name string, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.o.Server.Refused(err) {
-		s.pausedUntil = time.Now().Add(time.Second)
-		return
-	}
-	if !s.limited {
-		s.o.Logger.Warn("hot standby's subscription refused: check the server's limit on subscriptions", "device", name, "error", err)
-	}
-	s.limited = true
-	s.pausedUntil = time.Now().Add(limitPause)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -20,6 +19,8 @@ const (
 	maxRoundPause = 4 * time.Second
 	// roundWaits, times Options.SnapshotWait, bounds the wait for the active link's fences.
 	roundWaits = 3
+	// roundRequests is what a round costs for one user: three fences, of which the active link passes one, of two packages.
+	roundRequests = 6
 )
 
 // round is a pairing round for up to atOnce devices.
@@ -42,9 +43,14 @@ func (b *backOff) attempt() {
 	b.pause = min(max(2*b.pause, sweepEvery), maxRoundPause)
 }
 
-// runRounds takes each device that needs it through one round.
+// runRounds takes each device that needs it through one round. A slowed standby makes its rounds smaller, because the
+// active link sends its share of the requests at once.
 func (s *Set) runRounds(ctx context.Context) {
-	for devices := range slices.Chunk(s.dueDevices(), atOnce) {
+	for due := s.dueDevices(); len(due) > 0 && ctx.Err() == nil; {
+		perSecond := int(min(s.pace.rate()/roundRequests, atOnce))
+		devices := due[:min(max(perSecond, 1), len(due))]
+		due = due[len(devices):]
+		s.pace.wait(ctx, roundRequests*len(devices))
 		each(devices, func(d *device) { s.confirm(ctx, d) })
 		s.awaitActiveLink(ctx, devices)
 		each(devices, func(d *device) { s.finishRound(ctx, d) })
@@ -136,12 +142,12 @@ func (s *Set) finishRound(ctx context.Context, d *device) {
 	s.mu.Lock()
 	logged := d.pairs.AwaitsFence()
 	s.mu.Unlock()
-	passed := logged && s.passFence(ctx, driver.Idle, d)
+	hasPassed := logged && s.passFence(ctx, driver.Idle, d)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer d.pairs.Abandon()
 	switch {
-	case passed && !d.awaitsLateSnapshot():
+	case hasPassed && d.snapshotPhase() == inStep:
 		missing, surplus := d.pairs.Finish()
 		s.noteDifference(d, missing, surplus)
 	case logged: // the active link receives the device's events, and this node may not

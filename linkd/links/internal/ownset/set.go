@@ -2,7 +2,6 @@ package ownset
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -16,15 +15,16 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// ErrNoResponse is a Server's error for a request that it has sent, and no longer waits for.
-var ErrNoResponse = errors.New("no response")
-
-// Server sends requests for the node's own application. A class is the request's priority.
+// Server sends requests for the node's own application. A class is the request's priority. A request
+// that was sent, and is no longer waited for, fails with xsp.ErrNoResponse.
 type Server interface {
 	Subscribe(ctx context.Context, user string, p xsi.Package) (*xsi.Subscription, error)
 	Refresh(ctx context.Context, class driver.Class, id string) (*xsi.Subscription, error)
 	Unsubscribe(ctx context.Context, id string) error
 	List(ctx context.Context) ([]xsi.Subscription, error)
+	// LacksService follows a refused subscription to a user whose calls are subscribed. It reports whether no limit
+	// can have caused that.
+	LacksService(ctx context.Context, user string, p xsi.Package) (bool, error)
 	// Refused reports whether an error would recur however often its request were repeated.
 	Refused(error) bool
 }
@@ -64,6 +64,7 @@ type Set struct {
 	o Options
 	// listed is closed once the server's subscriptions are known.
 	listed chan struct{}
+	pace   *pace
 
 	mu      sync.Mutex
 	devices map[string]*device
@@ -102,8 +103,12 @@ type device struct {
 	name, user string
 	// subscriptions begins with that of the calls.
 	subscriptions []*subscription
-	// mirrors is true if they are those of the device's Target.
+	// mirrors is true if they are those of the device's Target, apart from lacking.
 	mirrors bool
+	// lacking has the Target's packages whose services the user lacks. They have no events.
+	lacking []xsi.Package
+	// pausedUntil is when a standby may subscribe again after a refusal at a limit.
+	pausedUntil time.Time
 
 	pairs pairing.Device[counted]
 	// partial is the last fact of an event whose other facts are not committed yet; nil: there is none.
@@ -115,11 +120,8 @@ type device struct {
 	// retry paces rounds that achieve nothing.
 	retry backOff
 
-	// fed is true if the Feed has the device's events. debt has the copies that it must skip.
-	fed  bool
-	debt pairing.Debt[counted]
-	// resumed is partial as of the claim, until the Feed has that event.
-	resumed *fsmpb.Fact
+	// entry is nil while the device is unfed.
+	entry *entry
 }
 
 // counted is one side's copy of an event.
@@ -136,6 +138,7 @@ func New(o Options) *Set {
 	return &Set{
 		o:        o,
 		listed:   make(chan struct{}),
+		pace:     newPace(),
 		devices:  make(map[string]*device),
 		byUser:   make(map[string]*device),
 		byID:     make(map[string]*subscription),

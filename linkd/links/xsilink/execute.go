@@ -1,0 +1,98 @@
+package xsilink
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/xsi"
+)
+
+// requests carries out the clients' requests.
+type requests struct {
+	*link
+	services *services
+	// taps needs the connection's turn.
+	taps []*tap
+	// moving serialises the requests that move a route point's call.
+	moving callLocks
+}
+
+func newRequests(l *link, s *services) *requests { return &requests{link: l, services: s} }
+
+// Execute implements driver.Conn. A client's request becomes one or a few requests of Xsi-Actions (§3.5.4).
+//
+// While the server spreads events over several nodes, those of different users lose their order. So requests wait
+// until this link receives them all.
+func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
+	c.link.conn.Later(driver.Traffic, func(ctx context.Context) {
+		select {
+		case <-c.source.Exclusive():
+		case <-ctx.Done():
+		}
+		result, err := c.requests.carryOut(ctx, intent, order)
+		c.InTurn(func() {
+			if err == nil {
+				result.Intent = intent
+				c.Tell(driver.OutcomeFact(result))
+			}
+			done(err)
+		})
+	}, done)
+}
+
+// carryOut returns a request's outcome, or the error for driver.Conn.Execute.
+func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*driver.Order, error)) (*fsmpb.Outcome, error) {
+	o, err := order()
+	if err != nil {
+		return nil, err
+	}
+	still := func() error {
+		_, err := order()
+		return err
+	}
+	r := &request{requests: q, Order: o, still: still, result: &fsmpb.Outcome{Result: fsmpb.OutcomeResult_DONE}}
+	r.deadline = cmp.Or(o.Deadline, time.Now().Add(q.o.RequestTimeout))
+	ctx = xsi.WithResend(xsi.ForCallControl(ctx), r.awaitCapacity)
+	act, refusal := r.action(ctx)
+	if refusal != nil {
+		return refusal, nil
+	}
+	if r.looked { // that took a while
+		if err := still(); err != nil {
+			return nil, err
+		}
+	}
+	began, pausedBefore := time.Now(), r.paused
+	err = act(r, ctx)
+	q.conn.Observe(began.Add(r.paused-pausedBefore), err) // a back-off is no part of the round trip
+	return r.outcomeOf(intent, err)
+}
+
+// outcomeOf is carryOut's result for the error of an act.
+func (r *request) outcomeOf(intent uint64, err error) (*fsmpb.Outcome, error) {
+	if no, ok := errors.AsType[*rejection](err); ok {
+		return no.outcome, no.err
+	}
+	switch status, responded := errors.AsType[*xsi.StatusError](err); {
+	case err == nil:
+		r.conn.InTurn(func() { r.noteTap(r.Order) })
+		return r.result, nil
+	case !xsi.NotObeyed(err):
+		r.conn.Log.Warn("request outcome unknown", "intent", intent, "error", err)
+		return nil, driver.ErrTimeout
+	case !responded, status.Is(xsi.ErrOverload) && r.conn.Err() != nil: // the next link may send it
+		return nil, errors.Join(driver.ErrNotWritten, err)
+	default:
+		refusal := refuse(r.refusal(err))
+		code := 0
+		if status.Info != nil {
+			code = status.Info.ErrorCode
+		}
+		r.conn.Log.Info("request refused", "intent", intent, "status", status.Status, "code", code, "told", refusal.Value) // the error may name a party
+		return refusal, nil
+	}
+}
