@@ -109,9 +109,8 @@ func (w *wait) routeWorks() (again bool) {
 	if w.reopened == 0 {
 		w.reopened = w.age()
 	}
-	due := max(retransmittedBy(w.reopened), forgottenAfter)
-	w.forgotten = w.age() >= due
-	return due < w.end()
+	w.forgotten = w.age() >= max(retransmittedBy(w.reopened), forgottenAfter)
+	return !w.forgotten
 }
 
 // routeFails makes the earlier scouts on the connection's own route void, because the outage has gone on.
@@ -131,6 +130,8 @@ func (w *wait) expectedBy() time.Duration {
 		return w.limit
 	case w.delivery > 0:
 		return w.delivery + catchUp
+	case w.reopened > 0 && w.mayBeForgotten(): // the outage may have resumed, so the next scouts decide
+		return w.limit
 	}
 	return min(retransmittedBy(w.recovery), w.limit)
 }

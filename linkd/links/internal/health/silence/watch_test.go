@@ -87,9 +87,10 @@ func TestEndOfAConnectionWithAnOutstandingProbe(t *testing.T) {
 		"another is new":            {cutOff, script{3: other}, 7.3, driver.ErrSilent},
 		"another recovers first":    {cutOff, script{2: none, 7: other, 8: other}, 15.3, driver.ErrSilent},
 		"another recovers late":     {cutOff, script{2: none, 18: other}, 30, driver.ErrSilent},
-		"its route recovers late":   {cutOff, script{2: none, 18: ownScout}, 37.3, driver.ErrSilent},
+		"its route recovers late":   {cutOff, script{2: none, 18: ownScout, 37.3: ownScout}, 37.3, driver.ErrSilent},
 		"its route recovers last":   {cutOff, script{2: none, 29: ownScout}, 40, driver.ErrSilent},
-		"the first scout works":     {cutOff, script{1.5: none, 1.6: ownScout, 2: none}, 5, driver.ErrSilent},
+		"the first scout works":     {cutOff, script{1.5: none, 1.6: ownScout, 2: none, 5: ownScout}, 5, driver.ErrSilent},
+		"the line flaps":            {cutOff, script{1.6: ownScout, 6: ownFails}, 40, driver.ErrSilent},
 		"the switch has restarted":  {cutOff, script{2: none, 9: restart}, 9, driver.ErrSilent},
 		"events without a response": {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
 		"events in a one-way cut":   {cutOff, script{2: none, 12: scout, 13: event}, 25.3, driver.ErrSilent},
@@ -132,7 +133,7 @@ func TestForgottenConnectionEndsBeforeItsKeepalives(t *testing.T) {
 		"slow switch":         {paused, script{1.6: ownScout, 5: ownScout}, 20, driver.ErrSilent},
 		"tunnel":              {tunnel, script{1.6: ownScout, 5: ownScout}, 20, driver.ErrSilent},
 		"another route works": {cutOff, script{1.6: scout, 5: scout}, 20, driver.ErrSilent},
-		"the outage goes on":  {cutOff, script{1.6: ownScout, 8: ownFails, 12: ownScout}, 25.3, driver.ErrSilent},
+		"the outage goes on":  {cutOff, script{1.6: ownScout, 8: ownFails, 12: ownScout, 25: ownScout, 25.3: ownScout}, 25.3, driver.ErrSilent},
 	})
 	checkEndings(t, Forever, (*Watch).Establish, map[string]ending{
 		"no keepalives": {cutOff, script{1.6: ownScout, 5: ownScout}, never, driver.ErrClosed},
