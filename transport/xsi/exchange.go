@@ -148,6 +148,9 @@ func (s *server) do(ctx context.Context, q request) (Document, error) {
 	again, _ := ctx.Value(resend{}).(func(error) bool)
 	for {
 		d, err := s.doOnce(ctx, q)
+		if note, ok := ctx.Value(obeyed{}).(func()); ok && err == nil && q.method != http.MethodGet {
+			note()
+		}
 		if again == nil || !errors.Is(err, ErrOverload) || !again(err) {
 			return d, err
 		}

@@ -123,6 +123,7 @@ type (
 	exempt  struct{}
 	control struct{}
 	resend  struct{}
+	obeyed  struct{}
 )
 
 // ForCallControl returns a context whose queries count as call control, because they are a step of
@@ -135,10 +136,15 @@ func ForCallControl(ctx context.Context) context.Context {
 // single request that undoes the first half of a refused operation.
 func Unthrottled(ctx context.Context) context.Context { return context.WithValue(ctx, exempt{}, true) }
 
-// WithResend returns a context whose requests are sent again after an ErrOverload, which shows that they were not
-// carried out. again receives that error. It must wait for the back-off, or return false.
+// WithResend returns a context whose requests are sent again after an ErrOverload, which is taken to show that they
+// were not carried out. again receives that error. It must wait for the back-off, or return false.
 func WithResend(ctx context.Context, again func(overload error) bool) context.Context {
 	return context.WithValue(ctx, resend{}, again)
+}
+
+// WithObeyed returns a context that calls note after each request that has succeeded and is not a query.
+func WithObeyed(ctx context.Context, note func()) context.Context {
+	return context.WithValue(ctx, obeyed{}, note)
 }
 
 // Withheld reports whether a Throttle kept a request from being sent. Such an error is also an

@@ -70,8 +70,8 @@ func (r *request) confer(ctx context.Context) error {
 var errNotHeld = errors.New("the active call cannot be put on hold")
 
 // aside puts the device's active call on hold before another one is made or retrieved. The specification does not say
-// whether BroadWorks does that itself. If the other step is refused, the active call is retrieved. If its result is
-// unknown or the request has expired, nothing more is done.
+// whether BroadWorks does that itself. If the other step is refused or may no longer be sent, the active call is
+// retrieved. If its result is unknown, nothing more is done.
 func (r *request) aside(ctx context.Context, other act) error {
 	if r.first.Local != fsmpb.ConnectionState_CONNECTED {
 		return other(r, ctx)
@@ -79,14 +79,14 @@ func (r *request) aside(ctx context.Context, other act) error {
 	if err := r.hold(ctx); err != nil {
 		return fmt.Errorf("%w: %w", errNotHeld, err)
 	}
-	if err := r.still(); err != nil {
-		return err
-	}
-	err := other(r, ctx)
-	if err != nil && xsi.NotObeyed(err) {
-		if back := r.talk(xsi.Unthrottled(ctx)); back != nil {
-			r.conn.Log.Warn("cannot retrieve a held call: it stays on hold", "device", r.device, "error", back)
+	err := r.still()
+	if err == nil {
+		if err = other(r, ctx); !xsi.NotObeyed(err) {
+			return err
 		}
+	}
+	if back := r.undo(ctx, (*request).talk); back != nil {
+		r.conn.Log.Warn("cannot retrieve a held call: it stays on hold", "device", r.device, "error", back)
 	}
 	return err
 }

@@ -57,6 +57,7 @@ func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*d
 	r := &request{requests: q, Order: o, still: still, result: &fsmpb.Outcome{Result: fsmpb.OutcomeResult_DONE}}
 	r.deadline = cmp.Or(o.Deadline, time.Now().Add(q.o.RequestTimeout))
 	ctx = xsi.WithResend(xsi.ForCallControl(ctx), r.awaitCapacity)
+	ctx = xsi.WithObeyed(ctx, func() { r.changed.Store(true) })
 	act, refusal := r.action(ctx)
 	if refusal != nil {
 		return refusal, nil
@@ -66,14 +67,18 @@ func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*d
 			return nil, err
 		}
 	}
-	began, pausedBefore := time.Now(), r.paused
+	began, pausedBefore := time.Now(), r.paused.Load()
 	err = act(r, ctx)
-	q.conn.Observe(began.Add(r.paused-pausedBefore), err) // a back-off is no part of the round trip
+	q.conn.Observe(began.Add(time.Duration(r.paused.Load()-pausedBefore)), err) // a back-off is no part of the round trip
 	return r.outcomeOf(intent, err)
 }
 
 // outcomeOf is carryOut's result for the error of an act.
 func (r *request) outcomeOf(intent uint64, err error) (*fsmpb.Outcome, error) {
+	if err != nil && r.isHalfDone(err) {
+		r.conn.Log.Warn("request failed after one of its steps was carried out", "intent", intent, "undone", r.undone)
+		return nil, driver.ErrTimeout
+	}
 	if no, ok := errors.AsType[*rejection](err); ok {
 		return no.outcome, no.err
 	}

@@ -95,8 +95,9 @@ func (r *request) visit(ctx context.Context, state xsi.AgentState) error {
 	switch {
 	case state == xsi.AgentSignOut && err == nil:
 		return guest.SetHotelingHost(ctx, "")
-	case state == xsi.AgentSignIn && xsp.Refused(err):
-		if back := guest.SetHotelingHost(xsi.Unthrottled(ctx), ""); back != nil {
+	case state == xsi.AgentSignIn && xsi.NotObeyed(err):
+		leave := func(_ *request, ctx context.Context) error { return guest.SetHotelingHost(ctx, "") }
+		if back := r.undo(ctx, leave); back != nil {
 			r.conn.Log.Warn("hoteling guest stays at its host although its sign-in was refused", "device", q.Device, "error", back)
 		}
 	}
@@ -122,7 +123,8 @@ func (r *request) occupy(ctx context.Context, g xsiusers.Guest, state xsi.AgentS
 		err = signIn(ctx, visitor, setting)
 	}
 	if err != nil {
-		if back := r.vacate(xsi.Unthrottled(ctx), device, g); back != nil {
+		leave := func(r *request, ctx context.Context) error { return r.vacate(ctx, device, g) }
+		if back := r.undo(ctx, leave); back != nil {
 			r.conn.Log.Warn("hoteling guest stays at its host although its sign-in was refused", "device", device, "error", back)
 		}
 		return err

@@ -3,6 +3,7 @@ package xsilink
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -18,9 +19,13 @@ type request struct {
 	still  func() error // returns why it may no longer be sent, or nil
 	looked bool         // the server had to be queried for a call
 	result *fsmpb.Outcome
-	// deadline ends the wait for an overloaded server, and paused is how long that has taken.
+	// deadline ends the wait for an overloaded server, and paused is how long that has taken, in nanoseconds.
 	deadline time.Time
-	paused   time.Duration
+	paused   atomic.Int64
+	// changed is true once the server has carried out a step, and undone once all such steps are reversed.
+	// Hot desking sends some steps concurrently.
+	changed atomic.Bool
+	undone  bool
 
 	// device is the one whose user acts at BroadWorks.
 	device string

@@ -6,14 +6,14 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// An XSP that responds with 503 or 429 has not carried out the request. All nodes share one login, and thus any limit
-// on its rate, so such a step of a client's request is sent again within the client's deadline. No other failure
-// permits that.
+// A 503 or 429 is taken to show that the XSP has not carried out the request. That is an inference: a proxy could send
+// a 503 after forwarding it. All nodes share one login, and thus any limit on its rate, so such a step of a client's
+// request is sent again within the client's deadline. No other failure permits that.
 
 const (
 	// minResendPause applies if the back-off has already ended.
 	minResendPause = 20 * time.Millisecond
-	// resendMargin is the time that the last attempt leaves for its outcome to reach the client.
+	// resendMargin lets the outcome reach the client. No resend starts in the last 0.5 s before the client's deadline.
 	resendMargin = 500 * time.Millisecond
 )
 
@@ -24,6 +24,6 @@ func (r *request) awaitCapacity(overload error) bool {
 	if pause+resendMargin > time.Until(r.deadline) {
 		return false
 	}
-	r.paused += pause
+	r.paused.Add(int64(pause))
 	return r.conn.Pause(pause) && r.still() == nil
 }

@@ -1,7 +1,9 @@
 package xsilink
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"testing"
 	"time"
 
@@ -39,13 +41,23 @@ type offline struct{ *sharedset.Set }
 
 func (offline) Inherited(string) ([]xsi.Subscription, error) { return nil, nil }
 
+func (offline) Exclusive() <-chan struct{} {
+	always := make(chan struct{})
+	close(always)
+	return always
+}
+
 // newRig returns a claimed connection. Persons are subscribed to their calls, and to some further packages.
-func newRig(t *testing.T, further ...xsi.Package) *rig {
+func newRig(t *testing.T, further ...xsi.Package) *rig { return newDialingRig(t, nil, further...) }
+
+// newDialingRig is newRig with a server for its requests.
+func newDialingRig(t *testing.T, dial func(context.Context, string) (net.Conn, error), further ...xsi.Package) *rig {
 	state := xsitest.NewState()
 	c, err := onSharedSet(Options{
 		Link: "l", Servers: []string{"http://xsp:80"}, Limits: driver.Limits{MaxOutstanding: 8, RequestTimeout: time.Second},
 		Settings: Settings{Domain: xsitest.Domain, Packages: append([]xsi.Package{xsi.PackageAdvancedCall}, further...)},
 		State:    state,
+		Dial:     dial,
 		Logger:   hclog.NewNullLogger(),
 	})
 	if err != nil {
