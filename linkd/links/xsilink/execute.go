@@ -18,7 +18,8 @@ type requests struct {
 	// taps needs the connection's turn.
 	taps []*tap
 	// moving serialises the requests that move a route point's call.
-	moving callLocks
+	moving  callLocks
+	resends resendOrder
 }
 
 func newRequests(l *link, s *services) *requests { return &requests{link: l, services: s} }
@@ -28,12 +29,13 @@ func newRequests(l *link, s *services) *requests { return &requests{link: l, ser
 // While the server spreads events over several nodes, those of different users lose their order. So requests wait
 // until this link receives them all.
 func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
+	number := c.requests.resends.numbers.Add(1)
 	c.link.conn.Later(driver.Traffic, func(ctx context.Context) {
 		select {
 		case <-c.source.Exclusive():
 		case <-ctx.Done():
 		}
-		result, err := c.requests.carryOut(ctx, intent, order)
+		result, err := c.requests.carryOut(ctx, intent, number, order)
 		c.InTurn(func() {
 			if err == nil {
 				result.Intent = intent
@@ -44,8 +46,8 @@ func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done 
 	}, done)
 }
 
-// carryOut returns a request's outcome, or the error for driver.Conn.Execute.
-func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*driver.Order, error)) (*fsmpb.Outcome, error) {
+// carryOut returns a request's outcome, or the error for driver.Conn.Execute. number is its place in the resendOrder.
+func (q *requests) carryOut(ctx context.Context, intent, number uint64, order func() (*driver.Order, error)) (*fsmpb.Outcome, error) {
 	o, err := order()
 	if err != nil {
 		return nil, err
@@ -56,6 +58,20 @@ func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*d
 	}
 	r := &request{requests: q, Order: o, still: still, result: &fsmpb.Outcome{Result: fsmpb.OutcomeResult_DONE}}
 	r.deadline = cmp.Or(o.Deadline, time.Now().Add(q.o.RequestTimeout))
+	r.ticket = q.resends.enter(r.subject(), number)
+	defer q.resends.leave(r.ticket)
+	if r.ticket.delayed.Load() {
+		inTime := r.awaitEarlier()
+		if q.conn.Err() != nil {
+			return nil, driver.ErrNotWritten
+		}
+		if err := still(); err != nil {
+			return nil, err
+		}
+		if !inTime {
+			return refuse("systemResourceAvailibility", "resourceBusy"), nil
+		}
+	}
 	ctx = xsi.WithResend(xsi.ForCallControl(ctx), r.awaitCapacity)
 	ctx = xsi.WithObeyed(ctx, func() { r.changed.Store(true) })
 	act, refusal := r.action(ctx)

@@ -19,6 +19,7 @@ type request struct {
 	still  func() error // returns why it may no longer be sent, or nil
 	looked bool         // the server had to be queried for a call
 	result *fsmpb.Outcome
+	ticket *ticket
 	// deadline ends the wait for an overloaded server, and paused is how long that has taken, in nanoseconds.
 	deadline time.Time
 	paused   atomic.Int64

@@ -17,13 +17,20 @@ const (
 	resendMargin = 500 * time.Millisecond
 )
 
-// awaitCapacity waits for the end of a back-off, and reports whether the refused step may be sent again.
+// awaitCapacity waits for the end of a back-off and for earlier requests. It reports whether the refused step may be
+// sent again.
 func (r *request) awaitCapacity(overload error) bool {
 	r.conn.NoteResponse(overload)
 	pause := max(r.conn.BackOff(xsi.ClassControl), minResendPause)
 	if pause+resendMargin > time.Until(r.deadline) {
 		return false
 	}
-	r.paused.Add(int64(pause))
-	return r.conn.Pause(pause) && r.still() == nil
+	r.ticket.delayed.Store(true)
+	defer func(began time.Time) { r.paused.Add(int64(time.Since(began))) }(time.Now())
+	return r.conn.Pause(pause) && r.awaitEarlier() && r.still() == nil
+}
+
+// awaitEarlier waits for the earlier requests of the same subject, and reports whether time is left to send this one.
+func (r *request) awaitEarlier() bool {
+	return r.resends.awaitEarlier(r.conn.Context(), r.ticket, r.deadline.Add(-resendMargin))
 }

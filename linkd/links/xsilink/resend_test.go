@@ -136,3 +136,17 @@ func TestRejectedStepKeepsItsErrorOnlyIfTheRestIsUndone(t *testing.T) {
 		}
 	})
 }
+
+func TestResendsKeepTheOrderOfADevicesRequests(t *testing.T) {
+	withActions(t, map[string][]int{"TransmitDTMF1": {503, 503}}, func(r *actionRig) {
+		var results []<-chan error
+		for _, digit := range "12345" {
+			results = append(results, r.execute(fsmpb.Service_GENERATE_DIGITS, string(digit)))
+			time.Sleep(250 * time.Millisecond) // the last one comes as the first back-off ends
+		}
+		for _, result := range results {
+			<-result
+		}
+		r.wantDone("TransmitDTMF1 TransmitDTMF2 TransmitDTMF3 TransmitDTMF4 TransmitDTMF5")
+	})
+}

@@ -48,7 +48,7 @@ func (r *rig) clears(device string) string {
 		Request: &fsmpb.Request{Service: fsmpb.Service_CLEAR_CONNECTION, First: &fsmpb.Conn{Call: 1, Device: device}},
 		First:   &fsmpb.SwitchConn{Call: "t2", Device: device},
 	}
-	result, err := r.c.requests.carryOut(r.Context(), 1, func() (*driver.Order, error) { return order, nil })
+	result, err := r.c.requests.carryOut(r.Context(), 1, 1, func() (*driver.Order, error) { return order, nil })
 	if result.GetResult() != fsmpb.OutcomeResult_DONE || len(actions) != 1 {
 		r.Fatalf("outcome %v, error %v, %d actions", result, err, len(actions))
 	}
