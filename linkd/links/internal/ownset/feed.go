@@ -56,6 +56,7 @@ func (s *Set) Claim(accepts func(device string, t Target) bool) (f *Feed, unconf
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.feed = &Feed{set: s, ready: work.NewSignal()}
+	s.pace.setHasFeed(true)
 	var backlog []pairing.Event[counted]
 	for _, d := range s.devices {
 		d.entry = nil
@@ -103,6 +104,7 @@ func (f *Feed) Close() {
 		return
 	}
 	s.feed = nil
+	s.pace.setHasFeed(false)
 	for _, d := range s.devices {
 		d.entry = nil
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // All nodes share one login, and so any limit on its requests. A standby's subscriptions and rounds are the only
-// work that can wait, so they yield after a 503 or 429. Renewals and the active link's requests never wait here.
+// work that can wait, so they yield after a 503 or 429. Renewals never wait here, nor does the node that has the feed.
 
 const (
 	// minRate and maxRate bound the rate of a slowed standby, in requests per second. Above maxRate it is unlimited.
@@ -36,6 +36,8 @@ type pace struct {
 	turn chan struct{}
 
 	mu sync.Mutex
+	// hasFeed is true while the node has the active link. Its rate is then unlimited.
+	hasFeed bool
 	// slowedTo is the rate as of slowedAt, which is zero if there has been no overload.
 	slowedTo float64
 	slowedAt time.Time
@@ -47,6 +49,12 @@ type pace struct {
 
 func newPace() *pace { return &pace{turn: make(chan struct{}, 1)} }
 
+func (p *pace) setHasFeed(has bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.hasFeed = has
+}
+
 // rate returns the permitted requests per second, which may be infinite.
 func (p *pace) rate() float64 {
 	p.mu.Lock()
@@ -56,7 +64,7 @@ func (p *pace) rate() float64 {
 
 func (p *pace) rateLocked() float64 {
 	rate := p.slowedTo * math.Exp2(time.Since(p.slowedAt).Seconds()/doubleEvery.Seconds())
-	if p.slowedAt.IsZero() || rate > maxRate {
+	if p.hasFeed || p.slowedAt.IsZero() || rate > maxRate {
 		return math.Inf(1)
 	}
 	return rate

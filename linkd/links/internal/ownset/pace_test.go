@@ -67,3 +67,19 @@ func TestActiveLinksRefreshDoesNotWaitForThePace(t *testing.T) {
 		}
 	})
 }
+
+func TestNodeWithTheFeedIsNotPaced(t *testing.T) {
+	withCover(t, func(r *rig) {
+		p := r.set.pace
+		p.wait(r.Context(), 2*minRate)
+		p.note(errOverload)
+		feed := r.claim()
+		if n := admitted(p, time.Millisecond, 1000); n != 1000 {
+			r.Errorf("with the feed, only %d requests were permitted", n)
+		}
+		feed.Close()
+		if n := admitted(p, time.Second, 1000); n > 2*minRate {
+			r.Errorf("without the feed, %d requests were permitted", n)
+		}
+	})
+}
