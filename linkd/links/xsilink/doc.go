@@ -3,7 +3,7 @@
 // An event passes four steps, each in a package under linkd/links/internal:
 //
 //	source    sharedset or hotstandby receives it, and delivers each subscription's events in order.
-//	order     xsiintake has it wait for its cause at another user.
+//	cause     xsiintake has it wait for its cause at another user.
 //	mapping   xsiviews maps it to facts and notes, by the last reported state of its device.
 //	commit    xsiintake proposes those. The shared set then acknowledges the event.
 //

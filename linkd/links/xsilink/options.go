@@ -94,7 +94,7 @@ func (o *Options) ofXSP(names xsp.Names) xsp.Options {
 		TLSConfig: o.TLSConfig, Version: o.Version, Throttle: o.Throttle,
 		User: o.User, Password: o.Password, ReadPassword: o.ReadPassword, Credentials: o.Credentials,
 		Expires: o.Expires, Heartbeat: o.Heartbeat,
-		Logger: o.Logger, Trace: o.keep, Odd: o.Odd,
+		Logger: o.Logger, Trace: o.traceMessage, Odd: o.Odd,
 	}
 }
 

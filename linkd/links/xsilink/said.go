@@ -12,8 +12,8 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// keep passes a message to the trace: a line, and the document below it.
-func (o *Options) keep(sent bool, line string, document []byte) {
+// traceMessage passes a message to the trace: a line, and the document below it.
+func (o *Options) traceMessage(sent bool, line string, document []byte) {
 	if isRoutineHeartbeat(line, document) {
 		return
 	}

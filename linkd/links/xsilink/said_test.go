@@ -85,8 +85,8 @@ func TestSaidInOneLine(t *testing.T) {
 func TestKeepsExchanges(t *testing.T) {
 	ring := trace.New(1 << 20)
 	o := &Options{Trace: ring.Link(said, "pbx", "l")}
-	o.keep(true, "PUT /x", []byte("<a/>"))
-	o.keep(false, "", []byte("<b/>"))
+	o.traceMessage(true, "PUT /x", []byte("<a/>"))
+	o.traceMessage(false, "", []byte("<b/>"))
 	var got []string
 	ring.After(trace.Place{}, time.Time{}, func(r trace.Record) bool {
 		got = append(got, fmt.Sprintf("%t %s", r.Said, r.Octets))

@@ -10,7 +10,7 @@
 //	targets.go        It notes them for the other nodes, and deletes those that no node uses (applications.go).
 //	changeover.go     A connection of the shared set prepares its node's standby while the setting is turned on.
 //
-// Package xsilink uses a Source with the setting, and a Changeover without it.
+// A connection opened with the setting has a Source. One opened without it has a Changeover.
 //
 // The package never maps an event, or opens a channel in the shared set.
 package hotstandby

@@ -6,11 +6,13 @@
 //	log.go       It pairs them with the events in the Raft log (package pairing), its own included.
 //	rounds.go    It runs the rounds that begin a device's cover, and that find differences.
 //
+// A round uses fences, which show that a device's earlier events have arrived (fence.go).
+//
 // The active link decides what is subscribed, and notes each device's Target in the state. The other
 // nodes copy those subscriptions (mirror.go), so they need no rules for user IDs or hot desking. That work and the
 // rounds slow down when the server is overloaded (pace.go).
 //
-// The active link reads the Set through a Feed. It receives each device's packages as one stream, which
+// The active link reads the Set through a Feed (feed.go). It receives each device's packages as one stream, which
 // continues the Raft log exactly or else has a reported gap.
 //
 // The package never opens a channel, acknowledges an event or maps one to facts.

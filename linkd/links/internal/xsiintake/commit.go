@@ -23,7 +23,7 @@ func (in *Intake) mapEvent(e *Event) {
 		snapshot.Began = min(in.o.Subs.SnapshotBegan(e.Device), e.Ordinal) // it may have waited for older events
 	}
 	in.views.SetPosition(e.Stream, e.Position)
-	in.commit(e, facts)
+	in.propose(e, facts)
 	in.requestSnapshots(e, failover)
 	if snapshot != nil {
 		in.o.Subs.SnapshotMapped(e.Device)
@@ -58,10 +58,10 @@ func (in *Intake) requestSnapshots(e *Event, failover *fsmpb.Fact) {
 
 // Repeat takes an event that later ones have overtaken, and of which an earlier leader may have committed only
 // the first facts.
-func (in *Intake) Repeat(e *Event) { in.commit(e, in.views.MapAgain(e.Device, e.Data)) }
+func (in *Intake) Repeat(e *Event) { in.propose(e, in.views.MapAgain(e.Device, e.Data)) }
 
-// commit labels an event's facts, so that the state recognises them if they come again, and proposes them.
-func (in *Intake) commit(e *Event, facts []*fsmpb.Fact) {
+// propose labels an event's facts, so that the state recognises them if they come again, and sends them to the Raft log.
+func (in *Intake) propose(e *Event, facts []*fsmpb.Fact) {
 	if len(facts) == 0 {
 		facts = []*fsmpb.Fact{{}} // the state must know its number
 	}

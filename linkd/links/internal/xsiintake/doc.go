@@ -4,8 +4,10 @@
 // reports a gap, a new count or the end of a subscription (intake.go). An event then passes three steps:
 //
 //	causewait.go   It waits for its cause, which is another user's event. visits.go adds a rule for failovers.
-//	commit.go      Package xsiviews maps it, and its facts go to the Raft log with the changed notes.
 //	signs.go       It may show that an Application Server has failed over.
+//	commit.go      Package xsiviews maps it, and its facts go to the Raft log with the changed notes.
+//
+// While a source adds a backlog, waits are measured by the events' times of arrival (replay.go).
 //
 // Every method must be called in the connection's turn (driver.Facts.InTurn).
 //

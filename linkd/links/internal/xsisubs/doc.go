@@ -1,5 +1,6 @@
 // Package xsisubs keeps the active link's subscriptions to a BroadWorks: one for each monitored device.
 //
+//	inherit.go     A new leader lists the subscriptions that earlier leaders have made.
 //	subscribe.go   A device adopts the subscription of an earlier leader, or gets a new one.
 //	refresh.go     A refresh brings a snapshot, in order with the device's events.
 //	audit.go       Subscriptions are renewed, and compared with the server's list.

@@ -12,5 +12,8 @@
 //
 // Nodes of two releases must derive the same facts and notes, so a change to either needs a feature level.
 //
-// The package never does I/O, waits or reads a clock, and it never changes an event.
+// Besides the events and the views, the facts depend on Options.State and Options.Subscribed. Options.Keep stores
+// secrets, such as collected digits, outside the Raft log.
+//
+// The package itself never does I/O, waits or reads a clock, and it never changes an event.
 package xsiviews
