@@ -6,24 +6,31 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// An XSP that responds with 503 or 429 has not carried out the request. All nodes share one login, and thus any limit
-// on its rate, so such a step of a client's request is sent again within the client's deadline. No other failure
-// permits that.
+// A 503 or 429 is taken to show that the XSP has not carried out the request. That is an inference: a proxy could send
+// a 503 after forwarding it. All nodes share one login, and thus any limit on its rate, so such a step of a client's
+// request is sent again within the client's deadline. No other failure permits that.
 
 const (
 	// minResendPause applies if the back-off has already ended.
 	minResendPause = 20 * time.Millisecond
-	// resendMargin is the time that the last attempt leaves for its outcome to reach the client.
+	// resendMargin lets the outcome reach the client. No resend starts in the last 0.5 s before the client's deadline.
 	resendMargin = 500 * time.Millisecond
 )
 
-// awaitCapacity waits for the end of a back-off, and reports whether the refused step may be sent again.
+// awaitCapacity waits for the end of a back-off and for earlier requests. It reports whether the refused step may be
+// sent again.
 func (r *request) awaitCapacity(overload error) bool {
 	r.conn.NoteResponse(overload)
 	pause := max(r.conn.BackOff(xsi.ClassControl), minResendPause)
 	if pause+resendMargin > time.Until(r.deadline) {
 		return false
 	}
-	r.paused += pause
-	return r.conn.Pause(pause) && r.still() == nil
+	r.ticket.delayed.Store(true)
+	defer func(began time.Time) { r.paused.Add(int64(time.Since(began))) }(time.Now())
+	return r.conn.Pause(pause) && r.awaitEarlier() && r.still() == nil
+}
+
+// awaitEarlier waits for the earlier requests of the same subject, and reports whether time is left to send this one.
+func (r *request) awaitEarlier() bool {
+	return r.resends.awaitEarlier(r.conn.Context(), r.ticket, r.deadline.Add(-resendMargin))
 }
