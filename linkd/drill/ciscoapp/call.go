@@ -91,6 +91,8 @@ type call struct {
 	again      bool             // it was refused a snapshot
 	data       map[uint16]string
 	named      []string
+	// controller made the conference that was the call's last step. That event has no states, so it may still be on hold.
+	controller string
 }
 
 // over has everybody out.
@@ -175,6 +177,10 @@ func (a *Application) step(id identity, c *call, m Message, s step, device strin
 	// reached it before its monitor was up.
 	known = known || c.whole && m.Name != "CALL_DIVERTED_EVENT"
 	late := a.o.PerDevice && m.Name == "CALL_ORIGINATED_EVENT" && had == connected
+	if m.Name == "CALL_RETRIEVED_EVENT" && device == c.controller {
+		had = held
+	}
+	c.controller = ""
 	switch {
 	case device == "":
 		a.fault("%s of call %s names no device", m.Name, id)
@@ -244,6 +250,9 @@ func (a *Application) merged(m Message) string {
 	// The result can also be a new call, or a consultation that began in a gap.
 	for _, id := range slices.AppendSeq(slices.Clip(ids), maps.Keys(a.calls)) {
 		if c := a.calls[id]; c != nil && id.call == into {
+			if m.Name == "CALL_CONFERENCED_EVENT" {
+				c.controller = controller
+			}
 			if c.parts, c.whole = now, whole; stateless {
 				a.look(id, c.peripheral)
 			}
