@@ -93,9 +93,13 @@ func endedInRefusal(sw *fsm.Switch) bool {
 
 // needsExam reports whether a new connection must pass an exam before its use. A link without monitors
 // needs one to replace the link in use by its priority alone.
-func (c *config) needsExam() bool {
+func (l *link) needsExam() bool {
+	c, refused := l.config.Load(), l.refusedEpoch.Load()
+	if endedInRefusal(c.sw) || refused != 0 && refused >= c.sw.Epoch { // the leader knows of a refusal before the state does
+		return true
+	}
 	failsBack := slices.ContainsFunc(c.siblings, func(p *fsm.Link) bool { return p.Name == c.sw.Link && p.Priority < c.Priority })
-	return endedInRefusal(c.sw) || failsBack && c.settings.Standby != Hot
+	return failsBack && c.settings.Standby != Hot
 }
 
 // requireExams puts the open links of a switch under exam, once for an epoch that ended in a refusal.

@@ -71,7 +71,7 @@ func (l *link) connected(c *connection) {
 	l.current.Store(c)
 	l.dialler.connected()
 	retried := c.health.Status(health.Brief).RefusedWork
-	if retried || l.config.Load().needsExam() {
+	if retried || l.needsExam() {
 		c.health.Examiner.RequireExam()
 	}
 	l.m.wg.Go(c.examine)

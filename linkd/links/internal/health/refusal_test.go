@@ -2,6 +2,7 @@ package health_test
 
 import (
 	"cmp"
+	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,6 +14,7 @@ import (
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -22,6 +24,8 @@ type refusalCase struct {
 	nodes    int      // 0: three
 	limits   func(*switchsim.Options)
 	err      string // of the fault
+	// losesClosings drops the reports of closed links, so that the state never shows why one has ended.
+	losesClosings bool
 }
 
 func (c refusalCase) run(t *testing.T, test func(*linktest.Rig)) {
@@ -32,10 +36,23 @@ func (c refusalCase) run(t *testing.T, test func(*linktest.Rig)) {
 		for i := 0; i < len(c.settings); i += 2 {
 			r.Configure(c.settings[i], c.settings[i+1])
 		}
-		r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
+		r.LeadWithSurveys(func(_ *linktest.Node, o *links.Options) {
+			if c.losesClosings {
+				o.Log = logWithoutClosings{o.Log}
+			}
+		})
 		r.Await(0, "the best link", monitoredOn("l1"))
 		test(r)
 	})
+}
+
+type logWithoutClosings struct{ proposer.Log }
+
+func (l logWithoutClosings) Propose(ctx context.Context, c *fsmpb.Command) (fsm.Result, error) {
+	if c.GetLinkReport().GetClosed() {
+		return fsm.Result{}, context.DeadlineExceeded
+	}
+	return l.Log.Propose(ctx, c)
 }
 
 func oneMonitor(o *switchsim.Options) { o.CSTA.MaxDeviceMonitors = 1 }
@@ -156,6 +173,18 @@ func TestSwitchThatRefusesWorkOnAllLinksIsDownUntilItReturns(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A cold link can connect before the node has seen the last link's end in the state.
+func TestLinkThatOpensJustAfterARefusalNeedsAnExam(t *testing.T) {
+	c := refusalCases["cold"]
+	c.losesClosings = true
+	c.run(t, func(r *linktest.Rig) {
+		epoch := r.Epoch()
+		detach(r, 0, time.Minute, c.err)
+		time.Sleep(30 * time.Second)
+		wantClaims(r, epoch, 0)
+	})
 }
 
 func TestNewLeaderDoesNotClaimARefusingLink(t *testing.T) {
