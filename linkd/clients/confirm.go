@@ -130,12 +130,12 @@ func (k *confirmations) state() (at fsm.Position, open bool, responses uint64) {
 	return k.read.at, k.read.events < k.sent.events, k.responses.Load()
 }
 
-// neverResponds reports whether the connection's first request is overdue. Until then it counts as
-// one that confirms, so that its early end needs no messagesLost.
+// neverResponds reports whether a request is overdue before the client has shown that it responds. Until then
+// the connection counts as one that confirms, so that its early end needs no messagesLost.
 func (k *confirmations) neverResponds() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.responses.Load() == 0 && len(k.awaited) > 0 && time.Since(k.awaited[0].asked) > liveness.ProbeAfter
+	return !k.responds() && len(k.awaited) > 0 && time.Since(k.awaited[0].asked) > liveness.ProbeAfter
 }
 
 // AwaitResponse notes that the dialect has just appended a request to Out. The response to it

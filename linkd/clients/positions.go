@@ -52,7 +52,7 @@ type delivery struct {
 // Confirmed implements confirming.
 func (d delivery) Confirmed() (at fsm.Position, probed bool) {
 	at, _, _ = d.c.confirmations.state()
-	return at, d.c.probesEvents() && !d.c.confirmations.neverResponds() && !d.c.confirmations.ignored()
+	return at, d.c.probesEvents() && !d.c.confirmations.neverResponds()
 }
 
 // CanConfirm implements confirming.

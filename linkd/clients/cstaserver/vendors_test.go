@@ -118,6 +118,26 @@ func TestClientThatRespondsOnceGetsNoReplayOfItsHistory(t *testing.T) {
 	})
 }
 
+func TestOptionalResponsesCostNoReportBeforeTheFirstProbe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000")
+		cl.setOption("client_responses", "optional")
+		n := start(t, cl, probing)
+		c := n.client(4)
+		n.monitored(c, "1000")
+		unconfirmed := cl.calls("1000", "1", 1)
+		c.expectEvents(unconfirmed)
+		time.Sleep(100 * time.Millisecond)
+		c.close()
+		synctest.Wait()
+		d := n.client(4)
+		d.monitor("0001", "1000")
+		d.expectEvents(unconfirmed)
+		d.confirm()
+		d.quiet()
+	})
+}
+
 func TestCallRecordsContinueOnANewLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := relayedCluster(t, "1000")
