@@ -147,3 +147,15 @@ func TestOverdueCopiesAreDroppedUntilTheFence(t *testing.T) {
 		}
 	})
 }
+
+func TestSwitchoverAwaitsTheOverlapOfASoftswitchStandby(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t, fsm.MaxLevel)
+		for _, overlapped := range []bool{false, true} {
+			c := New(n.link(keeper{conn{redelivers: true}, overlapped}))
+			if got := c.Unsettled(); got == overlapped {
+				t.Errorf("overlapped %t: Unsettled is %t", overlapped, got)
+			}
+		}
+	})
+}

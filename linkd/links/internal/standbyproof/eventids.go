@@ -64,6 +64,8 @@ func (e *eventIDs) Overlaps(time.Duration, time.Time) {
 
 func (e *eventIDs) NeedsOverlap() bool { return !e.hasOverlapped() }
 
+func (e *eventIDs) Unsettled() bool { return e.NeedsOverlap() }
+
 func (e *eventIDs) MayLose(v *fsm.State, c Claim, _ placement.Path) bool { return e.lacksEvents(v, c) }
 
 func (e *eventIDs) Open(before *fsm.State, c Claim) (o Opening) {
