@@ -155,6 +155,8 @@ func Needs(c *fsmpb.Command) uint32 {
 	}
 	f := c.GetFact()
 	switch {
+	case f.GetSilentMs() != 0:
+		return state.LevelSilenceIsNoLag
 	case f.GetDialog().GetChannel() != 0, len(f.GetCall().GetCourse().GetLegs()) > 0:
 		return state.LevelTrunkJoins
 	case f.GetAgent().GetMember() != nil, len(f.GetDeviceSnapshot().GetMembers()) > 0, f.GetCall().GetCourse().GetAgent() != "":
@@ -200,6 +202,9 @@ func Needs(c *fsmpb.Command) uint32 {
 
 // OmitUnsupported removes from a fact what drivers report at every feature level, and a level lacks.
 func OmitUnsupported(f *fsmpb.Fact, level uint32) {
+	if level < state.LevelSilenceIsNoLag {
+		f.SilentMs = 0
+	}
 	if e := f.GetCall(); e != nil && level < state.LevelVisits {
 		e.QueueExit = fsmpb.QueueExit_EXIT_UNSPECIFIED
 	}

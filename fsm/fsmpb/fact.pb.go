@@ -669,6 +669,7 @@ type Fact struct {
 	Verbatim      *Verbatim `protobuf:"bytes,37,opt,name=verbatim,proto3" json:"verbatim,omitempty"`                       // Level 11: the message that the fact was made of, if the switch is relayed
 	ReceivedMs    int64     `protobuf:"varint,8,opt,name=received_ms,json=receivedMs,proto3" json:"received_ms,omitempty"` // Level 13: the steady time at which the link received it (see ClockOffset); 0: the entry's
 	Arrived       int64     `protobuf:"varint,9,opt,name=arrived,proto3" json:"arrived,omitempty"`                         // the same on the receiving process's monotonic clock; always 0 in the Raft log
+	SilentMs      int64     `protobuf:"varint,38,opt,name=silent_ms,json=silentMs,proto3" json:"silent_ms,omitempty"`      // Level 18: if it arrived just after a silence of its link, the time since that began
 	Server        string    `protobuf:"bytes,83,opt,name=server,proto3" json:"server,omitempty"`                           // Level 14: the link of the server that it comes from, if the switch has separate servers
 	Notes         []*Note   `protobuf:"bytes,50,rep,name=notes,proto3" json:"notes,omitempty"`                             // Level 12: applied in order, even if the event is a duplicate. The body may be absent
 	unknownFields protoimpl.UnknownFields
@@ -986,6 +987,13 @@ func (x *Fact) GetReceivedMs() int64 {
 func (x *Fact) GetArrived() int64 {
 	if x != nil {
 		return x.Arrived
+	}
+	return 0
+}
+
+func (x *Fact) GetSilentMs() int64 {
+	if x != nil {
+		return x.SilentMs
 	}
 	return 0
 }
@@ -4563,7 +4571,7 @@ var File_fact_proto protoreflect.FileDescriptor
 const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"fact.proto\x12\x0fholdline.fsm.v1\"\x8f\r\n" +
+	"fact.proto\x12\x0fholdline.fsm.v1\"\xac\r\n" +
 	"\x04Fact\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -4602,7 +4610,8 @@ const file_fact_proto_rawDesc = "" +
 	"\bverbatim\x18% \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x1f\n" +
 	"\vreceived_ms\x18\b \x01(\x03R\n" +
 	"receivedMs\x12\x18\n" +
-	"\aarrived\x18\t \x01(\x03R\aarrived\x12\x16\n" +
+	"\aarrived\x18\t \x01(\x03R\aarrived\x12\x1b\n" +
+	"\tsilent_ms\x18& \x01(\x03R\bsilentMs\x12\x16\n" +
 	"\x06server\x18S \x01(\tR\x06server\x12+\n" +
 	"\x05notes\x182 \x03(\v2\x15.holdline.fsm.v1.NoteR\x05notesB\x06\n" +
 	"\x04bodyJ\x04\b\x16\x10\x17\"F\n" +

@@ -79,6 +79,13 @@ func (m *Fact) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0x92
 		}
 	}
+	if m.SilentMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SilentMs))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xb0
+	}
 	if m.Verbatim != nil {
 		size, err := m.Verbatim.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -4040,6 +4047,9 @@ func (m *Fact) SizeVT() (n int) {
 	if m.Verbatim != nil {
 		l = m.Verbatim.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.SilentMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.SilentMs))
 	}
 	if len(m.Notes) > 0 {
 		for _, e := range m.Notes {

@@ -83,7 +83,7 @@ func (c *connection) setDuty(state State, epoch uint64) {
 func (c *connection) newSink(ctx context.Context, s Settings) *factsink.Sink {
 	m, name := c.link.m, c.link.name
 	sink := factsink.New(ctx, factsink.Options{
-		Link: name, Limit: s.HandoverEvents, Proof: c.proof, Examiner: c.health.Examiner,
+		Link: name, Limit: s.HandoverEvents, Proof: c.proof, Examiner: c.health.Examiner, LastSilence: c.silence.LastSilence,
 		Log: m.o.Log, Replica: m.o.Replica, SteadyMS: m.o.SteadyMS, Tasks: &m.wg, Logger: m.log,
 		Proposed: func() { m.metrics.facts.WithLabelValues(name).Inc() },
 	})

@@ -376,6 +376,22 @@ func TestLostOriginated(t *testing.T) {
 		1 delivered B | A=connected B=alerting`)
 }
 
+// A switch pauses after the callee's copy, so the caller's copies arrive long after the copy window.
+func TestSilenceBetweenCopiesStartsNoOtherCall(t *testing.T) {
+	r := fsmtest.NewRig(t, "A", "B")
+	r.Raise(state.LevelSilenceIsNoLag)
+	r.Received = r.Now
+	r.Say(`A: ServiceInitiated x/A
+		B: Delivered x/B calling=A called=B`)
+	r.Now += 20 * state.Second
+	r.Received, r.Silent = r.Now, 20*state.Second
+	r.Say(`A: Originated x/A calling=A called=B
+		A: Delivered x/B calling=A called=B`)
+	r.Want(`1 serviceinitiated A | A=initiated
+		1 originated* A | A=connected
+		1 delivered B | A=connected B=alerting`)
+}
+
 // The copies for the caller may come after all those for the called party. Its clients
 // hear Originated before anything else of the call.
 func TestCallerBehind(t *testing.T) {

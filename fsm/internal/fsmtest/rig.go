@@ -27,6 +27,8 @@ type Rig struct {
 	Told    fsm.Position
 	// Received, if not 0, is when the link received the next facts.
 	Received int64
+	// Silent is their Fact.SilentMs.
+	Silent int64
 }
 
 // NewRig makes a machine with switch "pbx", links "one" and "two", and watched
@@ -99,7 +101,7 @@ func (r *Rig) Fact(f *fsmpb.Fact) {
 	r.Ordinal++
 	f.Link, f.Epoch, f.Ordinal = r.Link, r.Epoch, r.Ordinal
 	if r.Received != 0 {
-		f.ReceivedMs = r.Received
+		f.ReceivedMs, f.SilentMs = r.Received, r.Silent
 	}
 	res := r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}})
 	if res[0].Err != nil || res[0].ID != r.Ordinal {

@@ -15,7 +15,7 @@ func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
 		t.flushBefore(c)
 	}
 	before := t.Txn.Feed.Last()
-	t.Txn.ReceivedMS = c.GetFact().GetReceivedMs()
+	t.Txn.NoteReceipt(c.GetFact())
 	r, err := t.dispatch(c)
 	t.Gaps.ListLosses(c.GetFact())
 	t.follow(before)

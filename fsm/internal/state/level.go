@@ -421,6 +421,9 @@ const (
 
 	// LevelWrapUpWait: after a queue's call, applications see a BroadWorks agent as busy until its next state.
 	LevelWrapUpWait = 18
+
+	// LevelSilenceIsNoLag: the silence of a link does not count as the lag of the copies that it has delayed.
+	LevelSilenceIsNoLag = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

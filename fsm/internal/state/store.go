@@ -87,7 +87,7 @@ func (st *Store) Begin(index, term uint64, timeMS int64) (newTerm bool) {
 		s.awaitWallTime(previousMS)
 	}
 	s.Entries++
-	st.txn.offset, st.txn.ReceivedMS = 0, 0
+	st.txn.offset, st.txn.ReceivedMS, st.txn.SilentMS = 0, 0, 0
 	return newTerm
 }
 

@@ -8,6 +8,8 @@ type Txn struct {
 	*Data
 	// ReceivedMS is the Fact.ReceivedMs of the command that is being applied, or 0. See Now.
 	ReceivedMS int64
+	// SilentMS is its Fact.SilentMs. See ReceiptMS.
+	SilentMS int64
 
 	offset                uint32 // of the entry's last record
 	lastCall, lastBinding lookup

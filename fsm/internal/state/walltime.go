@@ -92,20 +92,29 @@ func (t *Txn) Now() Instant {
 	return Instant{steady + o.GetSteppedMs(), o.GetSteppedMs()}
 }
 
+// NoteReceipt sets ReceivedMS and SilentMS for a fact, which may be nil.
+func (t *Txn) NoteReceipt(f *fsmpb.Fact) {
+	t.ReceivedMS, t.SilentMS = f.GetReceivedMs(), 0
+	if t.Level >= LevelSilenceIsNoLag {
+		t.SilentMS = max(0, f.GetSilentMs())
+	}
+}
+
 // ReceiptMS is the log time at which the link received the fact that is being applied, or else the time
 // of the entry. A slow failover or disk delays a copy's commit, which must not count as its monitor's lag.
+// Nor must a silence of the link, so a fact that has waited for its end gets the time of its start.
 func (t *Txn) ReceiptMS() int64 {
 	if t.Level < LevelLagAtReceipt || t.ReceivedMS <= 0 {
 		return t.TimeMS
 	}
-	latest := t.TimeMS
+	received, latest := t.ReceivedMS-t.SilentMS, t.TimeMS
 	for _, o := range slices.Backward(t.WallClock.GetOffsets()) {
-		if logMS := t.ReceivedMS - o.PausedMs; logMS >= o.FromMs {
+		if logMS := received - o.PausedMs; logMS >= o.FromMs {
 			return min(latest, logMS)
 		}
 		latest = min(latest, o.FromMs)
 	}
-	return min(latest, t.ReceivedMS)
+	return min(latest, received)
 }
 
 // InCopyWindow reports whether the present fact came soon enough to copy a change of some log time.

@@ -299,8 +299,8 @@ func (p *pass) applyRow(r *row) {
 		replayed := p.calls.Source(r.Switch, src.Link, f.Epoch, f.Ordinal)
 		replayed.Primary = r.primary
 		f, src = proto.CloneOf(f), &replayed
-		defer func(was int64) { p.ReceivedMS = was }(p.ReceivedMS)
-		p.ReceivedMS = f.ReceivedMs
+		defer func(received, silent int64) { p.ReceivedMS, p.SilentMS = received, silent }(p.ReceivedMS, p.SilentMS)
+		p.NoteReceipt(f)
 	}
 	if slices.ContainsFunc(r.tracks, func(k *track) bool { return k.verdict.Ambiguous }) && src.IsContinuous(r.Device) {
 		src.BeginGap(r.Device) // no event will end the orphans

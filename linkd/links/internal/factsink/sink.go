@@ -26,6 +26,8 @@ type Options struct {
 	Limit    int
 	Proof    standbyproof.Continuity
 	Examiner Examiner
+	// LastSilence is that of the connection's silence.Watch.
+	LastSilence func() (began, ended time.Time)
 
 	Log     proposer.Log
 	Replica Replica
@@ -230,7 +232,8 @@ func (s *Sink) commit(f *fsmpb.Fact) {
 // propose dates and numbers a fact, and hands it to the stream.
 func (s *Sink) propose(f *fsmpb.Fact) {
 	driver.Date(f, s.o.SteadyMS)
-	if f.ReceivedMs == 0 {
+	s.noteSilence(f)
+	if f.ReceivedMs == 0 || f.SilentMs != 0 {
 		fsm.OmitUnsupported(f, s.o.Replica.View().Level())
 	}
 	err := s.stream.Send(s.ctx, func(ordinal uint64) *fsmpb.Command {

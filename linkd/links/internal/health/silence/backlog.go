@@ -16,6 +16,20 @@ func (w *Watch) BacklogAge() time.Duration {
 	return 0
 }
 
+// LastSilence returns the times of the responses before and after the last silence. They are zero if there
+// was none, and for a nil Watch.
+func (w *Watch) LastSilence() (began, ended time.Time) {
+	if w == nil {
+		return time.Time{}, time.Time{}
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.lastBefore.IsZero() {
+		return time.Time{}, time.Time{}
+	}
+	return w.lastBefore, w.resumed
+}
+
 // backlogFrom returns the start of the silence whose events may still be arriving, or zero. The caller holds the lock.
 func (w *Watch) backlogFrom() time.Time {
 	workedUntil := time.Now()

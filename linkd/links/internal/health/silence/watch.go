@@ -40,6 +40,8 @@ type Watch struct {
 	heard, resumed time.Time
 	// silentFrom is when the silence before resumed began; zero: there was none.
 	silentFrom time.Time
+	// lastBefore is the time of the last response before that silence.
+	lastBefore time.Time
 	// wait is nil unless a probe is outstanding.
 	wait *wait
 	// requests are those that may not have reached the switch.
@@ -82,7 +84,7 @@ func (w *Watch) Responded(at time.Time) {
 	defer w.mu.Unlock()
 	if w.wait.isSilent() {
 		w.silentFrom = w.backlogFrom()
-		w.resumed = at
+		w.lastBefore, w.resumed = w.heard, at
 	}
 	w.heard, w.wait = at, nil
 }
