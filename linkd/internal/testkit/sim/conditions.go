@@ -27,6 +27,8 @@ const (
 	confirmationSyncs = 6
 	// noticedSilence is how long a link that carries requests may take to count as silent.
 	noticedSilence = 3 * time.Second
+	// asteriskQuiet is how long Asterisk may send no event before the leader tests the connection with one.
+	asteriskQuiet = 30 * time.Second
 	// together is the time within which two sessions of one name both resume from the older position.
 	together = 10 * time.Second
 )
@@ -92,12 +94,14 @@ func (s *situation) disturbsIsland() bool {
 }
 
 // outlastsRedelivery reports whether BroadWorks may give up on an event before a lost path is replaced.
-// A short heartbeat prevents it, unless an XSP is lost: no other one can delete the dead channels.
+// A short heartbeat prevents it, unless an XSP is lost: no other one can delete the dead channels. After a
+// switchover, a refused event can also wait on a follower's channel, which no new leader replaces.
 func (s *situation) outlastsRedelivery() bool {
 	if !s.o.sharesChannels() {
 		return false
 	}
-	return s.e.has(SiteSilent, ServerSilent, LinkStopsEvents) || s.o.has(SlowHeartbeat) && s.cutsPathToSwitch()
+	keepsDeadChannel := s.o.has(SlowHeartbeat) || s.moves() > 0
+	return s.e.has(SiteSilent, ServerSilent, LinkStopsEvents) || keepsDeadChannel && s.cutsPathToSwitch()
 }
 
 // cutsPathToSwitch reports whether a node's connections to the switch may fall silent.

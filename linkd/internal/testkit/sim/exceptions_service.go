@@ -54,6 +54,14 @@ var pauses = []exception{
 		reason: withheld("links.md", "It takes over with the missed events after 15 s"),
 	},
 	{
+		name: "asterisk-without-events", check: promise.ShortPause,
+		when: func(s *situation) bool { return s.o.Protocol == Asterisk },
+		by: func(s *situation) time.Duration {
+			return min(s.e.lengthOf(LinkStopsEvents), softswitchTolerance+asteriskQuiet)
+		},
+		reason: knownFault("stops its events but still responds to Ping"),
+	},
+	{
 		name: "mute-link-without-csta", check: promise.ShortPause,
 		when: func(s *situation) bool { return !s.o.speaksCSTA() && s.e.has(LinkMute) }, by: fixed(timedOut),
 		reason: withheld("links.md", "5 s on Asterisk and FreeSWITCH"),

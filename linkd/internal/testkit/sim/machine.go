@@ -132,9 +132,11 @@ func (m *machine) started(p *process, n *node.Node) {
 
 // exit is a daemon ending its own process, which only a disk fault may cause.
 func (m *machine) exit(p *process, err error) {
-	switch text := fmt.Sprintf("%s exited: %v", m.id, err); {
+	text := fmt.Sprintf("%s exited: %v", m.id, err)
+	stopsOnStalledDisk := m.disk.stalls.Load() > 0 && strings.Contains(text, "shutdown did not finish")
+	switch {
 	case p.dead.Load():
-	case strings.Contains(text, "the disk under"):
+	case strings.Contains(text, "the disk under"), stopsOnStalledDisk:
 		m.w.deviate(promise.Deviation{Check: promise.KeepsRunning, Subject: m.ip}, text)
 	default:
 		m.w.fail("%s", text)
