@@ -41,5 +41,5 @@ func isUnproven(status *apipb.StatusResponse, l *apipb.LinkInfo) bool {
 func explainUnproven(s *screen) {
 	s.gap()
 	s.linef("unproven: the standby has compared no event. With a shared channel set it receives none, and a failover")
-	s.linef("depends on BroadWorks sending events again. See docs/reference/broadworks.md#failover.")
+	s.linef("depends on BroadWorks sending events again. See docs/guides/broadworks.md#failover.")
 }

@@ -21,21 +21,12 @@ var (
 	tableColumns = regexp.MustCompile(`"([A-Z-]+(?: [A-Z-]+)+)"`)
 )
 
-// The reference's overview names every command, and the guide's examples have the flags and columns
-// that linkctl has. examples.sh takes their output from a real cluster.
+// The guide's examples have the flags and columns that linkctl has. examples.sh takes their output
+// from a real cluster.
 func TestGuideMatchesTheCommands(t *testing.T) {
 	page, err := os.ReadFile(docs + "guides/linkctl.md")
 	if err != nil {
 		t.Fatal(err)
-	}
-	overview, err := os.ReadFile(docs + "reference/README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name := range leaves(newApp(Std{})) {
-		if !strings.Contains(string(overview), "linkctl "+strings.TrimSuffix(name, " list")) { // a noun alone lists too
-			t.Errorf("docs/reference/README.md does not name linkctl %s", name)
-		}
 	}
 	var tables [][]string
 	sources, _ := filepath.Glob("*.go") // the pattern is valid

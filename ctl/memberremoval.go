@@ -52,5 +52,5 @@ func removalWarning(r *apipb.StatusResponse, id string) string {
 	if 2*(working-1) > voters {
 		return ""
 	}
-	return fmt.Sprintf("without %s, the cluster has %s, and the loss of any one stops all service; add another node first (docs/guides/changes.md)", id, plural(working, "working voter"))
+	return fmt.Sprintf("without %s, the cluster has %s, and the loss of any one stops all service; add another node first (docs/guides/operations.md)", id, plural(working, "working voter"))
 }

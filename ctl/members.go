@@ -16,7 +16,7 @@ func membersCommand() *cli.Command {
 		Usage: "list and manage cluster members",
 		Description: "Lists every member, including unreachable ones. A non-voter is a spare: it replaces a voter that has\n" +
 			"been down for 10 minutes. To add or replace a node, write its files with linkd init --from and\n" +
-			"start it: it joins by itself (docs/guides/changes.md).\n\n" +
+			"start it: it joins by itself (docs/guides/operations.md).\n\n" +
 			examples("linkctl members", "linkctl members --json"),
 		Action: do(members),
 		Subcommands: []*cli.Command{{

@@ -19,7 +19,7 @@ func trialCommand() *cli.Command {
 		Usage: "compare the standbys' events with the active link's; start and end a trial",
 		Description: "Lists each standby, in a trial and afterwards, with the active link's events that it has matched, that\n" +
 			"differed and that never came. Also lists the CSTA clients' requests during a trial, and those that would be\n" +
-			"rejected or altered after it. The counts begin at each node's start. See docs/guides/trial.md.\n\n" +
+			"rejected or altered after it. The counts begin at each node's start. See docs/getting-started/install.md.\n\n" +
 			examples("linkctl trial", "linkctl trial --json"),
 		Action: do(showEvidence),
 		Subcommands: []*cli.Command{{

@@ -91,30 +91,80 @@ var codeSpan = regexp.MustCompile("`[^`\n]*`")
 
 var link = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 
+// linksOf returns the targets of a page's links within the repository.
+func linksOf(text string) (targets []string) {
+	for _, m := range link.FindAllStringSubmatch(codeSpan.ReplaceAllString(fence.ReplaceAllString(text, ""), ""), -1) {
+		if !strings.Contains(m[1], "://") {
+			targets = append(targets, m[1])
+		}
+	}
+	return targets
+}
+
+// resolve returns the file to which a link on page leads, by its path from the root, and the heading.
+func resolve(page, target string) (file, anchor string) {
+	target, anchor, _ = strings.Cut(target, "#")
+	if target == "" {
+		return page, anchor
+	}
+	return filepath.ToSlash(filepath.Join(filepath.Dir(page), target)), anchor
+}
+
+// isPointer reports whether a page only keeps a path that a released program names.
+func isPointer(text string) bool { return strings.HasPrefix(text, "# Moved\n") }
+
 // Links between pages lead somewhere, down to the heading.
 func TestLinksLeadSomewhere(t *testing.T) {
 	all := pages(t)
 	checked := 0
 	for page, text := range all {
-		for _, m := range link.FindAllStringSubmatch(codeSpan.ReplaceAllString(fence.ReplaceAllString(text, ""), ""), -1) {
-			if strings.Contains(m[1], "://") {
-				continue
-			}
+		for _, target := range linksOf(text) {
 			checked++
-			target, anchor, _ := strings.Cut(m[1], "#")
-			file := page
-			if target != "" {
-				file = filepath.ToSlash(filepath.Join(filepath.Dir(page), target))
-			}
+			file, anchor := resolve(page, target)
 			if _, err := os.Stat(filepath.Join("..", file)); err != nil {
-				t.Errorf("%s: %s: there is no %s", page, m[1], file)
+				t.Errorf("%s: %s: there is no %s", page, target, file)
 			} else if anchor != "" && !slices.Contains(anchors(all[file]), anchor) {
-				t.Errorf("%s: %s: there is no such heading", page, m[1])
+				t.Errorf("%s: %s: there is no such heading", page, target)
+			} else if isPointer(all[file]) {
+				t.Errorf("%s: %s: that page has moved", page, target)
 			}
 		}
 	}
 	if checked < 30 {
 		t.Errorf("checked %d links only", checked)
+	}
+}
+
+// A pointer has one link, to a page with content.
+func TestPointersLeadToRealPages(t *testing.T) {
+	all := pages(t)
+	for page, text := range all {
+		if !isPointer(text) {
+			continue
+		}
+		targets := linksOf(text)
+		if len(targets) != 1 {
+			t.Errorf("%s has the links %q, want one", page, targets)
+		} else if file, _ := resolve(page, targets[0]); all[file] == "" || isPointer(all[file]) {
+			t.Errorf("%s points to %s, which is no page with content", page, file)
+		}
+	}
+}
+
+// A fact that a user needs is in the manual. Only contributors' pages link to design pages, which are
+// the pages beside the code.
+func TestUserPagesLinkToNoDesignPage(t *testing.T) {
+	for page, text := range pages(t) {
+		forContributors := page == "docs/architecture.md" || strings.HasPrefix(page, "docs/contributing/")
+		if forContributors || page != "README.md" && !strings.HasPrefix(page, "docs/") {
+			continue
+		}
+		for _, target := range linksOf(text) {
+			file, _ := resolve(page, target)
+			if top, _, nested := strings.Cut(file, "/"); nested && top != "docs" && strings.HasSuffix(file, ".md") {
+				t.Errorf("%s links to the design page %s", page, file)
+			}
+		}
 	}
 }
 
@@ -126,7 +176,7 @@ func TestIndexIsComplete(t *testing.T) {
 		if strings.HasPrefix(page, "docs/contributing/") {
 			index, target = "CONTRIBUTING.md", page
 		}
-		if strings.HasPrefix(page, "docs/") && page != index && !strings.Contains(all[index], "]("+target+")") {
+		if strings.HasPrefix(page, "docs/") && page != index && !isPointer(all[page]) && !strings.Contains(all[index], "]("+target+")") {
 			t.Errorf("%s has no link to %s", index, page)
 		}
 	}
@@ -149,6 +199,8 @@ func TestNamedPagesExist(t *testing.T) {
 				checked++
 				if _, ok := all[page]; !ok {
 					t.Errorf("%s names %s, which does not exist", name, page)
+				} else if isPointer(all[page]) {
+					t.Errorf("%s names %s, which has moved", name, page)
 				}
 			}
 			return err
@@ -162,12 +214,13 @@ func TestNamedPagesExist(t *testing.T) {
 	}
 }
 
-// Releases since 0.11 name these pages in messages, generated files and units. Each page keeps its
-// path, and the subjects for which it is named.
+// Releases since 0.11 name these pages in messages, generated files and units. Each page keeps the
+// subjects for which it is named, or points to a page that has them.
 func TestReleasedPathsKeepTheirSubjects(t *testing.T) {
 	all := pages(t)
 	for name, subjects := range map[string][]string{
 		"getting-started/install": {"apt-get install"},
+		"guides/ansible":          {"holdline.yml"},
 		"guides/applications":     {"/v1/events"},
 		"guides/archive":          {"holdline-archive"},
 		"guides/asterisk":         {"manager.conf"},
@@ -175,18 +228,22 @@ func TestReleasedPathsKeepTheirSubjects(t *testing.T) {
 		"guides/broadworks":       {"## Configure BroadWorks"},
 		"guides/changes":          {"linkctl apply", "[add nodes]", "[replace a host]"},
 		"guides/edges":            {"--edges", "--haproxy"},
-		"guides/freeswitch":       {"listen-ip", "apply-inbound-acl", "#stalled-clients"},
+		"guides/freeswitch":       {"listen-ip", "apply-inbound-acl", "## Stalled clients"},
 		"guides/islands":          {"rejoins"},
 		"guides/ivr":              {"/active"},
 		"guides/linkctl":          {"linkctl status"},
 		"guides/monitoring":       {"## Alarms", "alerts.yml"},
 		"guides/operations":       {"systemd", "## Add and remove nodes", "certificates"},
+		"guides/power-cut":        {"linkd recover", "power cut"},
 		"guides/redundant-pbx":    {"separate_servers"},
 		"guides/relay":            {"relay = true"},
 		"guides/security":         {"## Certificates", "## Add a secret"},
 		"guides/switch-login":     {"--login-file", "--profile"},
+		"guides/trial":            {"linkctl trial end"},
 		"guides/troubleshooting":  {"## A node is excluded"},
 		"guides/tserver":          {"edge", "HAProxy"},
+		"guides/upgrade":          {"HOLDLINE_HOLD_LEVEL"},
+		"reference/broadworks":    {"## Failover"},
 		"reference/cli-json":      {"--json"},
 		"reference/compatibility": {"## CSTA services"},
 		"reference/configuration": {"feed_records"},
@@ -194,8 +251,13 @@ func TestReleasedPathsKeepTheirSubjects(t *testing.T) {
 		"reference/links":         {"## Standby"},
 	} {
 		page := "docs/" + name + ".md"
+		text := all[page]
+		if targets := linksOf(text); isPointer(text) && len(targets) > 0 {
+			file, _ := resolve(page, targets[0])
+			text = all[file]
+		}
 		for _, subject := range subjects {
-			if !strings.Contains(all[page], subject) {
+			if !strings.Contains(text, subject) {
 				t.Errorf("%s is missing or lacks %q, for which a released program names it", page, subject)
 			}
 		}
@@ -321,8 +383,10 @@ func TestAlarmsAreReal(t *testing.T) {
 	table := tables(section, "alarm")[0]
 	kinds := operator.Kinds()
 	for _, row := range table {
-		if name := strings.Trim(row[0], "`"); !slices.Contains(kinds, name) {
-			t.Errorf("docs/guides/monitoring.md explains %s, which there isn't", name)
+		for name := range strings.SplitSeq(strings.ReplaceAll(row[0], "`", ""), ", ") {
+			if !slices.Contains(kinds, name) {
+				t.Errorf("docs/guides/monitoring.md explains %s, which there isn't", name)
+			}
 		}
 	}
 	for _, name := range kinds {

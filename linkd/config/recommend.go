@@ -10,7 +10,7 @@ import (
 func (c *Config) Recommendations() (lines []string) {
 	for i := range c.Switches {
 		if own := c.Switches[i].CSTA(); own != nil && !own.Relay {
-			lines = append(lines, fmt.Sprintf("switch %q: set relay = true, so that CSTA clients receive the switch's messages unchanged (docs/guides/relay.md)", c.Switches[i].Name))
+			lines = append(lines, fmt.Sprintf("switch %q: set relay = true, so that CSTA clients receive the switch's messages unchanged (docs/guides/csta.md)", c.Switches[i].Name))
 		}
 	}
 	feed, _, _ := fsm.SizedLimits()

@@ -61,10 +61,10 @@ func startWithHTTPS(t *testing.T) (s *drill.Scene, urls []string, backend *appcl
 // serveCRM serves the guide's page in frames, which share connections as tabs do. Each frame notes its
 // events and counts its tokens.
 func serveCRM(t *testing.T, urls []string, backend *appclient.Client) string {
-	guide, err := os.ReadFile("../../docs/guides/agent-page.md")
+	guide, err := os.ReadFile("../../docs/guides/applications.md")
 	must(t, err)
 	list, _ := json.Marshal(urls)
-	script := regexp.MustCompile("(?s)```js\n(.*?)```").FindStringSubmatch(string(guide))[1]
+	script := regexp.MustCompile("(?s)## An agent's page.*?```js\n(.*?)```").FindStringSubmatch(string(guide))[1]
 	script = regexp.MustCompile(`\["https.*\]`).ReplaceAllString(script, string(list))
 	script = strings.NewReplacer(
 		"./client.mjs", urls[0]+"/v1/client.mjs",

@@ -40,7 +40,7 @@ const (
 	agents     = 20
 	routePoint = "6000"
 	switchPort = hosts.WANSwitch + ":2040"
-	// connectTimeout and the settings are those of docs/guides/direct-link.md. linkd init sets relay.
+	// connectTimeout and the settings are those of docs/guides/tserver.md. linkd init sets relay.
 	connectTimeout   = 5 * time.Second
 	listenerSettings = `resume = "snapshot"`
 	switchSettings   = `call_ids = "decimal"

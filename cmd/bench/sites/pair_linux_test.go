@@ -8,7 +8,7 @@ import (
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
-// TestPair takes a T-Server pair with a last link to the switch through the faults in docs/guides/direct-link.md.
+// TestPair takes a T-Server pair with a last link to the switch through the faults in docs/guides/tserver.md.
 // SITES_RELEASE may name the linkd of the last release, from which the upgrade then starts.
 func TestPair(t *testing.T) {
 	linkd := os.Getenv("SITES_LINKD")
@@ -71,7 +71,7 @@ func restartAll(c *centre) {
 	c.statusWait(n1, "--clients")
 }
 
-// cutPower follows docs/guides/power-cut.md. East's T-Server keeps running, without its edge.
+// cutPower follows docs/guides/backup-restore.md. East's T-Server keeps running, without its edge.
 func cutPower(c *centre) {
 	east := []int{n1, n2, eastEdge}
 	c.step("east's edge lost", edgeLink, noLink, func() { c.kill(eastEdge) })

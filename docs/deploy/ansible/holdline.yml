@@ -1,4 +1,4 @@
-# Manages the files of a Holdline cluster: see docs/guides/ansible.md.
+# Manages the files of a Holdline cluster: see docs/guides/changes.md.
 # The inventory names each host after its node, edges included, and holdline/NODE has that node's files.
 
 # A dead host drops out here, and fails the run only at its end.

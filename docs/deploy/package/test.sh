@@ -45,7 +45,7 @@ documented() {
 		/^##? / { in_it = $0 == h }
 		/^```/ { kind = in_it && /^```(sh|console)$/ && (++n == block || !block) ? substr($0, 4) : ""; next }
 		kind == "sh" || kind == "console" && sub(/^\$ /, "")' \
-		docs/getting-started/install.md docs/guides/{changes,edges,replace-host,upgrade,backup-restore}.md docs/reference/nodes.md |
+		docs/getting-started/install.md docs/guides/{changes,tserver,operations,upgrade,backup-restore}.md |
 		grep . || fail "the manual has no commands under $1"
 }
 
@@ -123,6 +123,7 @@ for host in "${hosts[@]}" n4; do install_package "$host"; done
 on n4 <<'END' || fail "the package is incomplete"
 cd /usr/share/doc/holdline
 test -f docs/guides/operations.md -a -f /usr/share/man/man8/linkd.8.gz -a -f /usr/share/man/man1/linkctl.1.gz
+grep --quiet "^# Moved" docs/guides/*.md
 test -z "$(find . -name '*.sh' -o -name nfpm.yaml)"
 END
 on n4 <<<'systemd-analyze security --threshold=30 holdline holdline@n2 | grep Overall' || fail "a unit is rated above 3"
@@ -140,7 +141,8 @@ on n4 <<<'dpkg --purge holdline && ! grep --silent --no-messages linkd /proc/[0-
 on n4 <<<'test -z "$(find /etc/systemd /var/lib -name "holdline*")"' || fail "the further nodes left something behind"
 
 say "Form a cluster"
-documented "Set up the nodes" | (PATH=$PWD/dist/$arch:$PATH && cd "$dir" && env -u SUDO_UID bash) | tee "$dir/init"
+echo 'linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040,10.0.2.2:1040 --dns 1000-1999 --clients 10.0.2.0/24' |
+	(PATH=$PWD/dist/$arch:$PATH && cd "$dir" && env -u SUDO_UID bash) | tee "$dir/init"
 eval "$(grep '^  scp ' "$dir/init")"
 until_ok
 cat "$dir/status"

@@ -51,7 +51,7 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 		for sw := range served.AloneOn(id) {
 			names = append(names, sw.Name)
 		}
-		say(finding.NodeAlone, finding.Degraded, "restore the network to the other nodes; the cluster then merges the island's calls automatically (docs/guides/islands.md)",
+		say(finding.NodeAlone, finding.Degraded, "restore the network to the other nodes; the cluster then merges the island's calls automatically (docs/guides/sites.md)",
 			"has been partitioned since %s and serves %s as an island: other switches and configuration changes are unavailable on it", time.UnixMilli(served.WallMS(served.Island().SinceMs)).Local().Format(time.DateTime+" MST"), strings.Join(names, " and "))
 	}
 	if text, todo := Unauthenticated(d.Config); text != "" {

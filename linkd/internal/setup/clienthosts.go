@@ -149,7 +149,7 @@ func (d *draft) printConnections(ctx context.Context) {
 	}
 	if len(exposed) > 0 {
 		d.printf("Note: if a node's host dies, its clients receive nothing until their keepalive expires.\n")
-		d.printf("Protect %s with --edges or --haproxy (docs/guides/edges.md).\n", strings.Join(slices.Compact(exposed), ", "))
+		d.printf("Protect %s with --edges or --haproxy (docs/guides/tserver.md).\n", strings.Join(slices.Compact(exposed), ", "))
 	}
 }
 

@@ -93,7 +93,7 @@ func (d *draft) askLoginFormat(ctx context.Context) error {
 			return err
 		}
 		if xmlLogins[name] == "" && !d.profileIsBER() {
-			return invalid("the format of this switch's login is unknown: choose a profile that defines one, or use --login-file (docs/guides/switch-login.md)")
+			return invalid("the format of this switch's login is unknown: choose a profile that defines one, or use --login-file (docs/guides/csta.md)")
 		}
 		if d.profileIsBER() && strings.Contains(d.User, ":") {
 			return invalid("with BER, a user name cannot contain a colon")

@@ -21,10 +21,10 @@ const secretName = "secret"
 var baseTemplate string
 
 var settingComments = map[string]string{
-	"profile":          "defaults for this product (docs/guides/switch-login.md)",
+	"profile":          "defaults for this product (docs/guides/csta.md)",
 	"relay":            "CSTA clients receive the switch's own messages",
 	"separate_servers": "each link is a server with its own calls (docs/guides/redundant-pbx.md)",
-	"trial":            "changes nothing at the switch until linkctl trial end (docs/guides/trial.md)",
+	"trial":            "changes nothing at the switch until linkctl trial end (docs/getting-started/install.md)",
 	"standby":          "only hot standby fails over without a gap (docs/reference/links.md)",
 }
 

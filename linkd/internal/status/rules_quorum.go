@@ -22,7 +22,7 @@ func lostQuorum(s *snapshot) findings {
 		return findings{finding.NoMajority.New(finding.Unhealthy, "", askAVoter, "%d of %d voters are unreachable from this edge", len(lost), all)}
 	}
 	todo := fmt.Sprintf("first run linkctl status %s: if it shows a leader, restore the network to this node; otherwise bring back %s; "+
-		"only if they are switched off and will stay so, see docs/guides/power-cut.md", s.elsewhere(), enumerate(idsOf(lost)))
+		"only if they are switched off and will stay so, see docs/guides/backup-restore.md", s.elsewhere(), enumerate(idsOf(lost)))
 	for _, m := range lost {
 		todo = remedy(s.contactFault(m), todo)
 	}

@@ -135,7 +135,7 @@ func TestPage_GuideCompilesInStrictTypeScript(t *testing.T) {
 	if _, err := exec.LookPath("tsc"); err != nil {
 		t.Skip("needs TypeScript's tsc")
 	}
-	guide, err := os.ReadFile("../../../../docs/guides/agent-page.md")
+	guide, err := os.ReadFile("../../../../docs/guides/applications.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func TestPage_GuideCompilesInStrictTypeScript(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page := regexp.MustCompile("(?s)```js\n(.*?)```").FindSubmatch(guide)[1]
+	page := regexp.MustCompile("(?s)## An agent's page.*?```js\n(.*?)```").FindSubmatch(guide)[1]
 	tsc := exec.CommandContext(t.Context(), "tsc", "--strict", "--noEmit", "--target", "es2022", "--module", "nodenext", "page.mts", "usage.mts")
 	tsc.Dir = t.TempDir()
 	for name, text := range map[string][]byte{"client.d.mts": clientDeclarations, "page.mts": page, "usage.mts": usage} {

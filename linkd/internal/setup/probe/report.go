@@ -65,7 +65,7 @@ func (r *Report) String() string {
 			row("test DN", "the switch does not monitor %s, and no other DN was tried: name another with --test-dn", r.o.TestDN)
 		}
 		_ = table.Flush() // a strings.Builder does not fail
-		return out.String() + "\nNo link can be used. Check the addresses, the DNs and the login settings (docs/guides/switch-login.md).\n"
+		return out.String() + "\nNo link can be used. Check the addresses, the DNs and the login settings (docs/guides/csta.md).\n"
 	}
 	a := r.attempts[0]
 	row("login", "%s", r.login())

@@ -57,7 +57,7 @@ var lossExceptions = []exception{
 	{
 		name: "every-standby-struck", check: promise.NoLoss, reach: fromFirstFault,
 		when:   func(s *situation) bool { return s.o.hot() && s.keepsQuorum() && s.overlaps() && s.keepers() == 0 },
-		reason: withheld("guarantees.md", "Other failures can cause a [gap]"),
+		reason: withheld("guarantees.md", "Other failures can cause a gap"),
 	},
 	{
 		name: "every-standby-young", check: promise.NoLoss, reach: fromFirstFault,
@@ -89,7 +89,7 @@ var lossExceptions = []exception{
 	{
 		name: "switch-restart", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when:   hasFault(SwitchRestart),
-		reason: withheld("gaps.md", "The switch hung, restarted or reported a loss"),
+		reason: withheld("../guides/linkctl.md", "The switch hung, restarted or reported a loss"),
 	},
 	{
 		name: "long-silence", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
@@ -113,24 +113,24 @@ var lossExceptions = []exception{
 	{
 		name: "island", check: promise.NoLoss, reach: fromFirstFault,
 		when:   (*situation).disturbsIsland,
-		reason: withheld("sites.md", "Only the island's node keeps a standby link"),
+		reason: withheld("../guides/sites.md", "Only the island's node keeps a standby link"),
 	},
 	{
 		name: "lost-server", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when:   func(s *situation) bool { return len(s.lostServers()) > 0 },
-		reason: withheld("gaps.md", "One of a switch's separate servers was unreachable"),
+		reason: withheld("../guides/linkctl.md", "One of a switch's separate servers was unreachable"),
 	},
 	{
 		name: "broadworks-loses-events", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when: func(s *situation) bool {
 			return s.o.Protocol == BroadWorks && s.e.has(ChannelFault, SwitchPause, SwitchUnreachable)
 		},
-		reason: withheld("broadworks.md", "A loss shows in the user's sequence numbers"),
+		reason: withheld("../guides/broadworks.md", "A loss shows in the user's sequence numbers"),
 	},
 	{
 		name: "broadworks-lost-path", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when:   (*situation).outlastsRedelivery,
-		reason: knownFault("a lost path to BroadWorks can cause a gap"),
+		reason: knownFault("A lost path to BroadWorks can cause a gap"),
 	},
 }
 
@@ -139,7 +139,7 @@ var reports = []exception{
 	{
 		name: "firewall", check: promise.NoReport,
 		when:   hasFault(Firewall),
-		reason: withheld("guarantees.md", "Other failures can cause a [gap]"),
+		reason: withheld("guarantees.md", "Other failures can cause a gap"),
 	},
 	{
 		name: "cisco-client-of-an-isolated-node", check: promise.NoReport, despiteStatus: true,
@@ -150,7 +150,7 @@ var reports = []exception{
 		name: "client-outlives-its-session", check: promise.Listed,
 		when:   func(s *situation) bool { return !s.client.ownLoss.IsZero() },
 		reach:  func(s *situation, a *promise.Allowance) { a.From, a.To = s.earliestLoss(), s.client.ownLoss },
-		reason: withheld("gaps.md", "A single CSTA or Cisco client's loss is no gap"),
+		reason: withheld("guarantees.md", "A single CSTA or Cisco client's loss is no gap"),
 	},
 	{
 		name: "gap-starts-at-receipt", check: promise.GapStartsInTime,
@@ -180,7 +180,7 @@ var reports = []exception{
 	{
 		name: "gap-starts-early", check: promise.ShortGap,
 		when: always, by: fixed(time.Minute),
-		reason: withheld("gaps.md", "can be a minute before the failure"),
+		reason: withheld("../guides/linkctl.md", "can be a minute before the failure"),
 	},
 	{
 		name: "report-overtakes-events", check: promise.ReportIsLast,

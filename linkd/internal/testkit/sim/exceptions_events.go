@@ -36,7 +36,7 @@ var streamsAndCalls = []exception{
 	{
 		name: "replay-for-a-slow-client", check: promise.ShortReplay,
 		when: always, by: func(s *situation) time.Duration { return s.client.behind },
-		reason: withheld("guarantees.md", "every event that it had not [confirmed]"),
+		reason: withheld("guarantees.md", "every event that it had not confirmed"),
 	},
 	{
 		name: "replay-for-a-namesake", check: promise.ShortReplay,
@@ -51,7 +51,7 @@ var streamsAndCalls = []exception{
 	{
 		name: "island-restates-calls", check: promise.LegalOnConnecting,
 		when:   islandFormed,
-		reason: withheld("sites.md", "find the island's calls on reconnecting"),
+		reason: withheld("../guides/sites.md", "find the island's calls on reconnecting"),
 	},
 	{
 		name: "end-of-an-unseen-call", check: promise.LegalEnd,
@@ -102,7 +102,7 @@ var streamsAndCalls = []exception{
 	{
 		name: "island-clears-calls", check: promise.KeepsCalls, reach: fromFirstFault,
 		when:   islandFormed,
-		reason: withheld("sites.md", "A live call can then get a new ID"),
+		reason: withheld("../guides/sites.md", "A live call can then get a new ID"),
 	},
 }
 
@@ -147,7 +147,7 @@ var comparisons = []exception{
 	{
 		name: "broadworks-redelivery-time", check: promise.SameTimes,
 		when: func(s *situation) bool { return s.o.sharesChannels() }, by: fixed(timedOut),
-		reason: withheld("broadworks.md", "arrive after its notification timeout"),
+		reason: withheld("../guides/broadworks.md", "arrive after its notification timeout"),
 	},
 	{
 		name: "dated-by-a-lagging-node", check: promise.SameTimes,

@@ -16,7 +16,7 @@ var pauses = []exception{
 	{
 		name: "pause-without-a-standby", check: promise.ShortPause,
 		when:   (*situation).awaitsNewLink,
-		reason: withheld("links.md", "and otherwise the keepalives"),
+		reason: withheld("links.md", "the keepalives have failed"),
 	},
 	{
 		name: "pause-of-the-switch", check: promise.ShortPause,
@@ -31,12 +31,12 @@ var pauses = []exception{
 	{
 		name: "distant-sites", check: promise.ShortPause,
 		when: always, by: func(s *situation) time.Duration { return failoverTrips * 2 * s.o.Delay },
-		reason: withheld("sites.md", "round trips between the sites"),
+		reason: withheld("../guides/sites.md", "round trips between the sites"),
 	},
 	{
 		name: "slow-disks", check: promise.ShortPause,
 		when: always, by: (*situation).slowFailover,
-		reason: withheld("nodes.md", "it also delays the failover and every commit"),
+		reason: withheld("../guides/troubleshooting.md", "it also delays the failover and every commit"),
 	},
 	{
 		name: "late-monitors", check: promise.ShortPause,
@@ -56,7 +56,7 @@ var pauses = []exception{
 	{
 		name: "mute-link-without-csta", check: promise.ShortPause,
 		when: func(s *situation) bool { return !s.o.speaksCSTA() && s.e.has(LinkMute) }, by: fixed(timedOut),
-		reason: withheld("links.md", "5 s on Asterisk and FreeSWITCH"),
+		reason: withheld("links.md", "Holdline leaves a silent link sooner"),
 	},
 	{
 		name: "broadworks-dead-channel", check: promise.ShortPause,
@@ -90,12 +90,12 @@ var service = []exception{
 	{
 		name: "node-has-no-leader", check: promise.StaysConnected, reach: onIsolatedNodes,
 		when:   (*situation).mayDelayElections,
-		reason: withheld("guarantees.md", "or has no leader for the [isolation time]"),
+		reason: withheld("guarantees.md", "or has no leader for the isolation time"),
 	},
 	{
 		name: "island-ends-sessions", check: promise.KeepsMonitors,
 		when:   func(s *situation) bool { return s.o.Island },
-		reason: withheld("sites.md", "receive `disabled` and are disconnected"),
+		reason: withheld("../guides/sites.md", "receive `disabled` and are disconnected"),
 	},
 	{
 		name: "monitor-in-an-outage", check: promise.AcceptsMonitors,
@@ -125,7 +125,7 @@ var service = []exception{
 	{
 		name: "island-summarises-calls", check: promise.StreamContinues,
 		when:   func(s *situation) bool { return s.o.Island },
-		reason: withheld("sites.md", "After healing, event streams and webhooks receive a [summary"),
+		reason: withheld("../guides/sites.md", "After healing, event streams and webhooks receive a summary"),
 	},
 	{
 		name: "request-on-a-failing-node", check: promise.RequestSucceeds, reach: onStruckNodesAndEdge,
@@ -140,7 +140,7 @@ var service = []exception{
 	{
 		name: "request-times-out", check: promise.RequestSucceeds,
 		when:   func(s *situation) bool { return s.stallsCommits() || s.e.silencesSwitch() },
-		reason: withheld("guarantees.md", "Requests wait for a failover, within [`timers.request`]"),
+		reason: withheld("guarantees.md", "Requests wait for a failover, within `timers.request`"),
 	},
 	{
 		name: "request-held-for-all-servers", check: promise.RequestSucceeds, reach: fromFirstFault,
@@ -185,7 +185,7 @@ var service = []exception{
 		name: "disk-fails", check: promise.KeepsRunning,
 		when:   always,
 		reach:  func(s *situation, a *promise.Allowance) { a.Subjects = s.addresses(Kind.strikesDisk) },
-		reason: withheld("nodes.md", "A node exits if its disk fails or is full"),
+		reason: withheld("../guides/troubleshooting.md", "A node exits if its disk fails or is full"),
 	},
 }
 
