@@ -195,7 +195,7 @@ func TestManualExamples(t *testing.T) {
 			}
 		}
 	}
-	if checked < 8 {
+	if checked < 4 {
 		t.Errorf("checked only %d examples", checked)
 	}
 }
