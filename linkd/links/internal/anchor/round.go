@@ -96,6 +96,10 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 		if s.search.current == nil || !b.isReported(v, active, device, s.search) {
 			continue
 		}
+		b.witness(s, now)
+		if b.restoreWitnessed(device, s) {
+			continue
+		}
 		b.narrowBounds(s, r.began, now)
 		s.finishRound(b.callIDs(), r.began, now)
 		// Only one of two offsets can be right, and a device that lags often may never get a final one.

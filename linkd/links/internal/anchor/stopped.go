@@ -45,6 +45,30 @@ func (b *Buffer) aheadSince(s *stream) time.Time {
 	return time.Time{}
 }
 
+// witness keeps the result of a stream's previous round if the active link has had an event since. That link
+// had then not stopped yet.
+func (b *Buffer) witness(s *stream, now time.Time) {
+	q := s.search
+	if q.lastRound.Before(b.lastLogged) {
+		q.witnessed = nil
+		if s.covered(b.lag) {
+			q.witnessed = new(s.guess(b.callIDs()))
+		}
+	}
+	q.lastRound = now
+}
+
+// restoreWitnessed makes the witnessed offset final once the active link has stopped, and reports whether it
+// did. The later rounds have refuted it only because that link lacks events.
+func (b *Buffer) restoreWitnessed(device string, s *stream) bool {
+	offset := s.search.witnessed
+	if !b.activeStopped || offset == nil || !s.consistent(*offset, b.callIDs()) {
+		return false
+	}
+	b.settle(device, s, *offset)
+	return true
+}
+
 // markUnobserved gives a gap to the streams that began after a stopped link's last event, and adds them to differ.
 // Even a silent one may have had events in between, which neither connection has received.
 func (b *Buffer) markUnobserved(differ map[string]bool) {

@@ -32,3 +32,24 @@ func TestStandbyCoversNothingIfTheActiveLinkStoppedBeforeItsStart(t *testing.T) 
 		})
 	}
 }
+
+// The anchors are not final yet, and the rounds after the stop contradict them.
+func TestYoungStandbyKeepsItsCoverIfTheActiveLinkStops(t *testing.T) {
+	for _, worked := range []time.Duration{time.Second, 4 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newStandby(t, "b")
+			s.rounds(worked)
+			time.Sleep(time.Millisecond)
+			s.own("1001 AGENT_BUSY")
+			s.log("1001 AGENT_BUSY")
+			missed := []string{"1000 HELD 1", "1000 RETRIEVED 1", "1000 CONNECTION_CLEARED 1"}
+			for _, event := range missed {
+				s.own(event)
+				s.rounds(3 * time.Second)
+			}
+			if backlog, gaps := s.claim(); !slices.Equal(backlog, missed) || len(gaps) > 0 {
+				t.Errorf("after %v: the backlog is %v and %v have a gap, want %v and no gap", worked, backlog, gaps, missed)
+			}
+		})
+	}
+}

@@ -64,6 +64,11 @@ type search struct {
 	longestOffset int
 	rival         time.Duration // the longest agreement on any other offset
 
+	// lastRound is when the last round ended. witnessed is the offset that covered the device after the last
+	// round that a committed event has followed; nil: none did.
+	lastRound time.Time
+	witnessed *int
+
 	// bounds is the evidence of pairs of rounds, which a lagging copy does not refute.
 	bounds lagBounds
 	// reportedAmong is the active link's set of monitors when that was last found to have the device.
