@@ -58,6 +58,9 @@ func (w *world) settle(ep *episodeRun) {
 			continue
 		}
 		problems := s.judge(differs)
+		if w.switchSeq() != s.seq { // a router has released a caller during the checks
+			continue
+		}
 		if len(problems) == 0 {
 			w.close(ep, s.verdicts)
 			return
