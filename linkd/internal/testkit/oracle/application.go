@@ -87,13 +87,42 @@ func onlyPassesIn(side, other []receipt) bool {
 
 // precedesWrapUp reports whether one side starts with ready and a wrap-up, and the other with only the wrap-up.
 func precedesWrapUp(side, other []receipt) bool {
-	is := func(m receipt, state string) bool { return strings.Contains(m.text, `"state":"`+state+`"`) }
-	return len(side) > 1 && is(side[0], "ready") && is(side[1], "wrap_up") && is(other[0], "wrap_up")
+	return len(side) > 1 && side[0].hasState("ready") && side[1].hasState("wrap_up") && other[0].hasState("wrap_up")
+}
+
+func (r receipt) hasState(state string) bool { return strings.Contains(r.text, `"state":"`+state+`"`) }
+
+// skippedReady counts the messages at the start of want that got lacks if its agent has stayed busy after a call:
+// ready, and the busy of a following call. before has the earlier messages.
+func skippedReady(before, got, want []receipt) int {
+	afterCall := len(before) == 0 || before[len(before)-1].hasState("busy")
+	var skipped []string
+	switch {
+	case afterCall && startsWith(want, "ready", "busy"):
+		skipped = []string{"ready", "busy"}
+	case afterCall && startsWith(want, "ready") && len(want) > 1:
+		skipped = []string{"ready"}
+	}
+	if len(want) <= len(got) || startsWith(got, skipped...) {
+		return 0
+	}
+	return len(skipped)
+}
+
+func startsWith(messages []receipt, states ...string) bool {
+	return len(messages) >= len(states) && slices.EqualFunc(messages[:len(states)], states, receipt.hasState)
 }
 
 // withoutExcusedStates drops the states that only one side of an agent's stream has, as far as the terms allow.
 func withoutExcusedStates(got, want []receipt, terms *promise.Terms) (keptGot, keptWant []receipt) {
-	for len(got) > 0 && len(want) > 0 {
+	for len(want) > 0 {
+		if n := skippedReady(keptWant, got, want); n > 0 && terms.Waives(promise.ReadyAfterCall) {
+			want = want[n:]
+			continue
+		}
+		if len(got) == 0 {
+			break
+		}
 		switch {
 		case precedesWrapUp(got, want) && terms.Waives(promise.BusyUntilWrapUp):
 			got = got[1:]

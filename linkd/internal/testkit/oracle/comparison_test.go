@@ -136,6 +136,31 @@ func TestAgentHasAFurtherReadyOnlyByAnException(t *testing.T) {
 	}
 }
 
+func TestAgentLacksReadyOnlyAfterACall(t *testing.T) {
+	for name, c := range map[string]struct {
+		got, want string
+		terms     *promise.Terms
+		equal     bool
+	}{
+		"strict":             {"busy not_ready", "busy ready not_ready", nil, false},
+		"before a pause":     {"busy not_ready", "busy ready not_ready", waiving(promise.ReadyAfterCall), true},
+		"before a call":      {"busy wrap_up", "busy ready busy wrap_up", waiving(promise.ReadyAfterCall), true},
+		"after a wrap-up":    {"wrap_up not_ready", "wrap_up ready not_ready", waiving(promise.ReadyAfterCall), false},
+		"as the final state": {"busy", "busy ready", waiving(promise.ReadyAfterCall), false},
+	} {
+		transcript := func(states string) *Transcript {
+			t := new(Transcript)
+			for state := range strings.FieldsSeq(states) {
+				t.AddApplicationEvent(`{"type":"agent.changed","agent":{"dn":"1000","state":"` + state + `"}}`)
+			}
+			return t
+		}
+		if o := NewComparison(transcript(c.got), transcript(c.want)).Compare(c.terms); (o.Difference == "") != c.equal {
+			t.Errorf("%s: difference %q, want equality to be %t", name, o.Difference, c.equal)
+		}
+	}
+}
+
 func TestBlindTransferHasAFurtherEventOnlyByItsException(t *testing.T) {
 	const transferred = "<TransferedEvent><cause>singleStepTransfer</cause></TransferedEvent>"
 	order := promise.Allowance{Check: promise.SameOrder}

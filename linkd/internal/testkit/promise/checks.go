@@ -117,6 +117,8 @@ const (
 	StreamContinues Check = "stream continues"
 	// BusyUntilWrapUp: an application does not see a BroadWorks agent as ready between its call and its wrap-up.
 	BusyUntilWrapUp Check = "busy until wrap-up"
+	// ReadyAfterCall: it does see the agent as ready if the next state follows more than 250 ms after the call.
+	ReadyAfterCall Check = "ready after a call"
 	// RequestSucceeds: only the switch rejects a request.
 	RequestSucceeds Check = "request succeeds"
 	// OutcomeKnown: no request ends with an unknown outcome.

@@ -152,8 +152,12 @@ func (s *situation) maySeparateEvents() bool {
 	case s.e.has(Bandwidth, ChannelFault):
 		return true
 	}
-	stalls := s.cutsPathToSwitch() || s.e.has(Pause, HostPause, PacketLoss, Latency, SiteSilent, LinkStopsEvents, SwitchUnreachable)
-	return s.o.has(LeastHelpful) && stalls
+	return s.o.has(LeastHelpful) && s.stallsChannel()
+}
+
+// stallsChannel reports whether a node may receive a channel's events late.
+func (s *situation) stallsChannel() bool {
+	return s.cutsPathToSwitch() || s.e.has(Pause, HostPause, PacketLoss, Latency, SiteSilent, LinkStopsEvents, SwitchUnreachable)
 }
 
 // leavesDeadChannel reports whether a channel stays until the server's timeout or the heartbeat ends it.

@@ -175,6 +175,13 @@ var comparisons = []exception{
 		reason: knownFault("An application sees an agent as `ready` before its wrap-up"),
 	},
 	{
+		name: "broadworks-late-call-end", check: promise.ReadyAfterCall,
+		when: func(s *situation) bool {
+			return s.maySeparateEvents() || s.o.Protocol == BroadWorks && s.stallsChannel()
+		},
+		reason: knownFault("If a call's end is delayed and arrives together with the agent's next state"),
+	},
+	{
 		name: "agents-of-two-servers", check: promise.SameAgentHistory,
 		when:   func(s *situation) bool { return s.o.has(Servers) },
 		reason: knownFault("can therefore change an agent's passing states"),

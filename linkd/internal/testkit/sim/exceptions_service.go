@@ -156,6 +156,13 @@ var service = []exception{
 		reason: knownFault("If the leader loses its path to all separate servers"),
 	},
 	{
+		name: "relayed-request-at-a-dead-leader", check: promise.RequestSucceeds, reach: fromFirstFault,
+		when: func(s *situation) bool {
+			return s.o.has(Relayed) && s.overlaps() && (s.harms(s.leader) || s.moves() > 0)
+		},
+		reason: knownFault("A relayed request that waits for a link is rejected if its leader fails"),
+	},
+	{
 		name: "request-on-a-refusing-link", check: promise.RequestSucceeds, reach: untilRefusalIsKnown,
 		when:   hasFault(LinkRefuses),
 		reason: withheld("links.md", "A CTI server that has lost its PBX can stay connected"),
