@@ -219,3 +219,23 @@ func TestClaimWaitsForASuccessorOnlyWhileItAdvances(t *testing.T) {
 		})
 	}
 }
+
+// The outage has only just begun, so no probe is overdue yet. Another node's standby may resume first.
+func TestClaimWithAGapWaitsForTheSwitchToRespond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.NewUnstarted(t, nil, "a", "b")
+		defer r.Close()
+		r.LeadWithSurveys(func(_ *linktest.Node, o *links.Options) { o.HandOver = nil }) // so that no report is awaited
+		epoch := r.Epoch()
+		dropStandbyMonitor(r.Nodes["b"], "1905")
+		r.Nodes["a"].Kill()
+		r.Fault(switchsim.Fault{Kind: "hang", Seconds: 3})
+		time.Sleep(300 * time.Millisecond)
+		r.Nodes["b"].Lead()
+		time.Sleep(1500 * time.Millisecond)
+		if r.Epoch() != epoch {
+			t.Error("the link was claimed before it had responded")
+		}
+		r.Await(10*time.Second, "the claim", func(*fsm.State) bool { return r.Epoch() > epoch })
+	})
+}

@@ -117,6 +117,7 @@ func (t *tenure) consult(ctx context.Context) error {
 	if !configured { // the claim fails with the reason
 		return nil
 	}
+	t.probeIfQuiet()
 	for began := time.Now(); ; clock.Sleep(ctx, placement.SurveyEvery) {
 		if err := t.m.placer.Consult(ctx, sw, t.state.Handover == phase.Overlapped, t.c.linksToAwait()); err != nil {
 			return err
@@ -139,7 +140,7 @@ func (t *tenure) awaitsResponse(waited time.Duration) bool {
 	if t.c.isHolding() && t.handover(t.m.o.Replica.View()).StillRead {
 		return waited < silence.Longest
 	}
-	return t.c.health.Status(health.Brief).Probe == health.Overdue && waited < t.settings.ConnectTimeout
+	return t.c.health.Status(health.Brief).Probe != health.Answered && waited < t.settings.ConnectTimeout
 }
 
 // claim starts the connection's epoch, and commits the events that the Raft log lacks.
