@@ -99,6 +99,14 @@ var lossExceptions = []exception{
 		reason: withheld("links.md", "These are the longest outages that cost no event"),
 	},
 	{
+		name: "failover-outlasts-a-short-linger", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when: func(s *situation) bool {
+			hasShortLinger := s.o.Protocol == FreeSWITCH && s.o.has(Restarts)
+			return hasShortLinger && s.e.silentFor(s.o.Delay) > recoveryWait && s.failures()+s.moves() > 0
+		},
+		reason: withheld("links.md", "Otherwise every connection is cleared"),
+	},
+	{
 		name: "forgotten-connections", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when:   hasFault(SwitchFirewall),
 		reason: withheld("links.md", "A firewall that forgets its connections causes a gap"),

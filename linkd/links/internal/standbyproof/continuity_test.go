@@ -159,3 +159,16 @@ func TestSwitchoverAwaitsTheOverlapOfASoftswitchStandby(t *testing.T) {
 		}
 	})
 }
+
+func TestSoftswitchStandbyReportsAGapAfterLinger(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t, fsm.MaxLevel)
+		c := New(n.link(keeper{conn{redelivers: true}, true})).(*eventIDs)
+		for _, lingered := range []bool{false, true} {
+			reason := c.reasonOfGap(n.View(), &fsm.Switch{Epoch: 1, Lingered: lingered}, Claim{})
+			if (reason != "") != lingered {
+				t.Errorf("lingered %t: the reason of the gap is %q", lingered, reason)
+			}
+		}
+	})
+}

@@ -70,13 +70,26 @@ func (e *eventIDs) MayLose(v *fsm.State, c Claim, _ placement.Path) bool { retur
 
 func (e *eventIDs) Open(before *fsm.State, c Claim) (o Opening) {
 	sw, _ := before.Switch(e.link.Switch)
-	reportsGaps := e.link.Conn.Abilities().ReportsGaps
-	if !reportsGaps && e.lacksEvents(before, c) && before.Level() >= fsm.LevelContinuity && sw.GetEpoch() != 0 {
-		o.Backlog = []*fsmpb.Fact{driver.MissedFact("", "no standby connection overlapped the last active link")}
-	}
-	if e.lacksEvents(before, c) && sw.GetEpoch() != 0 {
-		o.Gaps = wantedMonitors(before, e.link.Switch)
-	}
+	reason := e.reasonOfGap(before, sw, c)
 	e.overlapped.Store(true)
+	if reason == "" {
+		return o
+	}
+	o.Gaps = wantedMonitors(before, e.link.Switch)
+	if !e.link.Conn.Abilities().ReportsGaps && before.Level() >= fsm.LevelContinuity {
+		o.Backlog = []*fsmpb.Fact{driver.MissedFact("", reason)}
+	}
 	return o
+}
+
+// reasonOfGap returns why a claim leaves a gap, or "".
+func (e *eventIDs) reasonOfGap(before *fsm.State, sw *fsm.Switch, c Claim) string {
+	switch {
+	case sw.GetEpoch() == 0:
+	case e.lacksEvents(before, c):
+		return "no standby connection overlapped the last active link"
+	case sw.Lingered: // the backlog's events for those calls have no effect any more
+		return "the calls were cleared while the switch had no link"
+	}
+	return ""
 }
