@@ -63,6 +63,8 @@ func (src *Source) learnFromCallEvent(e *fsmpb.CallEvent) {
 		src.learn(d, written)
 	case strings.EqualFold(party, d.Id):
 		src.learn(d, party)
+	case src.conferencesIn(d, e):
+		src.learn(d, e.Other.Id)
 	case !src.bringsCallTo(d, e):
 	case e.Type == fsmpb.EventType_ORIGINATED && !isDynamic(written): // its calling party may be a number for presentation
 		src.learn(d, written)
@@ -87,6 +89,19 @@ func (src *Source) bringsCallTo(d *fsmpb.Device, e *fsmpb.CallEvent) bool {
 	default:
 		return false
 	}
+	return src.isNewTo(d, e)
+}
+
+// conferencesIn reports whether an event adds the monitored device to a call in a single step.
+func (src *Source) conferencesIn(d *fsmpb.Device, e *fsmpb.CallEvent) bool {
+	if src.Level < state.LevelJoinerSpelling || e.Type != fsmpb.EventType_CONFERENCED || e.Cause != "singleStepConference" {
+		return false
+	}
+	return isStation(d) && len(d.Spellings) == 0 && state.IsDevice(e.Other) && src.isNewTo(d, e)
+}
+
+// isNewTo reports whether a device has had no connection in an event's call, and the event does not name it.
+func (src *Source) isNewTo(d *fsmpb.Device, e *fsmpb.CallEvent) bool {
 	names := func(p *fsmpb.Party) bool { return state.IsDevice(p) && src.DeviceID(src.Switch, p.Id) == d.Id }
 	c := src.Calls.At(src.CallFor(src.Link.Name, e.GetSubject().GetCall()))
 	return state.ConnOf(c, d.Id) == nil && state.ConnIn(c.GetGone(), d.Id) == nil && !slices.ContainsFunc(partiesOf(e), names)

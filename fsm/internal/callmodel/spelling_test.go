@@ -71,6 +71,18 @@ func TestPartyIsRenamedWhenAnotherMonitorReportedItFirst(t *testing.T) {
 	wantParties(r, "A", "N")
 }
 
+func TestSpellingIsLearntFromASingleStepConference(t *testing.T) {
+	const conferenced = ": Conferenced x/A other=101 cause=singleStepConference local=connected list=x/+1,x/A,x/101"
+	for _, order := range [][]string{{"A", "N"}, {"N", "A"}} {
+		bothWays(t, []string{"A", "N"}, func(r *fsmtest.Rig) {
+			r.Copies("A: Delivered x/A calling=+1 called=A local=alerting\nA: Established x/A calling=+1 called=A local=connected")
+			r.Copies(order[0] + conferenced + "\n" + order[1] + conferenced)
+			r.Copies("A: ConnectionCleared x/A local=null")
+			wantParties(r, "+1", "N")
+		})
+	}
+}
+
 func TestCallFoundByASnapshotEndsByItsConnectionName(t *testing.T) {
 	bothWays(t, []string{"N"}, func(r *fsmtest.Rig) {
 		r.Failover("N").Snapshot("N", r.Ordinal, "x:connected connection=101")

@@ -424,6 +424,12 @@ const (
 
 	// LevelSilenceIsNoLag: the silence of a link does not count as the lag of the copies that it has delayed.
 	LevelSilenceIsNoLag = 18
+
+	// LevelJoinerSpelling: a single-step conference shows the spelling of the device that it adds.
+	LevelJoinerSpelling = 18
+
+	// LevelReleasedSteps: without a gap, the journals follow each fact that has waited, and not only their sum.
+	LevelReleasedSteps = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
