@@ -33,6 +33,9 @@ func (t *Lists) note(x loss) {
 	}
 }
 
+// HasUnlistedLosses reports whether ListLosses has work to do.
+func (t *Lists) HasUnlistedLosses() bool { return len(t.losses) > 0 }
+
 // ListLosses lists the losses of the present command, before the journals follow it. f is the command's
 // fact, or nil.
 func (t *Lists) ListLosses(f *fsmpb.Fact) {

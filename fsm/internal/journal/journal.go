@@ -39,7 +39,7 @@ func New(txn *state.Txn, w Tables, calls *callmodel.Calls, devices *callmodel.De
 	return &Journals{Txn: txn, tables: w, calls: calls, devices: devices, gaps: lists}
 }
 
-// Follow applies the feed's records after a position, which are those of one command.
+// Follow applies the feed's records after a position, which are those of one command or of one fact that has waited.
 func (t *Journals) Follow(before state.Position) {
 	if t.Journals.Len() == 0 {
 		return

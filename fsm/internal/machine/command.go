@@ -14,11 +14,11 @@ func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
 	if t.Txn.WaitingFacts.Len() > 0 && c.GetFact() == nil {
 		t.flushBefore(c)
 	}
-	before := t.Txn.Feed.Last()
+	t.followed = t.Txn.Feed.Last()
 	t.Txn.NoteReceipt(c.GetFact())
 	r, err := t.dispatch(c)
 	t.Gaps.ListLosses(c.GetFact())
-	t.follow(before)
+	t.follow()
 	if r.Err == nil && !r.Again {
 		t.Journals.Applied(c)
 		t.Gaps.Applied(c)
@@ -26,9 +26,10 @@ func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
 	return r, err
 }
 
-// follow has the journals follow the feed from a position, and the facts that have ended their wait.
-func (t *Layers) follow(before state.Position) {
-	t.Journals.Follow(before)
+// follow has the journals follow the feed's new records, and the facts that have ended their wait.
+func (t *Layers) follow() {
+	t.Journals.Follow(t.followed)
+	t.followed = t.Txn.Feed.Last()
 	for _, f := range t.released {
 		c := &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}}
 		t.Journals.Applied(c)
@@ -40,14 +41,14 @@ func (t *Layers) follow(before state.Position) {
 // flushBefore decides the waiting facts whose epoch a command is about to end. The journals must follow
 // their records while the link is still up.
 func (t *Layers) flushBefore(c *fsmpb.Command) {
-	before := t.Txn.Feed.Last()
+	t.followed = t.Txn.Feed.Last()
 	for _, s := range slices.Collect(t.Txn.Switches.Values()) {
 		if c.GetBeginIsland() != nil || t.Links.EndsEpoch(c, s) {
 			t.Tracks.Flush(s.Name)
 		}
 	}
 	t.Gaps.ListLosses(nil)
-	t.follow(before)
+	t.follow()
 }
 
 func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {

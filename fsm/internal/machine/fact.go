@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"cmp"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -45,6 +47,19 @@ func (t *Layers) applyFact(src *callmodel.Source, f *fsmpb.Fact) {
 	if t.FactApplied != nil {
 		t.FactApplied(f, verdict)
 	}
+	if src != &t.src && t.isOwnStep(src, f) {
+		t.follow()
+	}
+}
+
+// isOwnStep reports whether the journals follow a fact that has waited at once. They publish an agent's state
+// only when they follow, so one command that releases many events would otherwise hide the states between them.
+func (t *Layers) isOwnStep(src *callmodel.Source, f *fsmpb.Fact) bool {
+	if t.Txn.Level < state.LevelReleasedSteps || t.Gaps.HasUnlistedLosses() {
+		return false
+	}
+	via := cmp.Or(f.GetCall().GetVia(), f.GetAgent().GetVia(), f.GetFeature().GetVia())
+	return via != "" && src.IsContinuous(via)
 }
 
 // dispatchFact gives a fact to its owner. Only a call event has a verdict.

@@ -46,6 +46,7 @@ type Layers struct {
 
 	src      callmodel.Source // of the fact being applied; kept here so that a fact allocates none
 	released []*fsmpb.Fact    // the waiting facts that the present command has applied
+	followed state.Position   // up to which the journals have followed the feed
 }
 
 // NewLayers connects the layers, lowest first.
