@@ -28,7 +28,7 @@ func historyCommand() *cli.Command {
 			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
 			&cli.StringFlag{Name: "after", Usage: "only calls that ended after this `CURSOR`; --limit then keeps the oldest"},
 			&cli.StringFlag{Name: "before", Usage: "only calls that ended before this `CURSOR`, to page back"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "csv", Usage: "write the list as CSV; without --limit and --after, all of it"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "csv", Usage: "write the list as CSV, with short call IDs; without --limit and --after, all of it"},
 			numbersFlag(),
 			newestFlag("calls"),
 		},

@@ -33,6 +33,7 @@ func (r *request) readDialplan() (string, error) {
 		}
 		source.isFusionPBX.Store(new(bindsFusionPBX(scripts)))
 	}
+	// FusionPBX's script logs an error for each xml_locate of a context, so it receives none.
 	missed := source.missedAt.Load()
 	if *source.isFusionPBX.Load() || missed != nil && time.Since(*missed) < locatePause {
 		return "", nil

@@ -150,7 +150,7 @@ var reports = []exception{
 		name: "client-outlives-its-session", check: promise.Listed,
 		when:   func(s *situation) bool { return !s.client.ownLoss.IsZero() },
 		reach:  func(s *situation, a *promise.Allowance) { a.From, a.To = s.earliestLoss(), s.client.ownLoss },
-		reason: withheld("guarantees.md", "A single CSTA or Cisco client's loss is no gap"),
+		reason: withheld("guarantees.md", "If only one CSTA or Cisco client has missed events"),
 	},
 	{
 		name: "gap-starts-at-receipt", check: promise.GapStartsInTime,

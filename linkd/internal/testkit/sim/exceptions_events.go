@@ -26,12 +26,12 @@ var streamsAndCalls = []exception{
 	{
 		name: "replay-after-slow-syncs", check: promise.ShortReplay,
 		when: always, by: func(s *situation) time.Duration { return confirmationSyncs * s.e.slowSyncs() },
-		reason: knownFault("duplicates grow by up to six disk syncs"),
+		reason: knownFault("the events of up to six of those slow writes"),
 	},
 	{
 		name: "replay-after-a-bad-line", check: promise.ShortReplay,
 		when: always, by: (*situation).unconfirmedFor,
-		reason: knownFault("A node that receives entries but cannot propose"),
+		reason: knownFault("A node that can receive from the leader but not send to it"),
 	},
 	{
 		name: "replay-for-a-slow-client", check: promise.ShortReplay,
@@ -137,7 +137,7 @@ var comparisons = []exception{
 	{
 		name: "broadworks-late-transfer", check: promise.SameBlindTransfers,
 		when:   (*situation).maySeparateEvents,
-		reason: knownFault("both users receive both events"),
+		reason: knownFault("a monitor can receive both Delivered and Transferred"),
 	},
 	{
 		name: "late-receipt", check: promise.SameTimes,

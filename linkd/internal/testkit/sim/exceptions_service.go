@@ -51,7 +51,7 @@ var pauses = []exception{
 	{
 		name: "link-without-events", check: promise.ShortPause,
 		when: always, by: func(s *situation) time.Duration { return min(s.e.lengthOf(LinkStopsEvents), stoppedEventsGap) },
-		reason: withheld("links.md", "It takes over with the missed events after 15 s"),
+		reason: withheld("links.md", "takes over with the missed events after 15 s"),
 	},
 	{
 		name: "asterisk-without-events", check: promise.ShortPause,
@@ -143,7 +143,7 @@ var service = []exception{
 	{
 		name: "request-without-a-link", check: promise.RequestSucceeds, reach: fromFirstFault,
 		when:   (*situation).mayLackLinkForASecond,
-		reason: withheld("guarantees.md", "They are rejected once the switch has been without a link for 1 s"),
+		reason: withheld("guarantees.md", "requests are rejected after 1 s"),
 	},
 	{
 		name: "request-times-out", check: promise.RequestSucceeds,
