@@ -79,7 +79,7 @@ var lossExceptions = []exception{
 	{
 		name: "unnoticed-impairment", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when:   (*situation).losesCoverUnnoticed,
-		reason: knownFault("Status needs a few seconds to notice"),
+		reason: knownFault("needs a few seconds to notice"),
 	},
 	{
 		name: "forced-switchover", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
