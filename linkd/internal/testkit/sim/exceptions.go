@@ -79,7 +79,7 @@ var lossExceptions = []exception{
 	{
 		name: "unnoticed-impairment", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when:   (*situation).losesCoverUnnoticed,
-		reason: knownFault("Status needs a few seconds to notice"),
+		reason: knownFault("needs a few seconds to notice"),
 	},
 	{
 		name: "forced-switchover", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
@@ -158,7 +158,7 @@ var reports = []exception{
 		name: "client-outlives-its-session", check: promise.Listed,
 		when:   func(s *situation) bool { return !s.client.ownLoss.IsZero() },
 		reach:  func(s *situation, a *promise.Allowance) { a.From, a.To = s.earliestLoss(), s.client.ownLoss },
-		reason: withheld("guarantees.md", "A single CSTA or Cisco client's loss is no gap"),
+		reason: withheld("guarantees.md", "If only one CSTA or Cisco client has missed events"),
 	},
 	{
 		name: "gap-starts-at-receipt", check: promise.GapStartsInTime,
