@@ -213,6 +213,10 @@ func (l logger) With(args ...any) hclog.Logger { return logger{l.Logger.With(arg
 func (l logger) Info(text string, args ...any) {
 	l.Logger.Info(text, args...)
 	switch {
+	case text == "link no longer active":
+		l.m.w.lastEpisode.Load().note((*course).noteLinkEnd)
+	case text == "link claimed":
+		l.m.w.lastEpisode.Load().note((*course).noteClaim)
 	case text != "entering leader state":
 	case strings.Contains(l.Name(), "island"): // it has terms of its own, and may end before watch sees it
 		l.m.w.islandFormed.Store(true)

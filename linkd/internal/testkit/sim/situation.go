@@ -31,10 +31,21 @@ type course struct {
 	leaderMoved bool
 	// withoutLink is the longest time in which no leader had an active link with the status normal.
 	withoutLink time.Duration
+	// linkEnded is when a leader lost its link, until the next claim. Slow commits can hide that from its state.
+	linkEnded time.Time
 	// isolated has the addresses of the nodes that had no leader for the isolation time.
 	isolated []string
 	// lacksSpare says that the leader had no other connection when a link began to refuse work.
 	lacksSpare bool
+}
+
+func (c *course) noteLinkEnd() { c.linkEnded = time.Now() }
+
+func (c *course) noteClaim() {
+	if !c.linkEnded.IsZero() {
+		c.withoutLink = max(c.withoutLink, time.Since(c.linkEnded))
+	}
+	c.linkEnded = time.Time{}
 }
 
 // conduct is what one client has done and received during an episode.
