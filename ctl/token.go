@@ -17,7 +17,8 @@ func tokenCommand() *cli.Command {
 			{
 				Name: "create", Usage: "create a token and print it once", ArgsUsage: "NAME",
 				Description: "A token authenticates to any node through LINKCTL_TOKEN or --token-file. A reader can view status,\n" +
-					"DNs and calls; an operator can also change DNs, links and leadership; an admin can do everything.\n" +
+					"DNs and calls; an operator can also change DNs and leadership, and enable, disable, switch and\n" +
+					"restart links; an admin can do everything.\n" +
 					"The audit log records the token's actions under NAME.\n" +
 					"An application token works only on an app_listener, with the rights of the client block that lists NAME\n" +
 					"in its tokens.\n\n" +

@@ -138,7 +138,7 @@ var lossExceptions = []exception{
 	{
 		name: "broadworks-lost-path", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when:   (*situation).outlastsRedelivery,
-		reason: knownFault("A lost path to BroadWorks can cause a gap"),
+		reason: knownFault("If the leader loses its path to an XSP"),
 	},
 }
 

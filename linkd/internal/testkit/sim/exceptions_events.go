@@ -204,7 +204,7 @@ var comparisons = []exception{
 	{
 		name: "cisco-opening-state", check: promise.SameCiscoOpening,
 		when:   always,
-		reason: withheld("guarantees.md", "its opening state and a replay"),
+		reason: withheld("guarantees.md", "the current state, as after any OPEN_REQ"),
 	},
 	{
 		name: "secrets-of-a-dead-node", check: promise.SameSecrets,

@@ -46,7 +46,7 @@ var pauses = []exception{
 	{
 		name: "contested-monitors", check: promise.ShortPause,
 		when: func(s *situation) bool { return s.o.limited() }, by: fixed(contested),
-		reason: withheld("links.md", "If the switch refuses the active link a monitor for a limit"),
+		reason: withheld("links.md", "the standbys give up theirs for 10 minutes"),
 	},
 	{
 		name: "link-without-events", check: promise.ShortPause,
