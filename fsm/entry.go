@@ -196,6 +196,9 @@ func (r *reader) agentEvent(b []byte) *fsmpb.Fact_Agent {
 			e.Cause = r.text(of)
 		case 7<<3 | number:
 			e.Pending = fsmpb.AgentState(n)
+		case 8<<3 | octets:
+			r.expect(len(of) > 0)
+			e.Private = slices.Clone(of)
 		default:
 			r.odd = true
 		}

@@ -56,6 +56,7 @@ func oddEntries(t testing.TB) (plain []byte, odd [][]byte) {
 		Epoch: 1 << 40, Ordinal: 300, TextSum: 1 << 31, ReceivedMs: 900, Body: &fsmpb.Fact_Call{Call: event}, Event: "e", Part: 2, Target: "1000", Subscription: "s", Sequence: 1 << 30, Restarted: true, Last: true}}},
 		{Kind: &fsmpb.Command_Fact{Fact: &fsmpb.Fact{Link: "one", Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{
 			Type: fsmpb.EventType_AGENT_BUSY_EVENT, Via: "1000", Device: "1001", AgentId: "a", Group: "g", Cause: "c", Pending: fsmpb.AgentState_AGENT_READY,
+			Private: []byte("p"),
 		}}}}},
 	}})
 	if err != nil {
@@ -121,6 +122,20 @@ func TestReadEntryAsProtoDoes(t *testing.T) {
 	}
 	for _, data := range log {
 		sameAsProto(t, data)
+	}
+}
+
+func TestAgentEventWithPrivateDataIsReadHere(t *testing.T) {
+	e := &fsmpb.AgentEvent{Type: fsmpb.EventType_AGENT_BUSY_EVENT, Via: "1000", Private: []byte("p")}
+	f := &fsmpb.Fact{Link: "one", Body: &fsmpb.Fact_Agent{Agent: e}}
+	data, err := proto.Marshal(&fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, odd := fsm.DecodeCallFact(data)
+	clear(data) // the state must keep nothing of Raft's buffer
+	if odd || !proto.Equal(c.GetFact(), f) {
+		t.Fatalf("%v reads as %v: odd %v", f, c, odd)
 	}
 }
 

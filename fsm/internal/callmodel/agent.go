@@ -26,10 +26,15 @@ var agentEvents = map[fsmpb.AgentState]fsmpb.EventType{
 
 // agentState is the state that an agent event leads to, or unknown.
 func agentState(typ fsmpb.EventType) fsmpb.AgentState {
-	for state, event := range agentEvents { // at most one matches, so the order is irrelevant
-		if event == typ {
-			return state
-		}
+	switch typ {
+	case fsmpb.EventType_AGENT_READY_EVENT:
+		return fsmpb.AgentState_AGENT_READY
+	case fsmpb.EventType_AGENT_NOT_READY_EVENT:
+		return fsmpb.AgentState_AGENT_NOT_READY
+	case fsmpb.EventType_AGENT_BUSY_EVENT:
+		return fsmpb.AgentState_AGENT_BUSY
+	case fsmpb.EventType_AGENT_WORKING_AFTER_CALL_EVENT:
+		return fsmpb.AgentState_AGENT_WORKING_AFTER_CALL
 	}
 	return fsmpb.AgentState_AGENT_STATE_UNKNOWN
 }

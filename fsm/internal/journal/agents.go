@@ -133,26 +133,33 @@ func (t *Journals) deriveAgents(d *fsmpb.Device) (all []*fsmpb.Agent) {
 	}
 	busy, unavailable := t.onCall(d) || d.WrapUpWait != nil, isUnavailable(d)
 	for _, a := range d.Agents {
-		x := &fsmpb.Agent{
-			AgentId: a.AgentId, Group: a.Group, State: a.State, Pending: a.Pending, LoggedOn: true, Reason: a.Reason,
-			Unavailable: unavailable, Queues: t.queuesOf(d, a), SinceMs: t.Now().WallMS,
-		}
-		switch {
-		case a.State != fsmpb.AgentState_AGENT_READY:
-		case busy:
-			x.State = fsmpb.AgentState_AGENT_BUSY
-		default:
-			x.State = idleState(unavailable)
-		}
-		old := findAgent(d.JournalAgents, a)
-		if old != nil && old.State == x.State && old.Reason == x.Reason && old.Unavailable == x.Unavailable {
-			if x.SinceMs = old.SinceMs; old.Pending == x.Pending && slices.EqualFunc(old.Queues, x.Queues, callmodel.SameMembership) {
-				x = old
-			}
-		}
-		all = append(all, x)
+		all = append(all, t.deriveAgent(d, a, busy, unavailable))
 	}
 	return all
+}
+
+// deriveAgent returns one of a device's agents as applications see it.
+func (t *Journals) deriveAgent(d *fsmpb.Device, a *fsmpb.Agent, busy, unavailable bool) *fsmpb.Agent {
+	st := a.State
+	switch {
+	case st != fsmpb.AgentState_AGENT_READY:
+	case busy:
+		st = fsmpb.AgentState_AGENT_BUSY
+	default:
+		st = idleState(unavailable)
+	}
+	queues, sinceMS := t.queuesOf(d, a), t.Now().WallMS
+	old := findAgent(d.JournalAgents, a)
+	if old != nil && old.State == st && old.Reason == a.Reason && old.Unavailable == unavailable {
+		if old.Pending == a.Pending && slices.EqualFunc(old.Queues, queues, callmodel.SameMembership) {
+			return old
+		}
+		sinceMS = old.SinceMs
+	}
+	return &fsmpb.Agent{
+		AgentId: a.AgentId, Group: a.Group, State: st, Pending: a.Pending, LoggedOn: true, Reason: a.Reason,
+		Unavailable: unavailable, Queues: queues, SinceMs: sinceMS,
+	}
 }
 
 // idleState is the state of a ready agent without a call.

@@ -98,10 +98,17 @@ func (t *Tracks) convert(src *callmodel.Source) {
 	src.RanksCalls = true
 }
 
-// isOrdinary is a short cut for most events: nothing waits, and their only call ID is known or starts a call.
+// isOrdinary is a short cut for most events: nothing waits, and they have no call ID, or their only one is
+// known or starts a call.
 func (t *Tracks) isOrdinary(src *callmodel.Source, f *fsmpb.Fact) bool {
+	if t.WaitingFacts.Len() > 0 {
+		return false
+	}
+	if f.GetAgent() != nil {
+		return len(f.GetVerbatim().GetCalls()) == 0
+	}
 	e := f.GetCall()
-	if e == nil || t.WaitingFacts.Len() > 0 || callmodel.IsMerger(e.Type) {
+	if e == nil || callmodel.IsMerger(e.Type) {
 		return false
 	}
 	id := e.GetSubject().GetCall()
