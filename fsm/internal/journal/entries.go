@@ -39,7 +39,8 @@ func exceeds(s *fsmpb.Span, items uint64) bool {
 func (t *Journals) append(sw string, e *fsmpb.JournalEvent, before *fsmpb.Before) {
 	e.TimeMs = cmp.Or(e.TimeMs, t.Now().WallMS)
 	j := t.Journals.At(sw)
-	x := &fsmpb.JournalEntry{Switch: j.Switch, Number: j.Events.Last + 1, Epoch: j.Epoch, Event: state.AppendEncoded(nil, e), Uncounted: uncountedOf(e.Call), StoredMs: t.storedMS()}
+	t.encoded = state.AppendEncoded(t.encoded[:0], e)
+	x := &fsmpb.JournalEntry{Switch: j.Switch, Number: j.Events.Last + 1, Epoch: j.Epoch, Event: t.encoded, Uncounted: uncountedOf(e.Call), StoredMs: t.storedMS()}
 	if before != nil && state.KeepsGap(j) {
 		x.Before = state.AppendEncoded(nil, before)
 	}
@@ -83,7 +84,8 @@ func copyJournal(j *fsmpb.Journal) *fsmpb.Journal {
 // keep stores the record of an ended call.
 func (t *Journals) keep(c *fsmpb.CallRecord) {
 	j := copyJournal(t.Journals.At(c.Switch))
-	x := &fsmpb.EndedCall{Switch: j.Switch, Number: j.Ended.Last + 1, Call: c.Id, Record: state.AppendEncoded(nil, c), Uncounted: uncountedOf(c), StoredMs: t.storedMS()}
+	t.encoded = state.AppendEncoded(t.encoded[:0], c)
+	x := &fsmpb.EndedCall{Switch: j.Switch, Number: j.Ended.Last + 1, Call: c.Id, Record: t.encoded, Uncounted: uncountedOf(c), StoredMs: t.storedMS()}
 	j.Ended = &fsmpb.Span{Floor: j.Ended.Floor, Last: x.Number, Bytes: j.Ended.Bytes + sizeOfCall(x)}
 	t.tables.EndedCalls.Put(x)
 	if j.CoveredMs > t.Now().WallMS+state.Minute { // a clock that was ahead has set it

@@ -32,6 +32,8 @@ type Journals struct {
 
 	touchedDevices []deviceRef // the same for devices, with duplicates
 	touchedJoined  []uint64    // and for joined calls
+
+	encoded []byte // of the row that was stored last, which its table has copied
 }
 
 // New returns the journal layer.

@@ -105,11 +105,7 @@ func (f *Feed) after(p Position, fn func(FeedItem) bool) {
 	if !p.Before(f.last) {
 		return
 	}
-	ci := sort.Search(len(f.chunks), func(i int) bool {
-		c := f.held(i)
-		return p.Before(c[len(c)-1].at)
-	})
-	for ; ci < len(f.chunks); ci++ {
+	for ci := f.chunkAfter(p); ci < len(f.chunks); ci++ {
 		c := f.held(ci)
 		from := 0
 		if ci == 0 {
@@ -124,6 +120,17 @@ func (f *Feed) after(p Position, fn func(FeedItem) bool) {
 			}
 		}
 	}
+}
+
+// chunkAfter returns the index of the first chunk with a record after p, which is before f.last.
+func (f *Feed) chunkAfter(p Position) int {
+	if last := len(f.chunks) - 1; last >= 0 && !p.Before(f.chunks[last].stored[0].at) {
+		return last // the journals and most clients read only the newest records
+	}
+	return sort.Search(len(f.chunks), func(i int) bool {
+		c := f.held(i)
+		return p.Before(c[len(c)-1].at)
+	})
 }
 
 // held returns the filled part of a chunk.
@@ -265,6 +272,8 @@ func (p Position) Compare(q Position) int {
 }
 
 // Before reports whether p comes before q.
-func (p Position) Before(q Position) bool { return p.Compare(q) < 0 }
+func (p Position) Before(q Position) bool {
+	return p.Index < q.Index || p.Index == q.Index && p.Offset < q.Offset
+}
 
 func (p Position) String() string { return fmt.Sprintf("%d.%d", p.Index, p.Offset) }

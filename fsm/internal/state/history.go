@@ -58,7 +58,7 @@ func (h *History[V]) Last(sw string) uint64 { return h.core.last(sw) }
 // HistoryWriter is the right to change one History.
 type HistoryWriter[V NumberedRow] struct{ table *History[V] }
 
-// Put stores a row.
+// Put stores a copy of a row.
 func (w HistoryWriter[V]) Put(v V) { w.table.core.put(v) }
 
 // Delete removes a row, if it exists.

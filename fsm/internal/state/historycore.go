@@ -7,8 +7,9 @@ type history struct {
 	decode   func(sw string, encoded []byte) any
 	changed  func(old, now any) // as in table
 
-	// open is the segment that was changed last, if no view has it. It may be changed in place.
-	open *segment
+	// open has the segments that were opened last, the newest first, if no view has them. They may be
+	// changed in place. A full journal changes two with each event: its last and its first.
+	open [2]*segment
 	// borrowed is true if the segments are those of another history, which may append to their arrays.
 	borrowed bool
 	sum      historySum
@@ -17,17 +18,25 @@ type history struct {
 
 // segment returns nil if a block has no rows.
 func (h *history) segment(sw string, block uint64) *segment {
-	if h.isOpen(sw, block) {
-		return h.open
+	if g := h.findOpen(sw, block); g != nil {
+		return g
 	}
 	found, _ := h.segments.getText(segmentKey(sw, block))
 	g, _ := found.(*segment)
 	return g
 }
 
-func (h *history) isOpen(sw string, block uint64) bool {
-	return h.open != nil && h.open.block == block && h.open.sw == sw
+// findOpen returns nil if a block's segment is not open.
+func (h *history) findOpen(sw string, block uint64) *segment {
+	for _, g := range h.open {
+		if g != nil && g.block == block && g.sw == sw {
+			return g
+		}
+	}
+	return nil
 }
+
+func (h *history) closeAll() { clear(h.open[:]) }
 
 func (h *history) get(sw string, number uint64) any {
 	g := h.segment(sw, number/segmentRows)
@@ -87,10 +96,11 @@ func (h *history) put(v any) {
 // each switch's first one is.
 func (h *history) load(encoded []byte) bool {
 	f, ok := fieldsOfRow(encoded)
-	if !ok || h.open == nil || string(f[switchField].bytes) != h.open.sw {
+	last := h.open[0]
+	if !ok || last == nil || string(f[switchField].bytes) != last.sw {
 		return false
 	}
-	h.store(h.open.sw, f[numberField].value, encoded)
+	h.store(last.sw, f[numberField].value, encoded)
 	return true
 }
 
@@ -115,7 +125,7 @@ func (h *history) delete(sw string, number uint64, remove func(*segment, int)) {
 	}
 	if len(g.rows) == 0 {
 		h.segments.deleteText(segmentKey(sw, g.block))
-		h.open = nil
+		h.closeAll()
 	}
 }
 
@@ -143,21 +153,21 @@ func (h *history) rowOrNil(sw string, encoded []byte) any {
 
 // edit opens a block's segment, which is empty if it is new.
 func (h *history) edit(sw string, block uint64) *segment {
-	if h.isOpen(sw, block) {
-		return h.open
-	}
-	g := &segment{sw: sw, block: block}
-	h.open = g
-	old, exists := h.segments.setText(segmentKey(sw, block), g)
-	if !exists {
-		h.follow(g, block-1)
-		h.follow(g, block+1) // a backup is restored backwards
+	if g := h.findOpen(sw, block); g != nil {
 		return g
 	}
-	*g = *old.(*segment)
-	if h.borrowed {
-		g.repack()
+	g := &segment{sw: sw, block: block}
+	if old, exists := h.segments.setText(segmentKey(sw, block), g); exists {
+		*g = *old.(*segment)
+		if h.borrowed {
+			g.repack()
+		}
+	} else {
+		h.closeAll() // follow may replace an open segment
+		h.follow(g, block-1)
+		h.follow(g, block+1) // a backup is restored backwards
 	}
+	h.open = [...]*segment{g, h.open[0]}
 	return g
 }
 
@@ -177,14 +187,14 @@ func (h *history) follow(g *segment, block uint64) {
 
 func (h *history) freeze() {
 	h.segments.freeze()
-	h.open = nil
+	h.closeAll()
 }
 
 func (h *history) detach() { h.buf = nil }
 
 func (h *history) adopt(from stored) {
 	other := from.(*history)
-	if other.open != nil { // never in a view, which other goroutines read
+	if other.open[0] != nil { // never in a view, which other goroutines read
 		other.freeze()
 	}
 	h.segments = other.segments.copy()

@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"encoding/binary"
 	"slices"
 )
 
@@ -27,7 +28,7 @@ type rowPlace struct {
 
 func segmentKey(sw string, block uint64) string {
 	var b [64]byte
-	return string(padded(append(append(b[:0], sw...), Sep...), block, idDigits))
+	return string(binary.BigEndian.AppendUint64(append(append(b[:0], sw...), Sep...), block))
 }
 
 func (g *segment) encoded(p rowPlace) []byte { return g.data[p.from:p.to] }
