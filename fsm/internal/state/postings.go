@@ -14,7 +14,8 @@ type Term struct {
 
 func deviceTerm(sw, device string) Term { return Term{scope: sw, name: device} }
 
-func (t Term) hash() uint64 { return mix(extendHash(extendHash(hashStart(t.kind), t.scope), t.name)) }
+// hash leaves out the kind, so that the kinds of one name share their pages: they are used together.
+func (t Term) hash() uint64 { return mix(extendHash(extendHash(fnvOffset, t.scope), t.name)) }
 
 // postings is an index from terms to sets of IDs: a hash table that is copied on write, page by page. It
 // costs a fraction of a tree's cache misses and copies, and has no order.
@@ -81,12 +82,9 @@ func (p *posting) find(t Term) []uint64 {
 	return nil
 }
 
-// without returns the chain without a term.
+// without returns the chain without a term that it has.
 func (p *posting) without(t Term) *posting {
-	switch {
-	case p == nil:
-		return nil
-	case p.term == t:
+	if p.term == t {
 		return p.next
 	}
 	return &posting{term: p.term, ids: p.ids, next: p.next.without(t)}
@@ -104,7 +102,10 @@ func (x *postings) change(t Term, id uint64, member bool) {
 	if found == member {
 		return
 	}
-	switch chain = chain.without(t); {
+	if len(ids) > 0 {
+		chain = chain.without(t)
+	}
+	switch {
 	case member && len(ids) == 0: // the usual set needs no allocation of its own
 		chain = &posting{term: t, next: chain, one: [1]uint64{id}}
 		chain.ids = chain.one[:]

@@ -56,3 +56,15 @@ func TestPostingsAndTheirCopiesEqualMaps(t *testing.T) {
 		}
 	}
 }
+
+// A copy of a posting would keep the original alive, whose array it shares.
+func TestNewTermSharesTheRestOfItsChain(t *testing.T) {
+	terms := termsInOneSlot(2)
+	var x postings
+	x.add(terms[0], 1)
+	first := x.chain(terms[0].hash())
+	x.add(terms[1], 2)
+	if x.chain(terms[0].hash()).next != first {
+		t.Error("adding a term has copied another term's posting")
+	}
+}
