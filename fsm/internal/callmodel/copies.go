@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
-	"google.golang.org/protobuf/proto"
 )
 
 // Recognising copies. The first copy of an event changes the call, which remembers it as a
@@ -129,7 +128,7 @@ func (src *Source) confirmExit(gone []*fsmpb.Connection, device string) []*fsmpb
 		return gone
 	}
 	gone = slices.Clone(gone)
-	gone[i] = proto.CloneOf(gone[i])
+	gone[i] = state.CopyConnection(gone[i])
 	gone[i].EndHeard = true
 	return gone
 }

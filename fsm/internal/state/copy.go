@@ -19,6 +19,14 @@ func CopyCall(c *fsmpb.Call) *fsmpb.Call {
 	}
 }
 
+// CopyConnection returns a copy of a connection.
+func CopyConnection(x *fsmpb.Connection) *fsmpb.Connection {
+	return &fsmpb.Connection{
+		Device: x.Device, State: x.State, Epoch: x.Epoch, Ordinal: x.Ordinal, SinceMs: x.SinceMs, SwitchDevice: x.SwitchDevice, Offered: x.Offered,
+		AlertingMs: x.AlertingMs, QueuedMs: x.QueuedMs, HeldMs: x.HeldMs, ConnectedMs: x.ConnectedMs, EndHeard: x.EndHeard, Stuck: x.Stuck,
+	}
+}
+
 // CopyDevice returns a shallow copy of a device.
 func CopyDevice(d *fsmpb.Device) *fsmpb.Device {
 	return &fsmpb.Device{
@@ -55,6 +63,18 @@ func CopyRelayed(c *fsmpb.RelayedCall) *fsmpb.RelayedCall {
 	return &fsmpb.RelayedCall{
 		Id: c.Id, Switch: c.Switch, Name: c.Name, Model: c.Model, Linkage: c.Linkage, Parts: c.Parts, KeepMs: c.KeepMs, Merger: c.Merger, Sites: c.Sites, Calling: c.Calling,
 		Awaited: c.Awaited, CallerLeft: c.CallerLeft,
+	}
+}
+
+func copyCounters(c *fsmpb.Counters) *fsmpb.Counters {
+	return &fsmpb.Counters{
+		Call: c.Call, Xref: c.Xref, Session: c.Session, Attachment: c.Attachment, Epoch: c.Epoch, Intent: c.Intent,
+		Registration: c.Registration, Route: c.Route, Facts: c.Facts, StaleFacts: c.StaleFacts, GapFacts: c.GapFacts,
+		Twins: c.Twins, LateFacts: c.LateFacts, StuckCleared: c.StuckCleared, FoundCalls: c.FoundCalls, Unsynced: c.Unsynced,
+		LostReports: c.LostReports, Illegal: c.Illegal, Renamed: c.Renamed, Ambiguous: c.Ambiguous, Refused: c.Refused,
+		DataCut: c.DataCut, Lingered: c.Lingered, Audits: c.Audits, AuditCleared: c.AuditCleared, Heard: c.Heard,
+		RepeatedFacts: c.RepeatedFacts, Action: c.Action, Plan: c.Plan, Provisioned: c.Provisioned, Accepted: c.Accepted,
+		Alarm: c.Alarm, AlarmsUntold: c.AlarmsUntold, SignOn: c.SignOn, Island: c.Island, Repairs: c.Repairs, Keyed: c.Keyed,
 	}
 }
 

@@ -64,6 +64,8 @@ func checkCopy[M proto.Message](t *testing.T, empty M, copyOf func(M) M) {
 
 func TestCopiesKeepEveryField(t *testing.T) {
 	checkCopy(t, new(fsmpb.Call), CopyCall)
+	checkCopy(t, new(fsmpb.Connection), CopyConnection)
+	checkCopy(t, new(fsmpb.Counters), copyCounters)
 	checkCopy(t, new(fsmpb.Device), CopyDevice)
 	checkCopy(t, new(fsmpb.Link), CopyLink)
 	checkCopy(t, new(fsmpb.RelayedCall), CopyRelayed)

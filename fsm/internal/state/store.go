@@ -42,7 +42,7 @@ func Trial(s *Data) *Store {
 	st := NewStore()
 	c := &st.data
 	c.Index, c.Term, c.TimeMS, c.Level, c.ClusterID = s.Index, s.Term, s.TimeMS, s.Level, s.ClusterID
-	c.Settings, c.Counters = s.Settings, proto.CloneOf(s.Counters)
+	c.Settings, c.Counters = s.Settings, copyCounters(s.Counters)
 	for _, t := range &schema {
 		t.of(c).adopt(t.of(s))
 	}
@@ -69,7 +69,7 @@ func (st *Store) View() *View {
 		x.freeze()
 	}
 	c := new(st.data)
-	c.Counters, c.recent, c.bindings, c.secondBindings = proto.CloneOf(c.Counters), nil, nil, nil
+	c.Counters, c.recent, c.bindings, c.secondBindings = copyCounters(c.Counters), nil, nil, nil
 	for _, t := range &schema {
 		t.of(c).detach()
 	}

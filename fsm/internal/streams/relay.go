@@ -173,7 +173,8 @@ func (t *Relay) deliver(f *fsmpb.Fact) {
 		})
 		return
 	}
-	r := &fsmpb.RelayedEvent{Device: t.via, Name: f.GetOther().GetName(), Verbatim: t.Translate(false)}
+	r := &eventRecord{RelayedEvent: fsmpb.RelayedEvent{Device: t.via, Name: f.GetOther().GetName()}}
+	r.Verbatim = t.translateInto(&r.translation, false)
 	switch b := f.Body.(type) {
 	case *fsmpb.Fact_Call:
 		if r.Type = b.Call.GetType(); r.Verbatim == nil { // the link read it before the relay was turned on
@@ -193,25 +194,47 @@ func (t *Relay) deliver(f *fsmpb.Fact) {
 	t.emitEvent(t.src.Switch, r, call)
 }
 
-func (t *Relay) emitEvent(sw string, r *fsmpb.RelayedEvent, call *fsmpb.RelayedCall) {
+// eventRecord allocates a relayed event's record with all its parts at once.
+type eventRecord struct {
+	fsmpb.RelayedEvent
+	record      fsmpb.Record
+	kind        fsmpb.Record_Relayed
+	at          fsmpb.Position
+	translation translation
+}
+
+// translation is a message with room for the usual single call ID.
+type translation struct {
+	verbatim fsmpb.Verbatim
+	ids      [1]uint64
+}
+
+func (t *Relay) emitEvent(sw string, r *eventRecord, call *fsmpb.RelayedCall) {
 	if t.Sited > 0 {
 		r.Sites = t.AddSite(slices.Clone(call.GetSites()), sw, r.Device)
 	}
-	t.Emit(&fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Relayed{Relayed: r}})
+	r.kind.Relayed = &r.RelayedEvent
+	r.record.Switch, r.record.Kind = sw, &r.kind
+	t.EmitAt(&r.record, &r.at)
 }
 
 // Translate gives the present fact's message the clients' call IDs, or returns nil if it has no
 // message. unwatched means that its calls may have no monitored party.
 func (t *Relay) Translate(unwatched bool) *fsmpb.Verbatim {
+	return t.translateInto(new(translation), unwatched)
+}
+
+func (t *Relay) translateInto(to *translation, unwatched bool) *fsmpb.Verbatim {
 	v := t.verbatim
 	if v == nil {
 		return nil
 	}
-	ids := make([]uint64, len(v.Calls))
-	for i, name := range v.Calls {
-		ids[i] = t.idOf(name, unwatched)
+	ids := to.ids[:0]
+	for _, name := range v.Calls {
+		ids = append(ids, t.idOf(name, unwatched))
 	}
-	return &fsmpb.Verbatim{Text: v.Text, Ids: ids, Secret: v.Secret}
+	to.verbatim = fsmpb.Verbatim{Text: v.Text, Ids: ids, Secret: v.Secret}
+	return &to.verbatim
 }
 
 // rebuild writes one monitor's copy from its fields.

@@ -231,7 +231,7 @@ func (x repair) moveOther(c *fsmpb.RelayedCall, details *fsmpb.SnapshotCall, dev
 
 func (t *Relay) synthesiseAgent(sw string, ch *fsmpb.AgentChange) {
 	t.Counters.Repairs++
-	t.emitEvent(sw, &fsmpb.RelayedEvent{Device: ch.Device, Type: ch.Type, Agent: ch}, nil)
+	t.emitEvent(sw, &eventRecord{RelayedEvent: fsmpb.RelayedEvent{Device: ch.Device, Type: ch.Type, Agent: ch}}, nil)
 }
 
 func (t *Relay) synthesise(c *fsmpb.RelayedCall, device string, ch *fsmpb.CallChange) {
@@ -241,7 +241,7 @@ func (t *Relay) synthesise(c *fsmpb.RelayedCall, device string, ch *fsmpb.CallCh
 		sw = t.src.Switch
 	}
 	callmodel.Respell(t.Data, sw, ch)
-	t.emitEvent(sw, &fsmpb.RelayedEvent{Device: device, Type: ch.Type, Rebuilt: ch}, c)
+	t.emitEvent(sw, &eventRecord{RelayedEvent: fsmpb.RelayedEvent{Device: device, Type: ch.Type, Rebuilt: ch}}, c)
 }
 
 // clear synthesises the end of a stream's own connection.
