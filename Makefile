@@ -274,11 +274,13 @@ test-sites: build ## real nodes under network faults and lost sites, on network 
 bench-profile: bin/linkdprofile bin/bench ## processor profiles of nodes under load, into bench-out
 	bin/bench profile --linkd bin/linkdprofile $(BENCH)
 
-pgo: ## make the profile again that bin/linkd is built with
-	rm -f bench-out/profile-*.pprof bench-out/relay/profile-*.pprof
-	$(MAKE) bench-profile
-	$(MAKE) bench-profile BENCH='--relay --out bench-out/relay'
-	go tool pprof -proto bench-out/profile-*.pprof bench-out/relay/profile-*.pprof > $(PGO)
+pgo: bin/linkdprofile bin/bench ## renew the profile that bin/linkd is built with, at the peak and in a large centre: 12 minutes
+	rm -rf bench-out/pgo
+	bin/bench profile --linkd bin/linkdprofile --out bench-out/pgo/peak
+	bin/bench profile --linkd bin/linkdprofile --out bench-out/pgo/relay --relay
+	bin/bench scale --linkd bin/linkdprofile --out bench-out/pgo/centre --profile \
+	  --runs full --edge --journals --agents 24000 --rate 150 --duration 5s --kills 0 --brief
+	go tool pprof -proto -output $(PGO) bench-out/pgo/*/profile-*.pprof
 
 test-bench: ## the tests of the benchmarks
 	cd cmd/bench && go test -timeout 5m ./...

@@ -1,11 +1,7 @@
 package main
 
 import (
-	"context"
 	"fmt"
-	"io"
-	"net/http"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -46,17 +42,12 @@ func profile(c *cli.Context) error {
 		return err
 	}
 	const warm = time.Second
-	taken := make(chan error, len(rig.Cluster.Nodes))
-	for _, n := range rig.Cluster.Nodes {
-		name := n.ID
-		if n == leader {
-			name += "-leader"
-		}
-		file := filepath.Join(w.out, fmt.Sprintf("%s-%d-%s.pprof", c.String("of"), c.Int("parallel"), name))
-		url := fmt.Sprintf("http://%s/debug/pprof/%s?seconds=%d", n.Profile, c.String("of"), int(c.Duration("length").Seconds()))
-		time.AfterFunc(warm, func() { taken <- take(c.Context, url, file) })
-		w.say("%s", file)
-	}
+	prefix := filepath.Join(w.out, fmt.Sprintf("%s-%d", c.String("of"), c.Int("parallel")))
+	w.say("%s-*.pprof", prefix)
+	taken := make(chan error, 1)
+	time.AfterFunc(warm, func() {
+		taken <- rig.Cluster.TakeProfiles(c.Context, leader, c.String("of"), c.Duration("length"), prefix)
+	})
 	if n := c.Int("parallel"); n > 0 {
 		f, err := rig.Closed(c.Context, n, warm, c.Duration("length"))
 		if err != nil {
@@ -70,32 +61,5 @@ func profile(c *cli.Context) error {
 		}
 		w.say("%.0f events/s, p50 %.2f ms, p99 %.2f ms while profiling", f.PerSecond, f.Latency.P50, f.Latency.P99)
 	}
-	for range rig.Cluster.Nodes {
-		if err := <-taken; err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func take(ctx context.Context, url, file string) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return fmt.Errorf("take a profile: %w", err)
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("take a profile: %s", resp.Status)
-	}
-	f, err := os.Create(file)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	_, err = io.Copy(f, resp.Body)
-	return err
+	return <-taken
 }

@@ -36,7 +36,7 @@ func scaleCommand() *cli.Command {
 			&cli.BoolFlag{Name: "brief", Usage: "skip the resync, restart and wiped node after the last crash"},
 			&cli.BoolFlag{Name: "edge", Usage: "connect all clients to an edge node, whose CPU time and memory count too"},
 			&cli.BoolFlag{Name: "journals", Usage: "give the full run application listeners and full journals; its steady load then lasts until each node has written two Raft snapshots"},
-			&cli.BoolFlag{Name: "profile", Usage: "serve Go profiles; --linkd must be built from cmd/bench/linkdprofile"},
+			&cli.BoolFlag{Name: "profile", Usage: "serve Go profiles, and write each node's CPU profile of 30 s before the steady load; --linkd must be built from cmd/bench/linkdprofile"},
 		),
 		OnUsageError: usageError,
 		Action:       measureScale,
@@ -90,10 +90,14 @@ func measureScale(c *cli.Context) error {
 	if r.Machine, err = machine.Look(w.data); err != nil {
 		return err
 	}
+	var profiles string
+	if c.Bool("profile") {
+		profiles = w.out
+	}
 	var failed error // the runs before it are still reported
 	for i, size := range sizes {
 		dir := filepath.Join(w.data, fmt.Sprint(i, size.Name))
-		result, err := scale.Run(c.Context, scale.Options{Linkd: w.linkd, Dir: dir, Profile: c.Bool("profile"), Say: w.say}, size)
+		result, err := scale.Run(c.Context, scale.Options{Linkd: w.linkd, Dir: dir, Profiles: profiles, Say: w.say}, size)
 		if err != nil {
 			failed = fmt.Errorf("run %s: %w", size.Name, err)
 			break

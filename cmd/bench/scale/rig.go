@@ -86,7 +86,7 @@ func (r *rig) start(ctx context.Context) (err error) {
 		nodes++
 	}
 	r.cluster, err = holdline.Start(ctx, holdline.Options{
-		Linkd: r.Linkd, Dir: r.Dir, Hosts: hosts.Loopback(nodes), Edge: size.Edge, Profile: r.Profile, ExtraPorts: listeners * size.Switches, Settings: r.settings,
+		Linkd: r.Linkd, Dir: r.Dir, Hosts: hosts.Loopback(nodes), Edge: size.Edge, Profile: r.Profiles != "", ExtraPorts: listeners * size.Switches, Settings: r.settings,
 	})
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -18,8 +19,9 @@ import (
 // Options are common to all runs.
 type Options struct {
 	Linkd, Dir string
-	Profile    bool // Linkd is ../linkdprofile
-	Say        func(format string, args ...any)
+	// Profiles, unless empty, is the directory for CPU profiles of the steady load. Linkd is then ../linkdprofile.
+	Profiles string
+	Say      func(format string, args ...any)
 }
 
 // Size is one run.
@@ -41,6 +43,9 @@ type Size struct {
 // standbyAge is how long all standbys have had their monitors before a crash: they need 5 s.
 const standbyAge = 6 * time.Second
 
+// profileLength gives the large centre about as much weight in make pgo as the peak has.
+const profileLength = 30 * time.Second
+
 // Run measures one size.
 func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 	r := &rig{Options: o, size: size}
@@ -55,7 +60,7 @@ func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 		return res, err
 	}
 	r.Say("%s: started in %.0f s", size.Name, res.Start/1000)
-	if r.Profile {
+	if r.Profiles != "" {
 		r.Say("the leader's profiles are at http://%s/debug/pprof/", leader.Profile)
 	}
 	term := status(ctx, leader).GetApplied().GetTerm()
@@ -65,6 +70,12 @@ func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
 	r.traffic(true)
 	if size.Journals {
 		if err := r.warmUp(ctx); err != nil {
+			return res, err
+		}
+	}
+	if r.Profiles != "" {
+		err := r.cluster.TakeProfiles(ctx, leader, "profile", profileLength, filepath.Join(r.Profiles, "profile-"+size.Name))
+		if err != nil {
 			return res, err
 		}
 	}
