@@ -144,3 +144,16 @@ func TestErasedRowLeavesMemory(t *testing.T) {
 		}
 	}
 }
+
+// The journal encodes each event into the same buffer.
+func TestHistoryKeepsNoBytesOfTheCaller(t *testing.T) {
+	st := NewStore()
+	event := []byte("first")
+	st.Writers().JournalEntries.Put(&fsmpb.JournalEntry{Switch: "a", Number: 1, Event: event})
+	view := DataOf(st.View())
+	copy(event, "other")
+	st.Writers().JournalEntries.Put(&fsmpb.JournalEntry{Switch: "a", Number: 2, Event: event})
+	if got := view.JournalEntries.At("a", 1).Event; string(got) != "first" {
+		t.Errorf("the stored event has become %q", got)
+	}
+}
