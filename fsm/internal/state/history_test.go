@@ -157,3 +157,19 @@ func TestHistoryKeepsNoBytesOfTheCaller(t *testing.T) {
 		t.Errorf("the stored event has become %q", got)
 	}
 }
+
+// A new segment repacks the one before it, which may still be open.
+func TestRepackedSegmentTakesChanges(t *testing.T) {
+	st := NewStore()
+	w := st.Writers().JournalEntries
+	w.Put(&fsmpb.JournalEntry{Switch: "a", Number: 1, Event: make([]byte, 1000)})
+	w.Put(&fsmpb.JournalEntry{Switch: "a", Number: segmentRows})
+	if !st.data.JournalEntries.core.segment("a", 1).wastesSpace() {
+		t.Fatal("the second segment needs no repacking")
+	}
+	w.Put(&fsmpb.JournalEntry{Switch: "a", Number: 2 * segmentRows})
+	w.Put(&fsmpb.JournalEntry{Switch: "a", Number: segmentRows + 1})
+	if DataOf(st.View()).JournalEntries.At("a", segmentRows+1) == nil {
+		t.Error("the row that was stored last is missing")
+	}
+}
