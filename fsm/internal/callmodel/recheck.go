@@ -217,7 +217,7 @@ func (r *resync) believesData(c *fsmpb.Call) bool {
 // a request waits for them, because some switches send no event for its effect.
 func (r *resync) believesFeatures(s *fsmpb.DeviceSnapshot) bool {
 	d := r.current()
-	if !s.CallsKnown || !r.isRoutine() && !r.HasCompleteStream(r.current()) || r.featuresTouched(d) {
+	if !r.mayOvertakeFeatures(s) || r.featuresTouched(d) {
 		return true
 	}
 	agents, _ := agentChanges(d, loggedOn(s.Agents), true)
@@ -227,4 +227,14 @@ func (r *resync) believesFeatures(s *fsmpb.DeviceSnapshot) bool {
 		return i.Switch == d.Switch && i.Request.GetDevice() == d.Id && !i.Request.GetRelay().GetQuery()
 	}
 	return agree || state.Any(r.Intents.Values(), awaited) || r.persists("", d.FeatureEpoch, d.FeatureOrdinal)
+}
+
+// mayOvertakeFeatures reports whether a difference in agents or features is more likely an event on its way
+// than a lost one. Without calls, the snapshot is the response to a client's query.
+func (r *resync) mayOvertakeFeatures(s *fsmpb.DeviceSnapshot) bool {
+	complete := r.HasCompleteStream(r.current())
+	if !s.CallsKnown {
+		return complete && r.Level >= state.LevelDoubtedQueries
+	}
+	return complete || r.isRoutine()
 }

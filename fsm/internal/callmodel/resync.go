@@ -80,6 +80,8 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	}
 	if believed {
 		r.features(s)
+	} else if featuresOnly { // only a snapshot with calls keeps a doubt
+		src.devices.Recheck(state.DeviceKey(src.Switch, d.Id))
 	}
 	isLate := r.isLateRepair(before)
 	switch {

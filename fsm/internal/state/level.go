@@ -430,6 +430,9 @@ const (
 
 	// LevelReleasedSteps: without a gap, the journals follow each fact that has waited, and not only their sum.
 	LevelReleasedSteps = 18
+
+	// LevelDoubtedQueries: the response to a relayed query changes an agent or a feature only if the difference lasts.
+	LevelDoubtedQueries = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -361,6 +361,26 @@ func TestQueryLendsNoTrustToASnapshot(t *testing.T) {
 	}
 }
 
+func TestResponseToAQueryCountsOnlyIfItsDifferenceLasts(t *testing.T) {
+	r := newGapRig(t, "")
+	r.Raise(state.LevelDoubtedQueries)
+	report := func(callsKnown bool) (dnd, verified bool) {
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
+			Device: "100", Began: r.Ordinal, CallsKnown: callsKnown, DndKnown: true, Dnd: true,
+		}}})
+		d, _ := r.M.View().Device("pbx", "100")
+		return d.Dnd, r.M.View().Verified(d)
+	}
+	if dnd, verified := report(false); dnd || verified {
+		t.Errorf("after the response: do not disturb %t, verified %t; want only a snapshot to be due", dnd, verified)
+	}
+	report(true)
+	r.Pass(5 * state.Second)
+	if dnd, _ := report(true); !dnd {
+		t.Error("the lasting difference was not applied")
+	}
+}
+
 func TestTransferOfACallThatHasEndedIsRepairedByClearing(t *testing.T) {
 	r := newGapRig(t, inbound+`
 		100: Held x/100 local=hold
