@@ -36,7 +36,20 @@ type router struct {
 	waiting map[string]time.Time // since when, by caller
 }
 
-func newRouter(w *world) attachment { return &router{w: w, waiting: map[string]time.Time{}} }
+func newRouter(w *world) attachment {
+	w.router = &router{w: w, waiting: map[string]time.Time{}}
+	return w.router
+}
+
+// hasCallers reports whether one waits at the route point. It allows a nil router.
+func (r *router) hasCallers() bool {
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.waiting) > 0
+}
 
 func (r *router) settings(*machine) string {
 	return fmt.Sprintf("client \"router\" { addresses = [%q] }\ntimers { route_reply = %q }\n", routerIP, routeWait)

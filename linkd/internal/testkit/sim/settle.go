@@ -31,6 +31,7 @@ type settling struct {
 	paused   time.Time // since when the traffic has been; zero before
 	quiet    time.Time // since when the switch has had no change
 	seq      uint64    // of that change
+	routing  time.Time // when a caller last waited for the router
 	lacks    string    // the last reason to wait
 	// verdicts adds up the accepted ones. A later check of the same round can fail, and the round is then repeated.
 	verdicts map[*domain]streams.Verdict
@@ -48,7 +49,7 @@ func (w *world) settle(ep *episodeRun) {
 		if !s.isStill() {
 			continue
 		}
-		isLate := time.Since(s.whole) > standbyTime+repairLimit+w.lag
+		isLate := time.Since(s.whole) > standbyTime+repairLimit+w.lag && time.Since(s.routing) > noticeGap+w.lag
 		differs := s.disagreement()
 		if !isLate && (differs != "" || slices.ContainsFunc(w.domains, (*domain).awaitsNotice)) {
 			continue
@@ -58,9 +59,6 @@ func (w *world) settle(ep *episodeRun) {
 			continue
 		}
 		problems := s.judge(differs)
-		if w.switchSeq() != s.seq { // a router has released a caller during the checks
-			continue
-		}
 		if len(problems) == 0 {
 			w.close(ep, s.verdicts)
 			return
@@ -102,7 +100,11 @@ func (s *settling) isStill() bool {
 		}
 		s.paused = time.Now()
 	}
-	return time.Since(s.paused) >= w.lag+2*step && time.Since(s.quiet) >= 2*step
+	if w.router.hasCallers() { // they move although the traffic is paused
+		s.routing = time.Now()
+	}
+	isDelivered := func(since time.Time) bool { return time.Since(since) >= w.lag+2*step }
+	return isDelivered(s.paused) && isDelivered(s.routing) && time.Since(s.quiet) >= 2*step
 }
 
 // awaitsLateEvents reports whether an exception lets events of the episode follow yet.
