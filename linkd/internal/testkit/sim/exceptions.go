@@ -82,6 +82,13 @@ var lossExceptions = []exception{
 		reason: knownFault("needs a few seconds to notice"),
 	},
 	{
+		name: "resync-without-events", check: promise.NoLoss, reach: fromFirstFault,
+		when: func(s *situation) bool {
+			return s.o.speaksCSTA() && slices.Contains(s.o.With, Router) && s.e.has(LinkStopsEvents) && (s.harms(s.leader) || s.moves() > 0)
+		},
+		reason: knownFault("a route point can have a gap"),
+	},
+	{
 		name: "forced-switchover", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when:   func(s *situation) bool { return s.e.has(Comeback) && s.o.limited() },
 		reason: limit("The fault forces leadership on a node whose standby the switch may refuse."),
