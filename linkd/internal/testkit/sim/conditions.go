@@ -155,6 +155,13 @@ func (s *situation) maySeparateEvents() bool {
 	return s.o.has(LeastHelpful) && s.stallsChannel()
 }
 
+// mayMissWrapUpWait reports whether a wrap-up may be committed after the wait for it, or without the call's end.
+// A leader's stalled commits can let the deadline overtake it.
+func (s *situation) mayMissWrapUpWait() bool {
+	stallsLeader := s.leaderStayed && s.harms(s.leader)
+	return s.maySeparateEvents() || s.o.Protocol == BroadWorks && (s.gap || stallsLeader)
+}
+
 // stallsChannel reports whether a node may receive a channel's events late.
 func (s *situation) stallsChannel() bool {
 	return s.cutsPathToSwitch() || s.e.has(Pause, HostPause, PacketLoss, Latency, SiteSilent, LinkStopsEvents, SwitchUnreachable)

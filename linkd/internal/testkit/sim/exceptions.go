@@ -89,6 +89,13 @@ var lossExceptions = []exception{
 		reason: knownFault("a route point can have a gap"),
 	},
 	{
+		name: "client-gets-no-probes", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when: func(s *situation) bool {
+			return s.o.spacesProbes() && (s.e.has(Reconnect, Drain) || len(s.harmed()) > 0)
+		},
+		reason: withheld("configuration.md", "Such a client cannot [confirm events]"),
+	},
+	{
 		name: "forced-switchover", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when:   func(s *situation) bool { return s.e.has(Comeback) && s.o.limited() },
 		reason: limit("The fault forces leadership on a node whose standby the switch may refuse."),

@@ -171,7 +171,7 @@ var comparisons = []exception{
 	},
 	{
 		name: "broadworks-late-wrap-up", check: promise.BusyUntilWrapUp,
-		when:   (*situation).maySeparateEvents,
+		when:   (*situation).mayMissWrapUpWait,
 		reason: knownFault("An application sees an agent as `ready` before its wrap-up"),
 	},
 	{

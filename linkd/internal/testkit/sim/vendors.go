@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/profile"
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/csta/cstaber"
@@ -72,6 +73,12 @@ func (d *domain) setUpProduct(o *cstaface.Options, j *streams.Judge) error {
 		return cstaber.Accept(nc, &cstaber.Endpoint{Framing: cstaber.Framing(p.Framing)}, login.User, login.Password)
 	}
 	return nil
+}
+
+// spacesProbes reports whether the run's profile sets status_interval.
+func (o *Options) spacesProbes() bool {
+	name, _ := o.product()
+	return profile.Of(profile.Name(name)).Settings["status_interval"] != ""
 }
 
 // renamesDevices reports whether clients name devices otherwise than by their digits.
