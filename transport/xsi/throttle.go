@@ -49,8 +49,17 @@ func (q request) class(ctx context.Context) Class {
 }
 
 // firstBackOff is the pause after a refusal without Retry-After. It doubles with each further
-// refusal, up to retryDefault.
+// refusal, up to longestBackOff.
 const firstBackOff = 50 * time.Millisecond
+
+// longestBackOff is short for call control, which has a deadline and shares the account's limit with work
+// that can wait. Longer pauses would leave it too few attempts.
+func (c Class) longestBackOff() time.Duration {
+	if c == ClassControl {
+		return 400 * time.Millisecond
+	}
+	return retryDefault
+}
 
 // Throttle holds the back-off from one server. After a 429 or 503, requests of that class are
 // withheld until Retry-After has passed, for at most 5 minutes. The zero value is ready for use,
@@ -98,7 +107,7 @@ func (t *Throttle) note(c Class, r *http.Response) (first time.Duration) {
 	}
 	wait := min(parseRetryAfter(r.Header.Get("Retry-After")), retryMost)
 	if wait == 0 && !paused {
-		b.step = min(max(2*b.step, firstBackOff), retryDefault)
+		b.step = min(max(2*b.step, firstBackOff), c.longestBackOff())
 		wait = b.step
 	}
 	if b.status == 0 {
