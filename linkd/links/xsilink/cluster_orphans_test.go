@@ -2,6 +2,7 @@ package xsilink_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,4 +42,24 @@ func TestOnlyASilentNodesStandbyChannelIsDeleted(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestDeadLeadersChannelIsDeletedAfterAFailedListing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.New(t, linktest.BroadWorks, "n1", "n2")
+		defer r.Close()
+		r.Begin("n1")
+		time.Sleep(10 * time.Second)
+		r.Net.Cut("node:n1", "switch:1")
+		r.Net.Cut("node:n1", "switch:2")
+		r.Nodes["n1"].Mute(true)
+		r.Fault(switchsim.Fault{Kind: "answer", Link: 1, HTTPStatus: 500, Count: 1, Services: []string{"channelset"}})
+		r.Nodes["n2"].Lead()
+		time.Sleep(time.Second)
+		const calls = 8
+		for i := range calls {
+			r.Do(switchsim.Move{Action: "inbound", Device: fmt.Sprint("+1900555010", i), To: fmt.Sprint(1900 + i)})
+		}
+		r.Await(time.Second, "every call", func(v *fsm.State) bool { return v.CallCount() == calls })
+	})
 }

@@ -95,12 +95,13 @@ func (s *situation) disturbsIsland() bool {
 
 // outlastsRedelivery reports whether BroadWorks may give up on an event before a lost path is replaced.
 // A short heartbeat prevents it, unless an XSP is lost: no other one can delete the dead channels. After a
-// switchover, a refused event can also wait on a follower's channel, which no new leader replaces.
+// switchover, a refused event can also wait on a follower's channel, which no new leader replaces. A new leader
+// whose own connections are mute deletes the old one's channel only after a timeout.
 func (s *situation) outlastsRedelivery() bool {
 	if !s.o.sharesChannels() {
 		return false
 	}
-	keepsDeadChannel := s.o.has(SlowHeartbeat) || s.moves() > 0
+	keepsDeadChannel := s.o.has(SlowHeartbeat) || s.moves() > 0 || s.e.has(LinkMute) && s.harms(s.leader)
 	return s.e.has(SiteSilent, ServerSilent, LinkStopsEvents) || keepsDeadChannel && s.cutsPathToSwitch()
 }
 

@@ -29,6 +29,7 @@ func (c *channels) takeOver() bool {
 	all, err := c.conn.Client.ChannelSet(c.conn.Context(), set)
 	if err != nil {
 		c.conn.Log.Warn("cannot list the channel set", "set", set, "error", err)
+		c.conn.Go(c.retryDeletion)
 		return true
 	}
 	c.checkListed(all) // from now on, a set without the channels is another one
@@ -42,6 +43,27 @@ func (c *channels) takeOver() bool {
 	case <-c.conn.Done():
 	}
 	return true
+}
+
+// retryDeletion follows a takeover that could not list the channels. Until the server ends an earlier leader's
+// channel by itself, it would send half of the events there.
+func (c *channels) retryDeletion() {
+	for try := range reopenTries {
+		c.conn.Client.Close() // only its idle connections, which may be as dead as the one that has failed
+		if !c.conn.Pause(reopenPause << try) {
+			return
+		}
+		all, err := c.conn.ListChannels(c.conn.Context())
+		own := c.preferred()
+		switch {
+		case own == nil, !c.conn.Commits(): // the list may have a successor's channel
+			return
+		case err == nil:
+			c.deleteOrphans(all)
+			c.deleteLeading(all, own)
+			return
+		}
+	}
 }
 
 // deleteLeading deletes the other channels of the first priority, all at once.
