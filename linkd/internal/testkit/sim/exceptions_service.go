@@ -39,6 +39,14 @@ var pauses = []exception{
 		reason: withheld("../guides/troubleshooting.md", "it also delays the failover and every commit"),
 	},
 	{
+		name: "stalled-leader-is-partitioned", check: promise.ShortPause,
+		when: always,
+		by: func(s *situation) time.Duration {
+			return min(s.e.lengthOf(StalledDisk), s.e.lengthOf(Partition, Isolation, Silence, OneWay))
+		},
+		reason: knownFault("A leader that is partitioned while its disk is stalled"),
+	},
+	{
 		name: "late-monitors", check: promise.ShortPause,
 		when: always, by: func(s *situation) time.Duration { return s.lag },
 		reason: limit("The pause is measured from the switch's change, and not from its late copy."),
