@@ -239,3 +239,34 @@ func TestClaimWithAGapWaitsForTheSwitchToRespond(t *testing.T) {
 		r.Await(10*time.Second, "the claim", func(*fsm.State) bool { return r.Epoch() > epoch })
 	})
 }
+
+// A majority responds at once, but only the missing voter has the events of the lost link.
+func TestClaimWithAGapWaitsForAVoterThatHasJustResponded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.NewUnstarted(t, nil, "a", "b", "c")
+		defer r.Close()
+		r.Configure("spares", "0")
+		var unreachable atomic.Value
+		r.LeadWithSurveys(func(n *linktest.Node, o *links.Options) {
+			o.Survey = func(ctx context.Context, node string, request []byte) ([]byte, error) {
+				if unreachable.Load() == node {
+					return nil, errors.New("the connection is silent")
+				}
+				return n.Survey(ctx, node, request)
+			}
+		})
+		keeper := "c"
+		if r.Nodes["b"].Link("l2").CoversAll {
+			keeper = "b"
+		}
+		claimed := nextClaim(r, func() {
+			unreachable.Store(keeper)
+			r.Fault(switchsim.Fault{Kind: "drop", Link: 1})
+			time.Sleep(500 * time.Millisecond)
+			unreachable.Store("")
+		})
+		if claimed.Node != keeper {
+			t.Errorf("%s has claimed the link, want %s", claimed.Node, keeper)
+		}
+	})
+}

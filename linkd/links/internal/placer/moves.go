@@ -26,7 +26,7 @@ const (
 type verdict int
 
 const (
-	// undecided means that no majority has reported, or that an urgent move has just been tried.
+	// undecided means that reports are missing, or that an urgent move has just been tried.
 	undecided verdict = iota
 	// awaitSuccessor means that a better leader is still catching up with the Raft log.
 	awaitSuccessor
@@ -97,7 +97,7 @@ func (t *term) place(ctx context.Context) verdict {
 		return undecided
 	}
 	stays := undecided
-	if c.HasQuorum() {
+	if c.HasQuorum() && !t.hasJustMissedAVoter(c) {
 		stays = mayClaim
 	}
 	if !due || move.Optional {
@@ -118,6 +118,18 @@ func (t *term) place(ctx context.Context) verdict {
 		return stays
 	}
 	return t.moveUrgently(ctx, move)
+}
+
+// hasJustMissedAVoter reports whether one has not responded, although it did a moment ago. Its connection may
+// only be being replaced, and it can be the one node with the missing events.
+func (t *term) hasJustMissedAVoter(c *placement.Cluster) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(c.Others, func(m placement.Member) bool {
+		last := t.sources[route{to: m.ID}]
+		respondedJustNow := last != nil && time.Since(last.at) < placement.SurveyLimit
+		return m.Voter && m.Report == nil && respondedJustNow && !t.o.Ended(m.ID)
+	})
 }
 
 // decide surveys the members, and returns the move that is due among those that have not refused one.
