@@ -364,6 +364,7 @@ func TestQueryLendsNoTrustToASnapshot(t *testing.T) {
 func TestResponseToAQueryCountsOnlyIfItsDifferenceLasts(t *testing.T) {
 	r := newGapRig(t, "")
 	r.Raise(state.LevelDoubtedQueries)
+	r.Snapshot("100", r.Ordinal) // Only a device that has been compared has a complete stream.
 	report := func(callsKnown bool) (dnd, verified bool) {
 		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
 			Device: "100", Began: r.Ordinal, CallsKnown: callsKnown, DndKnown: true, Dnd: true,
