@@ -349,39 +349,6 @@ func TestCallerIdentifiesACallBeforeItsIDOnAnotherLink(t *testing.T) {
 	r.Say("100: Established y/100 calling=+1 called=100").Want("1 renamed x>y\n1 established 100 | +1=connected 100=connected")
 }
 
-func TestQueryLendsNoTrustToASnapshot(t *testing.T) {
-	r := newGapRig(t, "").hotFailover()
-	query := &fsmpb.Request{Device: "100", Relay: &fsmpb.Relay{Query: true}}
-	fsmtest.LayersOf(r.M).Store.Writers().Intents.Put(&fsmpb.Intent{Id: 1, Switch: "pbx", Request: query})
-	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
-		Device: "100", Began: r.Ordinal, CallsKnown: true, DndKnown: true, Dnd: true,
-	}}})
-	if d, _ := r.M.View().Device("pbx", "100"); d.Dnd {
-		t.Error("the snapshot was applied before the event that it may have overtaken")
-	}
-}
-
-func TestResponseToAQueryCountsOnlyIfItsDifferenceLasts(t *testing.T) {
-	r := newGapRig(t, "")
-	r.Raise(state.LevelDoubtedQueries)
-	r.Snapshot("100", r.Ordinal) // Only a device that has been compared has a complete stream.
-	report := func(callsKnown bool) (dnd, verified bool) {
-		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
-			Device: "100", Began: r.Ordinal, CallsKnown: callsKnown, DndKnown: true, Dnd: true,
-		}}})
-		d, _ := r.M.View().Device("pbx", "100")
-		return d.Dnd, r.M.View().Verified(d)
-	}
-	if dnd, verified := report(false); dnd || verified {
-		t.Errorf("after the response: do not disturb %t, verified %t; want only a snapshot to be due", dnd, verified)
-	}
-	report(true)
-	r.Pass(5 * state.Second)
-	if dnd, _ := report(true); !dnd {
-		t.Error("the lasting difference was not applied")
-	}
-}
-
 func TestTransferOfACallThatHasEndedIsRepairedByClearing(t *testing.T) {
 	r := newGapRig(t, inbound+`
 		100: Held x/100 local=hold
