@@ -294,6 +294,9 @@ func (a *appClient) lacks() string {
 func (a *appClient) disagreement() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.outages == 0 && len(a.w.losses.gaps) > 0 && a.w.losses.feedIsWhole { // it follows the resync by a second
+		return "the stream has no reset after a gap"
+	}
 	var ringing []string
 	for _, c := range a.calls {
 		for _, p := range c.Parties {
@@ -369,17 +372,13 @@ func (d *domain) callsWithoutStations() (n int) {
 
 func (a *appClient) disturb() {}
 
-// check requires a reset after a gap, and none under the promise.
+// check allows no reset under the promise.
 func (a *appClient) check(ep *episodeRun) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	resets := a.outages
 	a.outages = 0
-	switch {
-	case ep == nil:
-	case resets == 0 && len(a.w.losses.gaps) > 0 && a.w.losses.feedIsWhole:
-		a.w.fail("the stream has no reset, but %s", a.w.domain.describeGaps())
-	case resets > 0 && !a.w.terms(ep, conduct{}).AllowsReport():
+	if ep != nil && resets > 0 && !a.w.terms(ep, conduct{}).AllowsReport() {
 		a.w.fail("the stream has a reset under the promise")
 	}
 }
