@@ -28,11 +28,12 @@ const (
 )
 
 // router brings callers to a route point, and routes them through a T-Server of its own. The
-// cluster is not whole while one of them waits for longer than the router takes.
+// cluster is not whole while that T-Server is away, or a caller waits for longer than the router takes.
 type router struct {
 	w *world
 
 	mu      sync.Mutex
+	client  *tserver.TServer     // nil before run
 	waiting map[string]time.Time // since when, by caller
 }
 
@@ -62,6 +63,11 @@ func (r *router) check(*episodeRun)    {}
 func (r *router) lacks() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	now, cancel := context.WithCancel(context.Background())
+	cancel()
+	if r.client == nil || r.client.WaitReady(now) != nil {
+		return "the router lacks its monitor"
+	}
 	for caller, since := range r.waiting {
 		if time.Since(since) > maxThinking+time.Second {
 			return "caller " + caller + " is not routed"
@@ -95,6 +101,9 @@ func (r *router) run(ctx context.Context) {
 		Name: "router", Links: links, Devices: []string{routePoint}, Gaps: true, Router: &tserver.Router{Point: routePoint, Choose: r.choose},
 		Patience: patience, Dial: (&stack{network: w.net, ip: routerIP}).dial,
 	})
+	r.mu.Lock()
+	r.client = client
+	r.mu.Unlock()
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { client.Run(ctx) })
