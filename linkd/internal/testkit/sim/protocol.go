@@ -155,6 +155,7 @@ func setUpBroadWorks(d *domain, o switchsim.Options, ports []net.Listener) error
 	}
 	settings = strings.Replace(settings, "broadworks {", "broadworks {"+d.o.broadWorksSettings(), 1)
 	o.Xsi.LeastHelpful = d.o.has(LeastHelpful)
+	o.Xsi.RepeatsServices = d.o.has(OwnSubscriptions) // as specified; a standby finds its lost events that way
 	// A switch that awaits each user's acknowledgement interleaves the users differently for the control node.
 	oneByOne := d.o.Seed%2 == 0 && !d.o.Control
 	o.Xsi.XSPs, o.Xsi.OneByOne, o.Xsi.MaxChannels = ports, oneByOne, 2*d.w.o.Nodes*len(ports)
