@@ -294,7 +294,8 @@ func (a *appClient) lacks() string {
 func (a *appClient) disagreement() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.outages == 0 && len(a.w.losses.gaps) > 0 && a.w.losses.feedIsWhole { // it follows the resync by a second
+	// The reset follows the resync by a second, so it has the time of a repair.
+	if a.outages == 0 && len(a.w.losses.gaps) > 0 && a.w.losses.feedIsWhole {
 		return "the stream has no reset after a gap"
 	}
 	var ringing []string

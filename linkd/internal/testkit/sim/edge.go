@@ -98,25 +98,19 @@ func (e *edgeClient) run(ctx context.Context) {
 func (e *edgeClient) request(ctx context.Context, number string) {
 	ctx, cancel := context.WithTimeout(ctx, responseLimit)
 	defer cancel()
-	if !e.ready() {
+	if !hasMonitors(e.TServer) {
 		return
 	}
 	connection, sent := e.Connections(), time.Now()
 	service, parameters := forwardTo(number)
 	err := e.Ask(ctx, service, parameters)
-	if errors.Is(err, context.DeadlineExceeded) && e.ready() && e.Connections() == connection {
+	if errors.Is(err, context.DeadlineExceeded) && hasMonitors(e.TServer) && e.Connections() == connection {
 		e.w.fail("the edge's client received no response to its request for %s", number)
 	} else if q := &e.w.requests; err == nil || errors.As(err, new(tserver.Refusal)) {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		q.outcomes[number] = outcome{edgeIP, sent, time.Now(), err}
 	}
-}
-
-func (e *edgeClient) ready() bool {
-	now, cancel := context.WithCancel(context.Background())
-	cancel()
-	return e.WaitReady(now) == nil
 }
 
 func (e *edgeClient) disturb() {
@@ -139,7 +133,7 @@ func (e *edgeClient) lacks() string {
 	switch n, leader := e.w.edge.running(), e.w.leader(); {
 	case n == nil || leader == nil || !n.Role().Live() || n.Role().Leader() != leader.id:
 		return "the edge does not follow the leader"
-	case !e.ready():
+	case !hasMonitors(e.TServer):
 		return "the edge's client lacks monitors"
 	}
 	return ""

@@ -91,9 +91,7 @@ func (h *hotDesk) expect(caller string) string {
 }
 
 func (h *hotDesk) lacks() string {
-	now, cancel := context.WithCancel(context.Background())
-	cancel()
-	if h.client.WaitReady(now) != nil {
+	if !hasMonitors(h.client) {
 		return "the hot desk's client lacks its monitor"
 	}
 	return ""

@@ -63,9 +63,7 @@ func (r *router) check(*episodeRun)    {}
 func (r *router) lacks() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now, cancel := context.WithCancel(context.Background())
-	cancel()
-	if r.client == nil || r.client.WaitReady(now) != nil {
+	if r.client == nil || !hasMonitors(r.client) {
 		return "the router lacks its monitor"
 	}
 	for caller, since := range r.waiting {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/drill/tserver"
 )
 
 // The cluster is whole when it has repaired all that an episode has broken. Only then is the episode judged.
@@ -37,10 +38,8 @@ func (w *world) incomplete() string {
 			return "the witness leads"
 		}
 	}
-	now, cancel := context.WithCancel(context.Background())
-	cancel()
 	for _, c := range w.clients {
-		if c.WaitReady(now) != nil {
+		if !hasMonitors(c.TServer) {
 			return c.Name() + " lacks monitors"
 		}
 	}
@@ -60,6 +59,13 @@ func (w *world) incomplete() string {
 	return ""
 }
 
+// hasMonitors reports whether a client has all its monitors, without waiting for them.
+func hasMonitors(client *tserver.TServer) bool {
+	now, cancel := context.WithCancel(context.Background())
+	cancel()
+	return client.WaitReady(now) == nil
+}
+
 // unserved says what the switch or the client still lacks; empty: nothing.
 func (d *domain) unserved(leader *machine) string {
 	n := leader.running()
@@ -77,8 +83,6 @@ func (d *domain) unserved(leader *machine) string {
 	if d.o.hot() && !d.o.Island {
 		monitoring = d.protocol.hotLinks(d.o.Nodes, d.o.links()) - d.o.witnesses()
 	}
-	now, cancel := context.WithCancel(context.Background())
-	cancel()
 	switch {
 	case d.o.Island && island.GetCutOff():
 		return "the island has not healed"
@@ -86,7 +90,7 @@ func (d *domain) unserved(leader *machine) string {
 		return "the switch has no active link with the status normal"
 	case slices.ContainsFunc(d.monitored, unreported):
 		return "the active link lacks monitors"
-	case d.client.WaitReady(now) != nil:
+	case !hasMonitors(d.client):
 		return "the client lacks monitors"
 	case len(d.protocol.standbys(d)) < monitoring*d.o.servers():
 		return "a standby lacks monitors"
