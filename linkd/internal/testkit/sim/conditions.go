@@ -66,6 +66,14 @@ func (s *situation) replacesEveryKeeper() bool {
 	return s.o.hot() && !s.o.Strict && s.keepsQuorum() && s.overlaps() && s.keepers() > 0 && s.moves() >= s.keepers()
 }
 
+// refutesEveryKeeper reports whether the active link may fall behind while no keeper's anchors are final.
+func (s *situation) refutesEveryKeeper() bool {
+	mature := s.plan
+	mature.links = s.matureLinks
+	mayFallBehind := s.e.has(LinkStopsEvents) || s.lag > 0 && s.failures() > 0
+	return mayFallBehind && s.keepers() > 0 && mature.keepers() == 0
+}
+
 // losesLinkAfterAFailover reports whether a link fails after the leader or its link may have changed. The standbys
 // are then no longer on the links that the plan has for them.
 func (s *situation) losesLinkAfterAFailover() bool {

@@ -200,7 +200,8 @@ func (g generator) accepts(e Episode, promised bool) bool {
 			return false
 		}
 	}
-	return !promised || plan{o: g.o, e: e, links: g.o.usualLinks()}.isPromised()
+	links := g.o.usualLinks()
+	return !promised || plan{o: g.o, e: e, links: links, matureLinks: links}.isPromised()
 }
 
 // usualLinks is plan.links of a cluster with hot standby whose second node uses the second link.

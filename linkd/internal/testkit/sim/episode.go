@@ -15,6 +15,8 @@ const (
 	// restTime lies between two episodes, unless Options.Hurried.
 	restTime = 5 * time.Second
 	step     = 100 * time.Millisecond
+	// provisionalFor is how long after its association a CSTA standby's anchors can be refuted.
+	provisionalFor = 5 * time.Second
 )
 
 // episode injects the faults, repairs them, and judges the outcome.
@@ -51,7 +53,10 @@ func (w *world) open(e Episode) *episodeRun {
 	ep := &episodeRun{episode: e, plans: make(map[*domain]plan), needs: make(promise.Needs)}
 	leader := max(0, slices.Index(w.machines, w.leader()))
 	for _, d := range w.domains {
-		ep.plans[d] = plan{o: d.o, e: e, leader: leader, links: d.linksOfVoters(), lag: d.lag, tunnels: d.tunnellingVoters()}
+		ep.plans[d] = plan{
+			o: d.o, e: e, leader: leader, lag: d.lag, tunnels: d.tunnellingVoters(),
+			links: d.linksOfVoters(0), matureLinks: d.linksOfVoters(provisionalFor),
+		}
 	}
 	ep.course.statusPromised = w.promisesToSurvive(ep)
 	ep.course.lacksSpare = slices.ContainsFunc(e, func(f Fault) bool {
@@ -66,13 +71,13 @@ func (w *world) open(e Episode) *episodeRun {
 	return ep
 }
 
-// linksOfVoters returns plan.links.
-func (d *domain) linksOfVoters() [][]int {
+// linksOfVoters returns plan.links, without the CSTA associations below some age.
+func (d *domain) linksOfVoters(age time.Duration) [][]int {
 	standbys := d.protocol.standbys(d)
 	links := make([][]int, len(d.w.machines))
 	for voter, m := range d.w.machines {
 		for link := range d.o.links() {
-			if slices.Contains(standbys, m.ip) && d.readsLink(m, link) {
+			if slices.Contains(standbys, m.ip) && d.readsLink(m, link, age) {
 				links[voter] = append(links[voter], link)
 			}
 		}
@@ -96,13 +101,14 @@ func (d *domain) tunnellingVoters() (voters []int) {
 }
 
 // readsLink reports whether a node that stands by receives all events from a link. It can have further connections.
-func (d *domain) readsLink(m *machine, link int) bool {
+func (d *domain) readsLink(m *machine, link int, age time.Duration) bool {
 	switch {
 	case d.o.has(OwnSubscriptions):
 		return d.channelLink(m) == link
 	case d.protocol.csta:
 		return slices.ContainsFunc(d.pbx.CSTA.Associations(), func(a cstaface.Association) bool {
-			return a.Link == link+1 && a.Monitors >= len(d.monitored) && strings.HasPrefix(a.Peer, m.ip+":")
+			isOwn := a.Link == link+1 && strings.HasPrefix(a.Peer, m.ip+":")
+			return isOwn && a.Monitors >= len(d.monitored) && time.Since(a.Since) >= age
 		})
 	}
 	return m.connectedToAddress(d.linkAddress(link))

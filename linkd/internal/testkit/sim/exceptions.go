@@ -65,6 +65,11 @@ var lossExceptions = []exception{
 		reason: knownFault("A new standby needs about a second"),
 	},
 	{
+		name: "anchors-are-provisional", check: promise.NoLoss, reach: fromFirstFault,
+		when:   (*situation).refutesEveryKeeper,
+		reason: knownFault("in the standby's first 5 s"),
+	},
+	{
 		name: "late-monitors-in-a-switchover", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when: func(s *situation) bool {
 			return s.lag > 0 && s.moves() > 0 && !s.disturbances().only(Transfer, Drain, Pause)

@@ -14,7 +14,7 @@ import (
 // situationOf returns that of an episode in which n1 leads, and n2 is on the second link if there is one.
 func situationOf(o Options, e Episode) *situation {
 	o.Nodes = cmp.Or(o.Nodes, 3)
-	return &situation{plan: plan{o: &o, e: e, links: o.usualLinks()}}
+	return &situation{plan: plan{o: &o, e: e, links: o.usualLinks(), matureLinks: o.usualLinks()}}
 }
 
 func TestEveryExceptionHasItsReason(t *testing.T) {

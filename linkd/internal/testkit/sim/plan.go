@@ -15,7 +15,9 @@ type plan struct {
 	leader int
 	// links has, for each voter, the links from which it receives all events at the start.
 	links [][]int
-	lag   time.Duration // of late monitors
+	// matureLinks is the same without the CSTA standbys whose anchors are still provisional.
+	matureLinks [][]int
+	lag         time.Duration // of late monitors
 	// tunnels has the voters through which an active link runs at the start. It is known only without hot standby.
 	tunnels []int
 }

@@ -57,6 +57,17 @@ func (d *domain) coveringVoters() []*machine {
 	})
 }
 
+// coveringLinks lists the links that are active, or on which a standby covers every device.
+func (d *domain) coveringLinks() (names []string) {
+	status, _ := d.w.status() // without one, no link counts
+	for _, l := range status.GetLinks() {
+		if l.Switch == d.name && (l.CoversAll || l.State == "active") && !slices.Contains(names, l.Name) {
+			names = append(names, l.Name)
+		}
+	}
+	return names
+}
+
 // loss is a node, link or site, as status names it.
 type loss struct{ kind, name string }
 

@@ -96,6 +96,8 @@ func (d *domain) unserved(leader *machine) string {
 		return "a standby lacks monitors"
 	case d.lag > 0 && monitoring > 1 && len(d.coveringVoters()) < d.o.Nodes-d.o.witnesses():
 		return "a standby has not anchored its late monitors"
+	case d.o.Island && d.o.hot() && !d.o.limited() && len(d.coveringLinks()) < d.o.links():
+		return "the island's node has no standby on the other link"
 	case d.o.has(Servers) && !readsAllServers(sw):
 		return "a server is not read, or not resynced"
 	case d.recovery.isPending():
