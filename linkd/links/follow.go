@@ -18,6 +18,8 @@ const (
 	followCheck = time.Second
 	// planWait is how long a restarted follower waits for a plan before it starts monitors without one.
 	planWait = time.Second
+	// commitTime is how long after a standby's copy the active link's event is normally committed, at most.
+	commitTime = time.Second
 )
 
 // notePlans takes this node's standby links from a survey.
@@ -50,18 +52,25 @@ func (l *link) followerUse() use {
 		return useOfChosen
 	}
 	switch outlook, metLimit := l.m.assess(chosen); {
-	case outlook == health.Reliable:
+	case outlook == health.Reliable && !l.isAheadOfLog():
 		return keepClosed
 	case plan.Relieved && metLimit: // it needs this link's monitors
 		return keepClosed
 	case l.dialler.wanted() == standBy && l.status(health.Brief).Stage == health.Working:
 		return standBy
-	case outlook == health.Expected:
+	case outlook >= health.Expected:
 		return keepClosed
 	case l.name == c.sw.Link || c.isBest(c.Link):
 		return standBy
 	}
 	return keepClosed
+}
+
+// isAheadOfLog reports whether the link's standby has events that the active link has not delivered in time. A
+// newer standby lacks them, and anchors even on a link that has stopped its events.
+func (l *link) isAheadOfLog() bool {
+	c := l.current.Load()
+	return c != nil && c.proof.Unheard(time.Now().Add(-commitTime)) > 0
 }
 
 // assess returns the best outlook among some links, and whether any has met a limit on monitors.

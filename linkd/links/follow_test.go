@@ -64,3 +64,23 @@ func TestNewLeaderTakesItsStandbyOnTheSecondLink(t *testing.T) {
 		})
 	}
 }
+
+// The follower's new standby anchors on the active link, although that has stopped its events.
+func TestFollowerKeepsTheStandbyWithTheOnlyCopyOfEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.New(t, func(o *switchsim.Options) { o.Agents = 4 }, "a", "b")
+		defer r.Close()
+		r.Begin("a")
+		time.Sleep(10 * time.Second)
+		if err := r.Nodes["a"].Links.Switch("l2"); err != nil {
+			t.Fatal(err)
+		}
+		r.Await(time.Second, "link l2", linktest.LinkUp("l2"))
+		r.Fault(switchsim.Fault{Kind: "lose", Link: 2, Percent: 100})
+		r.Do(switchsim.Move{Action: "inbound", Device: "+19005551900", To: "1900"})
+		time.Sleep(9 * time.Second)
+		if got := r.Nodes["b"].Continuing(); !slices.Contains(got, "l1") {
+			t.Errorf("the follower stands by on %v, want l1 among them", got)
+		}
+	})
+}

@@ -33,7 +33,7 @@ func (b *Buffer) withBacklog() []*stream {
 // Oldest returns when the oldest event arrived that a claim would commit; zero if there is none.
 func (b *Buffer) Oldest() (oldest time.Time) {
 	for _, s := range b.withBacklog() {
-		if at := b.uncommittedSince(s); !at.IsZero() && (oldest.IsZero() || at.Before(oldest)) {
+		if at := b.firstUncommitted(s, time.Time{}); !at.IsZero() && (oldest.IsZero() || at.Before(oldest)) {
 			oldest = at
 		}
 	}
@@ -50,15 +50,16 @@ func (b *Buffer) Unheard(before time.Time) (n int) {
 		if s.search != nil && !s.search.found { // a guess must not close the active link
 			continue
 		}
-		if at := b.uncommittedSince(s); !at.IsZero() && at.Before(before) && b.lastLogged.Before(at) {
+		// Earlier events do not count, because the link's last commit can be late.
+		if at := b.firstUncommitted(s, b.lastLogged); !at.IsZero() && at.Before(before) {
 			n++
 		}
 	}
 	return n
 }
 
-// uncommittedSince returns when a stream's first event arrived that the Raft log lacks; zero if there is none.
-func (b *Buffer) uncommittedSince(s *stream) time.Time {
+// firstUncommitted returns the first arrival after some time of an event that the Raft log lacks; zero if there is none.
+func (b *Buffer) firstUncommitted(s *stream, after time.Time) time.Time {
 	next := 0
 	switch q := s.search; {
 	case q == nil:
@@ -72,7 +73,7 @@ func (b *Buffer) uncommittedSince(s *stream) time.Time {
 		next = sort.Search(len(s.own), func(i int) bool { return s.own[i].At.After(b.lastLogged) })
 	}
 	for i := next; i < len(s.own); i++ {
-		if s.own[i].parse() != nil {
+		if s.own[i].At.After(after) && s.own[i].parse() != nil {
 			return s.own[i].At
 		}
 	}

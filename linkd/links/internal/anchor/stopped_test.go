@@ -53,3 +53,23 @@ func TestYoungStandbyKeepsItsCoverIfTheActiveLinkStops(t *testing.T) {
 		})
 	}
 }
+
+// A new leader commits its backlog after the standby has received the first events that the active link lacks.
+func TestLateLastCommitDoesNotHideAStoppedLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "b")
+		s.rounds(6 * time.Second)
+		s.own("1001 AGENT_BUSY", "1000 HELD 1")
+		time.Sleep(time.Second)
+		s.log("1001 AGENT_BUSY")
+		time.Sleep(time.Second)
+		if n := s.Unheard(time.Now()); n != 0 {
+			t.Errorf("%d devices are unheard before any event has followed the last commit, want none", n)
+		}
+		s.own("1000 RETRIEVED 1")
+		time.Sleep(time.Second)
+		if n := s.Unheard(time.Now()); n != 1 {
+			t.Errorf("%d devices are unheard, want 1", n)
+		}
+	})
+}

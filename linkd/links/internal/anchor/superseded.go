@@ -18,7 +18,7 @@ func (b *Buffer) noteSnapshot(of *fsmpb.DeviceSnapshot) {
 	if s == nil || isEmpty(of) {
 		return
 	}
-	missedAt := b.uncommittedSince(s)
+	missedAt := b.firstUncommitted(s, time.Time{})
 	switch {
 	case missedAt.IsZero(), s.snapshotAt.Before(missedAt.Add(-b.lag - undeclaredLag)): // no earlier one can have shown it
 		s.snapshotAt = time.Now()
