@@ -75,8 +75,17 @@ func best(p, o placement.Path) placement.Path {
 	return p
 }
 
+// latest combines the activity of two links. The one that was heard earlier adds to Steady only if their times
+// overlap, because an outage may lie between its last message and a new connection's first.
 func latest(a, b placement.Activity) placement.Activity {
-	return placement.Activity{Event: min(a.Event, b.Event), Heard: min(a.Heard, b.Heard), Steady: max(a.Steady, b.Steady)}
+	if b.Heard < a.Heard {
+		a, b = b, a
+	}
+	a.Event = min(a.Event, b.Event)
+	if b.Heard <= max(a.Steady, a.Heard) {
+		a.Steady = max(a.Steady, b.Steady)
+	}
+	return a
 }
 
 // serversHeard returns placement.Survey.ServersHeard.

@@ -18,3 +18,22 @@ func TestNodeReportsTheBetterOfItsLinks(t *testing.T) {
 		}
 	}
 }
+
+func TestSteadyTimeDoesNotSpanAnOutage(t *testing.T) {
+	const s = time.Second
+	fresh := placement.Activity{Event: placement.Never, Heard: 0, Steady: s}
+	for name, c := range map[string]struct {
+		old  placement.Activity
+		want time.Duration
+	}{
+		"last heard before the new connection": {placement.Activity{Event: 3 * s, Heard: 3 * s, Steady: time.Hour}, s},
+		"heard beside it":                      {placement.Activity{Event: 3 * s, Heard: s / 2, Steady: time.Hour}, time.Hour},
+	} {
+		want := placement.Activity{Event: 3 * s, Steady: c.want}
+		for _, got := range []placement.Activity{latest(c.old, fresh), latest(fresh, c.old)} {
+			if got != want {
+				t.Errorf("%s: got %+v, want %+v", name, got, want)
+			}
+		}
+	}
+}

@@ -136,13 +136,8 @@ func (w *wait) expectedBy() time.Duration {
 	return min(retransmittedBy(w.recovery), w.limit)
 }
 
-// isExpected allows a nil wait. A new connection can work before this one is silent.
-func (w *wait) isExpected() bool {
-	if w == nil || !w.isSilent() && w.others != recovered {
-		return false
-	}
-	return w.age() < w.expectedBy()
-}
+// isExpected allows a nil wait. It does not need a silence, because a new connection can work before that.
+func (w *wait) isExpected() bool { return w != nil && w.age() < w.expectedBy() }
 
 // end returns when the connection is given up.
 func (w *wait) end() time.Duration {

@@ -193,3 +193,19 @@ func TestSetUpGetsOnlyTheToleranceWhileItReads(t *testing.T) {
 		}
 	})
 }
+
+// A new leader can open a connection and select it before its first survey.
+func TestConnectionIsExpectedBeforeItIsSilent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := New(Tolerance{SinceProbe: 5 * time.Second})
+		w.Probed()
+		time.Sleep(time.Second)
+		if !w.State().Expected {
+			t.Error("without evidence of other connections, it is not expected")
+		}
+		steady(w)
+		if w.State().Expected {
+			t.Error("it is expected although another connection has worked throughout")
+		}
+	})
+}
