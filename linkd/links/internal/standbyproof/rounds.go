@@ -17,16 +17,25 @@ const (
 	quickRounds = 4
 )
 
+// shortfall is the number of devices without cover in an epoch. Rounds that were useless in one epoch say nothing
+// about the next.
+type shortfall struct {
+	devices int
+	epoch   uint64
+}
+
 // runRounds runs rounds until ctx ends.
 func (a *anchors) runRounds(ctx context.Context) {
 	var last time.Time // end of the last round
-	quick, before := 0, 0
+	var before shortfall
+	quick := 0
 	for clock.Sleep(ctx, quickRoundGap); ctx.Err() == nil; clock.Sleep(ctx, quickRoundGap) {
 		a.checkCopies(ctx)
 		provisional, uncovered := 0, 0
 		a.beforeClaim(func(buffer) { provisional, uncovered = a.anchored.Searching() })
-		if uncovered != before {
-			quick, before = quickRounds, uncovered
+		sw, _ := a.link.View().Switch(a.link.Switch)
+		if now := (shortfall{uncovered, sw.GetEpoch()}); now != before {
+			quick, before = quickRounds, now
 		}
 		if due := uncovered > 0 && quick > 0 || provisional > 0 && time.Since(last) >= slowRoundGap; due && a.round(ctx) {
 			quick, last = quick-1, time.Now()
