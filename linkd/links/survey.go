@@ -69,6 +69,7 @@ func (m localLinks) Links(needed []string) placer.Links {
 		}
 		if c := l.current.Load(); c != nil {
 			shown.Epoch = c.duty.Load().epoch
+			shown.Via = c.via
 			shown.Path.Tunnelled = c.via != ""
 			c.describeServers(&shown.Path)
 		}

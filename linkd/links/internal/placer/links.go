@@ -12,6 +12,8 @@ type Link struct {
 	// Epoch is the epoch in which the node reads the link; 0: it does not.
 	Epoch    uint64
 	Dialling Dialling
+	// Via is the node that tunnels the connection; empty: it is direct.
+	Via string
 	// Site and Spares are the link's settings.
 	Site   string
 	Spares int

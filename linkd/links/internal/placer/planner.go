@@ -123,7 +123,7 @@ func (t *term) layoutToPlan(c *placement.Cluster, links Links) *survival.Layout 
 		if len(sw.Links) == 1 || sw.SeparateServers || claimed.GetTerm() != t.number || !configured {
 			continue
 		}
-		sw.Active = survival.Connection{Node: layout.Leader, Link: stored.Link}
+		sw.Active = survival.Connection{Node: layout.Leader, Link: stored.Link, Via: inUse.Via}
 		sw.Standbys = plannedSpares(sw, inUse.Spares)
 		for _, n := range c.Others {
 			if budget.Applies(stored) && !slices.Contains(stored.Trial.Allowed, n.ID) {
