@@ -6,11 +6,14 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clock"
 )
 
-// maxDepartures bounds the closed connections that a listener remembers.
-const maxDepartures = 4096
+const (
+	// maxDepartures bounds the closed connections that a listener remembers.
+	maxDepartures = 4096
+	// departureCheck is how often it looks for sessions that they still hold.
+	departureCheck = time.Second
+)
 
 // departure is a closed connection that has claimed a session. The Raft log may lack its end, as after a
 // quorum loss, or may commit its claim only later.
@@ -22,6 +25,8 @@ type departure struct {
 
 // detachDeparted detaches the sessions that closed connections still hold, until ctx ends.
 func (l *Listener) detachDeparted(ctx context.Context) {
+	tick := time.NewTicker(departureCheck)
+	defer tick.Stop()
 	for ctx.Err() == nil {
 		for s := range l.d.Replica.View().Sessions() {
 			d, closed := l.departures.Get(s.Nonce)
@@ -29,7 +34,10 @@ func (l *Listener) detachDeparted(ctx context.Context) {
 				l.detach(ctx, s, d)
 			}
 		}
-		clock.Sleep(ctx, cleanupLimit)
+		select {
+		case <-tick.C: // at once after an attempt that has timed out
+		case <-ctx.Done():
+		}
 	}
 }
 

@@ -81,20 +81,21 @@ func TestResumeBelowTheFloor(t *testing.T) {
 }
 
 func TestSessionIsDetachedOnceItsEndCanBeCommitted(t *testing.T) {
-	for name, use := range map[string]func(*cluster, *client){
-		"quorum loss": func(cl *cluster, c *client) {
-			c.session("", "1")
+	for name, use := range map[string]func(*cluster, *node, *client){
+		"quorum loss": func(cl *cluster, n *node, c *client) {
+			n.monitored(c, "1000")
 			cl.Mute(true)
 		},
-		"late claim": func(cl *cluster, c *client) {
+		"late claim": func(cl *cluster, _ *node, c *client) {
 			cl.Lag(20 * time.Second)
 			c.send("0001", "<MonitorStart><monitorObject><deviceObject>1000</deviceObject></monitorObject></MonitorStart>")
 		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			cl := newCluster(t, "1000")
-			c := start(t, cl, Options{}).client(4)
-			use(cl, c)
+			n := start(t, cl, Options{})
+			c := n.client(4)
+			use(cl, n, c)
 			time.Sleep(time.Second)
 			c.close()
 			cl.Lag(0)
@@ -105,6 +106,34 @@ func TestSessionIsDetachedOnceItsEndCanBeCommitted(t *testing.T) {
 				if s.Attachment != 0 {
 					t.Errorf("%s: session %d is still attached", name, s.Id)
 				}
+			}
+		})
+	}
+}
+
+// Otherwise a client that returns with the quorum would wait for its own closed connection.
+func TestSessionIsDetachedAsSoonAsAQuorumReturns(t *testing.T) {
+	for outage := 12 * time.Second; outage < 22*time.Second; outage += 3 * time.Second {
+		synctest.Test(t, func(t *testing.T) {
+			cl := newCluster(t, "1000")
+			isAttached := func() bool {
+				s, _ := cl.View().Session(1)
+				return s.GetAttachment() != 0
+			}
+			n := start(t, cl, Options{})
+			c := n.client(4)
+			n.monitored(c, "1000")
+			time.Sleep(time.Second)
+			cl.Mute(true)
+			c.close()
+			time.Sleep(outage)
+			if !isAttached() {
+				t.Fatal("the session is not attached during the outage")
+			}
+			cl.Mute(false)
+			time.Sleep(500 * time.Millisecond)
+			if isAttached() {
+				t.Errorf("after an outage of %v, the session is still attached", outage)
 			}
 		})
 	}
