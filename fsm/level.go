@@ -118,6 +118,10 @@ func Needs(c *fsmpb.Command) uint32 {
 		if k.PutSettings.GetSettings().GetCallRetentionMs() != 0 {
 			return state.LevelRetention
 		}
+	case *fsmpb.Command_Expire:
+		if k.Expire.GetStalled() {
+			return state.LevelStalledLog
+		}
 	case *fsmpb.Command_AdvanceClock:
 		return state.LevelClock
 	case *fsmpb.Command_Bootstrap:

@@ -2919,6 +2919,7 @@ type Expire struct {
 	Kind          DeadlineKind           `protobuf:"varint,1,opt,name=kind,proto3,enum=holdline.fsm.v1.DeadlineKind" json:"kind,omitempty"`
 	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	DueMs         int64                  `protobuf:"varint,3,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	Stalled       bool                   `protobuf:"varint,4,opt,name=stalled,proto3" json:"stalled,omitempty"` // level 18: commits had stalled, so the sessions' deadlines start again instead
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2972,6 +2973,13 @@ func (x *Expire) GetDueMs() int64 {
 		return x.DueMs
 	}
 	return 0
+}
+
+func (x *Expire) GetStalled() bool {
+	if x != nil {
+		return x.Stalled
+	}
+	return false
 }
 
 // HashCheck is no longer written and changes nothing: nodes compare their hashes
@@ -5437,11 +5445,12 @@ const file_command_proto_rawDesc = "" +
 	"\tconfirmed\x18\x05 \x01(\v2\x19.holdline.fsm.v1.PositionR\tconfirmed\x12\x1a\n" +
 	"\bunprobed\x18\x06 \x01(\bR\bunprobed\x12-\n" +
 	"\x12needs_confirmation\x18\a \x01(\bR\x11needsConfirmation\x12\x12\n" +
-	"\x04loss\x18\b \x01(\tR\x04loss\"d\n" +
+	"\x04loss\x18\b \x01(\tR\x04loss\"~\n" +
 	"\x06Expire\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.holdline.fsm.v1.DeadlineKindR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x15\n" +
-	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\"5\n" +
+	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\x12\x18\n" +
+	"\astalled\x18\x04 \x01(\bR\astalled\"5\n" +
 	"\tHashCheck\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\x04R\x04hash\"\"\n" +

@@ -2,6 +2,8 @@ package deadlines
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -21,27 +23,33 @@ type Replica interface {
 	Changed() <-chan struct{}
 }
 
-// retry is the pause after a proposal that failed or changed nothing.
-const retry = 20 * time.Millisecond
+const (
+	// retry is the pause after a proposal that failed or changed nothing.
+	retry = 20 * time.Millisecond
+	// stallTime is the duration of a proposal from which commits count as stalled. Clients cannot keep their
+	// sessions alive during a stall, so the next expiry of a session extends it instead.
+	stallTime = 2 * time.Second
+)
 
 // Run proposes that deadlines have passed until ctx ends. nowMS is log time, ms
 // since the Unix epoch. All that are due go together, as far as one entry takes them:
 // one by one, each for the time of a commit, thousands would hold up the next.
 func Run(ctx context.Context, log Log, r Replica, nowMS func() int64, logger hclog.Logger) error {
+	stalled := false
 	for ctx.Err() == nil {
 		changed := r.Changed()
 		v := r.View()
 		due := fsm.Due(v, nowMS())
 		if len(due) == 0 {
+			stalled = false
 			next, ok := fsm.NextDeadline(v)
 			wait(ctx, changed, ok, time.Duration(next.GetDueMs()-nowMS())*time.Millisecond)
 			continue
 		}
-		passed := make([]*fsmpb.Command, len(due))
-		for i, d := range due {
-			passed[i] = &fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: &fsmpb.Expire{Kind: d.Kind, Key: d.Key, DueMs: d.DueMs}}}
-		}
-		if _, err := log.ProposeAll(ctx, passed); err != nil && ctx.Err() == nil {
+		began := time.Now()
+		err := propose(ctx, log, expiries(due, stalled, v.Level()))
+		stalled = time.Since(began) >= stallTime
+		if err != nil && !errors.Is(err, errWithdrawn) && ctx.Err() == nil {
 			logger.Warn("timer expiries not committed", "count", len(due), "first", due[0].Kind, "error", err)
 		}
 		if left := fsm.Due(r.View(), nowMS()); len(left) > 0 && left[0] == due[0] {
@@ -49,6 +57,37 @@ func Run(ctx context.Context, log Log, r Replica, nowMS func() int64, logger hcl
 		}
 	}
 	return nil
+}
+
+// expiries returns the commands for some deadlines. After a stall, those of sessions say so if the feature level allows.
+func expiries(due []*fsmpb.Deadline, stalled bool, level uint32) []*fsmpb.Command {
+	commands := make([]*fsmpb.Command, len(due))
+	for i, d := range due {
+		expire := &fsmpb.Expire{Kind: d.Kind, Key: d.Key, DueMs: d.DueMs, Stalled: stalled && isOfSession(d.Kind)}
+		commands[i] = &fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: expire}}
+		if fsm.Needs(commands[i]) > level {
+			expire.Stalled = false
+		}
+	}
+	return commands
+}
+
+func isOfSession(k fsmpb.DeadlineKind) bool {
+	return k == fsmpb.DeadlineKind_SESSION || k == fsmpb.DeadlineKind_UNCLAIMED_MONITORS
+}
+
+var errWithdrawn = errors.New("commits have stalled")
+
+// propose withdraws the end of a session that is still queued after stallTime.
+func propose(ctx context.Context, log Log, commands []*fsmpb.Command) error {
+	endsSession := func(c *fsmpb.Command) bool { return isOfSession(c.GetExpire().Kind) && !c.GetExpire().Stalled }
+	if slices.ContainsFunc(commands, endsSession) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, stallTime, errWithdrawn)
+		defer cancel()
+	}
+	_, err := log.ProposeAll(ctx, commands)
+	return err
 }
 
 // wait waits for a change, for the next deadline if there is one, or for ctx.

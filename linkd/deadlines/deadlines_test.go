@@ -28,12 +28,16 @@ type oneNode struct {
 	latency time.Duration
 	broken  error
 	asked   int // entries with deadlines
+	// resumes is the end of a stall, during which proposals are queued and can be withdrawn.
+	resumes time.Time
 }
 
-func newNode(t *testing.T) *oneNode {
+func newNode(t *testing.T) *oneNode { return newNodeAt(t, fsm.MaxLevel) }
+
+func newNodeAt(t *testing.T, level uint32) *oneNode {
 	n := &oneNode{t: t, Log: instant.New(clock.Monotonic())}
 	n.replica = n.Join(func(err error) { t.Error(err) }).Replica
-	n.must(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: fsm.MaxLevel}}})
+	n.must(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: level}}})
 	n.must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx"}}}})
 	return n
 }
@@ -76,10 +80,14 @@ func (n *oneNode) fact(ordinal uint64, f *fsmpb.Fact) {
 
 func (n *oneNode) lives(id uint64) bool { _, ok := n.replica.View().Session(id); return ok }
 
-func (n *oneNode) ProposeAll(_ context.Context, cs []*fsmpb.Command) ([]fsm.Result, error) {
+func (n *oneNode) ProposeAll(ctx context.Context, cs []*fsmpb.Command) ([]fsm.Result, error) {
 	n.asked++
 	if n.broken != nil {
 		return nil, n.broken
+	}
+	clock.Sleep(ctx, time.Until(n.resumes))
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
 	}
 	time.Sleep(n.latency)
 	return n.Put(cs...), nil
@@ -194,4 +202,32 @@ func TestThousandsHoldUpNothing(t *testing.T) {
 			t.Errorf("%d sessions are left after %d entries", len(left), n.asked)
 		}
 	})
+}
+
+func TestStallDoesNotCountAgainstASession(t *testing.T) {
+	for name, c := range map[string]struct {
+		level       uint32
+		stall       time.Duration
+		wantExpired time.Duration
+	}{
+		"beyond its life":   {fsm.MaxLevel, 41 * time.Second, 71 * time.Second},
+		"within its life":   {fsm.MaxLevel, 20 * time.Second, 30 * time.Second},
+		"a moment too long": {fsm.MaxLevel, 31 * time.Second, 31 * time.Second},
+		"at level 17":       {17, 41 * time.Second, 41 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newNodeAt(t, c.level)
+			id := n.session("s", 30*time.Second)
+			n.resumes = time.Now().Add(c.stall)
+			defer n.watch()()
+			time.Sleep(c.wantExpired - 100*time.Millisecond)
+			if !n.lives(id) {
+				t.Errorf("%s: the session has expired before %v", name, c.wantExpired)
+			}
+			time.Sleep(200 * time.Millisecond)
+			if n.lives(id) {
+				t.Errorf("%s: the session has outlived %v", name, c.wantExpired)
+			}
+		})
+	}
 }

@@ -2,5 +2,5 @@
 // state: when some have passed by log time it proposes so, all in one entry. Apply
 // decides whether each is unchanged and due.
 //
-// It never keeps a deadline of its own and never decides what one is for.
+// It never keeps a deadline of its own. It reports a stall of the commits, which must not cost a client its session.
 package deadlines

@@ -13,6 +13,10 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 	if !ok || d.DueMs != c.DueMs || t.Txn.TimeMS < d.DueMs {
 		return state.Result{}
 	}
+	if c.Stalled && t.Txn.Level >= state.LevelStalledLog {
+		t.Sessions.ExtendDeadlines()
+		return state.Result{}
+	}
 	t.Txn.ClearDeadline(c.Kind, c.Key)
 	id, _ := strconv.ParseUint(c.Key, 10, 64)
 	switch c.Kind {

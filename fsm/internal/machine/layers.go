@@ -101,7 +101,7 @@ func (t *Layers) Begin(index, term uint64, timeMS int64) {
 	t.Relay.SetSource(nil)
 	previousMS := t.Txn.TimeMS
 	if newTerm := t.Store.Begin(index, term, timeMS); newTerm {
-		t.Sessions.NewTerm()
+		t.Sessions.ExtendDeadlines()
 		t.Gaps.NewTerm(previousMS)
 	}
 }

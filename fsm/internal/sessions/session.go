@@ -376,9 +376,9 @@ func (t *Sessions) EndUnclaimed(id uint64) {
 	t.routers.DropUnclaimed(s)
 }
 
-// NewTerm extends the sessions' deadlines: without a leader, no heartbeat or claim could be
+// ExtendDeadlines restarts the sessions' deadlines after a time in which no heartbeat or claim could be
 // committed.
-func (t *Sessions) NewTerm() {
+func (t *Sessions) ExtendDeadlines() {
 	for _, s := range slices.Collect(t.Sessions.Values()) {
 		t.table.Edit(s, t.renew)
 		if d, ok := t.Deadlines.Get(state.DeadlineKey(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(s.Id))); ok {

@@ -433,6 +433,9 @@ const (
 
 	// LevelDoubtedQueries: the response to a relayed query changes an agent or a feature only if the difference lasts.
 	LevelDoubtedQueries = 18
+
+	// LevelStalledLog: the sessions' deadlines start again if one of them has passed while commits were stalled.
+	LevelStalledLog = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
