@@ -14,7 +14,7 @@ import (
 // fields' names; a time is without its _ms.
 var jsonKeys = map[protoreflect.Name]string{
 	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches edge_health streams clients service awaited_clients",
-	"Verdict":        "condition headline client_obstacle attached_clients unseen_clients protected recent_gaps obstacles settled",
+	"Verdict":        "condition headline cause client_obstacle attached_clients unseen_clients protected recent_gaps obstacles settled",
 	"ClientStatus":   "name configured kind state node listener proxied site",
 	"Member": "id site state state_since voter since error applied last_index behind hash hash_index version boot_id address api_address " +
 		"http_address leader term unreached edge lag_ms",

@@ -9,11 +9,7 @@ import (
 
 func (v *statusView) text(s *screen) {
 	s.word("HEALTH", v.health()) // scripts read the first word
-	if v.Survival != nil {
-		s.linef("  %s", v.Survival.Text)
-	} else {
-		s.linef("  %s", v.leaderLine())
-	}
+	s.linef("  %s", or(v.sentence(), v.leaderLine()))
 	showFindings(s, v.Verdict)
 	v.showTotals(s)
 	s.gap()
@@ -28,6 +24,9 @@ func (v *statusView) text(s *screen) {
 		s.table("COUNTER VALUE", each(v.Counters, func(n *apipb.Counter) []string { return []string{n.Name, number(n.Value)} }))
 	}
 }
+
+// sentence follows the first word. It is empty if an older node has sent none.
+func (v *statusView) sentence() string { return or(v.Verdict.Cause, v.Survival.GetText()) }
 
 func showFindings(s *screen, v *apipb.Verdict) {
 	for _, p := range v.Problems {
@@ -56,11 +55,14 @@ func (v *statusView) leaderLine() string {
 	if v.Leader != "" {
 		leader = strings.TrimSpace("leader " + v.Leader + " " + v.LeaderAddress)
 	}
+	if v.applied.ClusterID == "" { // the node has not loaded a state
+		return leader
+	}
 	return fmt.Sprintf("%s  term %d  cluster %s", leader, v.applied.Term, v.applied.ClusterID)
 }
 
 func (v *statusView) showTotals(s *screen) {
-	if v.Survival != nil { // otherwise it is the first line
+	if v.sentence() != "" { // otherwise it is the first line
 		s.linef("%s", v.leaderLine())
 	}
 	leaderless := v.Health == "no_leader"
@@ -71,7 +73,7 @@ func (v *statusView) showTotals(s *screen) {
 		s.linef("%s in the last 24 hours: see linkctl gaps", plural(int(n), "gap"))
 	}
 	counts := fmt.Sprintf("calls %d  sessions %d  monitors %d  streams %d", v.Calls, v.Sessions, v.Monitors, v.Streams)
-	if leaderless && v.applied.ClusterID != "" {
+	if leaderless {
 		counts += "  (old counts)"
 	}
 	s.linef("%s", counts)

@@ -19,22 +19,32 @@ func lostQuorum(s *snapshot) findings {
 	}
 	all, lost := s.voters()
 	if s.observer.Edge {
-		return findings{finding.NoMajority.New(finding.Unhealthy, "", askAVoter, "%d of %d voters are unreachable from this edge", len(lost), all)}
+		return findings{finding.NoMajority.New(finding.Unhealthy, "", s.quorumRemedy(askAVoter), "%d of %d voters are unreachable from this edge", len(lost), all)}
 	}
 	todo := fmt.Sprintf("first run linkctl status %s: if it shows a leader, restore the network to this node; otherwise bring back %s; "+
 		"only if they are switched off and will stay so, see docs/guides/backup-restore.md", s.elsewhere(), enumerate(idsOf(lost)))
+	return findings{finding.NoMajority.New(finding.Unhealthy, "", s.quorumRemedy(todo), "%d of %d voters are unreachable from this node", len(lost), all)}
+}
+
+// quorumRemedy prefers the remedy for a known fault of the connection to an unreachable voter.
+func (s *snapshot) quorumRemedy(otherwise string) string {
+	_, lost := s.voters()
+	todo := otherwise
 	for _, m := range lost {
 		todo = remedy(s.contactFault(m), todo)
 	}
-	return findings{finding.NoMajority.New(finding.Unhealthy, "", todo, "%d of %d voters are unreachable from this node", len(lost), all)}
+	return todo
 }
 
 func missingLeader(s *snapshot) findings {
 	if s.leader != "" {
 		return nil
 	}
-	_, lost := s.voters()
+	all, lost := s.voters()
 	text, todo := "no leader is elected, so no events or requests are forwarded", "all voters respond, so wait some seconds; if it lasts, see docs/guides/troubleshooting.md"
+	if faults, repair := s.votingFaults(); len(faults) > 0 && 2*len(faults) >= all {
+		text, todo = "no leader can be elected, because "+enumerate(faults), repair
+	}
 	if len(lost) > 0 {
 		todo = "bring back " + enumerate(idsOf(lost))
 	}
@@ -43,6 +53,25 @@ func missingLeader(s *snapshot) findings {
 		todo = "restore the network to the voters, or start them"
 	}
 	return findings{finding.NoLeader.New(finding.Unhealthy, "", todo, "%s", text)}
+}
+
+// votingFaults describes each voter that cannot vote, and returns the first remedy that one of them reports.
+func (s *snapshot) votingFaults() (faults []string, todo string) {
+	for _, m := range s.members {
+		stalled := slices.IndexFunc(m.Findings, finding.IsStalledDisk)
+		switch {
+		case !m.Voter:
+		case m.Error != "":
+			faults = append(faults, m.Id+" is unreachable")
+		case finding.IsExcluded(m):
+			faults = append(faults, m.Id+" is excluded")
+			todo = cmp.Or(todo, first(m.Findings, finding.NodeOutside).Todo)
+		case stalled >= 0:
+			faults = append(faults, m.Id+" has a stalled disk")
+			todo = cmp.Or(todo, m.Findings[stalled].Todo)
+		}
+	}
+	return faults, todo
 }
 
 // voters counts the voters, and returns those that are unreachable.

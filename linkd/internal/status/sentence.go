@@ -13,10 +13,29 @@ import (
 
 // outageSentence replaces the survival sentence while clients receive nothing. Otherwise it is empty.
 func (s *snapshot) outageSentence(found findings) string {
-	if s.observer.DataRejected && s.observer.Stalemate == nil { // its former members may serve without it
-		return fmt.Sprintf("Node %s is excluded from the cluster, and serves no clients.", s.observer.ID)
+	return cmp.Or(s.exclusionSentence(), s.quorumSentence(found), unservedSentence(found), s.silenceSentence())
+}
+
+// leaderlessSentence says why the observer has no leader, or no usable state. Such a node always has a finding.
+func (s *snapshot) leaderlessSentence(found findings) string {
+	return cmp.Or(s.exclusionSentence(), s.islandSentence(found), s.quorumSentence(found), sentenceOf(found[0]))
+}
+
+// exclusionSentence claims nothing about the cluster, whose other members may serve without the observer.
+func (s *snapshot) exclusionSentence() string {
+	if !s.observer.DataRejected || s.observer.Stalemate != nil {
+		return ""
 	}
-	return cmp.Or(s.quorumSentence(found), unservedSentence(found), s.silenceSentence())
+	return fmt.Sprintf("Node %s is excluded from the cluster, and serves no clients.", s.observer.ID)
+}
+
+func (s *snapshot) islandSentence(found findings) string {
+	for _, f := range found {
+		if finding.NodeAlone.Matches(f) && f.Node == s.observer.ID {
+			return sentenceOf(f)
+		}
+	}
+	return ""
 }
 
 func (s *snapshot) quorumSentence(found findings) string {
@@ -28,9 +47,10 @@ func (s *snapshot) quorumSentence(found findings) string {
 	case s.leader != "": // it is about to lose that leader, or only its queries fail
 		return sentenceOf(cause)
 	case s.observer.Edge:
-		return fmt.Sprintf("Edge %s has lost the cluster, and serves no clients: %s.", s.observer.ID, askAVoter)
+		return fmt.Sprintf("Edge %s has lost the cluster, and serves no clients: %s.", s.observer.ID, s.quorumRemedy(askAVoter))
 	}
-	return fmt.Sprintf("Node %s cannot reach a quorum, and serves no clients: run linkctl status %s, to see whether the other voters serve.", s.observer.ID, s.elsewhere())
+	todo := s.quorumRemedy("run linkctl status " + s.elsewhere() + ", to see whether the other voters serve")
+	return fmt.Sprintf("Node %s cannot reach a quorum, and serves no clients: %s.", s.observer.ID, todo)
 }
 
 // sentenceOf joins a finding and the first step of its remedy.

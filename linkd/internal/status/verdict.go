@@ -49,6 +49,9 @@ func Judge(r *apipb.StatusResponse, v *fsm.State, nowMS int64, o Observer) {
 	s.group(r.Verdict, r.Findings)
 	s.tally(r.Findings, withoutState).conclude(r)
 
+	if r.Health == leaderless {
+		r.Verdict.Cause = s.leaderlessSentence(found)
+	}
 	s.judgeClients(r)
 	s.judgeProtection(r, found)
 	s.judgeGaps(r)

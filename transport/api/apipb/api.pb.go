@@ -634,6 +634,7 @@ type Verdict struct {
 	Notes     []*Finding             `protobuf:"bytes,4,rep,name=notes,proto3" json:"notes,omitempty"`
 	Pending   []*Finding             `protobuf:"bytes,5,rep,name=pending,proto3" json:"pending,omitempty"` // still in their grace period, and in no other list
 	Trials    []*Finding             `protobuf:"bytes,6,rep,name=trials,proto3" json:"trials,omitempty"`   // those of the problems and notes that concern a trial
+	Cause     string                 `protobuf:"bytes,15,opt,name=cause,proto3" json:"cause,omitempty"`    // one sentence on why the condition is no_leader; otherwise empty
 	// Is every required client served?
 	HealthWithClients string   `protobuf:"bytes,7,opt,name=health_with_clients,json=healthWithClients,proto3" json:"health_with_clients,omitempty"` // health, or unhealthy if a switch has no required client left
 	ClientObstacle    string   `protobuf:"bytes,8,opt,name=client_obstacle,json=clientObstacle,proto3" json:"client_obstacle,omitempty"`            // names the required clients that are not served; empty: all are
@@ -720,6 +721,13 @@ func (x *Verdict) GetTrials() []*Finding {
 		return x.Trials
 	}
 	return nil
+}
+
+func (x *Verdict) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
 }
 
 func (x *Verdict) GetHealthWithClients() string {
@@ -10547,14 +10555,15 @@ const file_api_proto_rawDesc = "" +
 	"\aclients\x18) \x03(\v2\x1d.holdline.api.v1.ClientStatusR\aclients\x12\x18\n" +
 	"\aservice\x18* \x01(\tR\aservice\x12'\n" +
 	"\x0fawaited_clients\x18+ \x03(\tR\x0eawaitedClients\x122\n" +
-	"\averdict\x18, \x01(\v2\x18.holdline.api.v1.VerdictR\averdict\"\xb1\x04\n" +
+	"\averdict\x18, \x01(\v2\x18.holdline.api.v1.VerdictR\averdict\"\xc7\x04\n" +
 	"\aVerdict\x12\x1c\n" +
 	"\tcondition\x18\x01 \x01(\tR\tcondition\x12\x1a\n" +
 	"\bheadline\x18\x02 \x01(\tR\bheadline\x124\n" +
 	"\bproblems\x18\x03 \x03(\v2\x18.holdline.api.v1.ProblemR\bproblems\x12.\n" +
 	"\x05notes\x18\x04 \x03(\v2\x18.holdline.api.v1.FindingR\x05notes\x122\n" +
 	"\apending\x18\x05 \x03(\v2\x18.holdline.api.v1.FindingR\apending\x120\n" +
-	"\x06trials\x18\x06 \x03(\v2\x18.holdline.api.v1.FindingR\x06trials\x12.\n" +
+	"\x06trials\x18\x06 \x03(\v2\x18.holdline.api.v1.FindingR\x06trials\x12\x14\n" +
+	"\x05cause\x18\x0f \x01(\tR\x05cause\x12.\n" +
 	"\x13health_with_clients\x18\a \x01(\tR\x11healthWithClients\x12'\n" +
 	"\x0fclient_obstacle\x18\b \x01(\tR\x0eclientObstacle\x12)\n" +
 	"\x10attached_clients\x18\t \x03(\tR\x0fattachedClients\x12%\n" +
