@@ -108,6 +108,9 @@ const (
 	tooLittle = "role"
 )
 
+// TokensNotLoaded is the error text of a node that can check no token. The web UI compares its beginning.
+const TokensNotLoaded = "unknown token, because this node has not loaded the cluster's state: run linkctl status on its host"
+
 // still fails once the token counts no more by which somebody was let in.
 func (g *Guard) still(a asker) error {
 	if a.token == nil {
@@ -134,7 +137,7 @@ func (g *Guard) judge(q api.Question, needs right) (*fsm.Token, error) {
 	t, ok := g.o.Replica.View().TokenOf(hash[:])
 	switch {
 	case !ok && g.o.Replica.View().ClusterID() == "":
-		return nil, g.refuse(q, unknown, "", errors.New("unknown token, because this node has not loaded the cluster's state: run linkctl status on its host"))
+		return nil, g.refuse(q, unknown, "", errors.New(TokensNotLoaded))
 	case !ok:
 		return nil, g.refuse(q, unknown, "", errors.New("unknown token: run linkctl token create on a node's host"))
 	case t.Revoked:

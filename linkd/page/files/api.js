@@ -31,7 +31,11 @@ function secret() {
   return {Authorization: "Bearer " + btoa(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")};
 }
 
+/** lacksTokens tells whether a rejection is access.TokensNotLoaded, so that no other token would help. */
+const lacksTokens = rejection => rejection?.startsWith("unknown token, because this node has not loaded");
+
 async function post(method, type, body, signal) {
+  let withoutState = false;
   for (const node of [...nodes]) {
     let answer;
     try {
@@ -42,13 +46,22 @@ async function post(method, type, body, signal) {
       continue; // it is dead: the next one
     }
     if (answer.status == 502 || answer.status == 503) continue;
+    const rejection = answer.status == 401 ? secret().Authorization && (await answer.json()).message : undefined;
+    if (lacksTokens(rejection)) {
+      withoutState = true;
+      continue;
+    }
     role = answer.headers.get("Holdline-Role") ?? role;
     nodes = [node, ...nodes.filter(n => n != node)];
     if (answer.status == 401) {
-      await login(secret().Authorization && (await answer.json()).message);
+      await login(rejection);
       return post(method, type, body, signal);
     }
     return answer;
+  }
+  if (withoutState) {
+    const text = "The node has not loaded the cluster's state, and cannot check your token. For the cause, run linkctl status on its host. Retrying.";
+    throw Object.assign(new Error(text), {withoutState});
   }
   throw Object.assign(new Error("No node is reachable. Retrying."), {nodes: nodes.filter(n => n)});
 }

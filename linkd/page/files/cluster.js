@@ -53,7 +53,7 @@ async function show() {
       // A node whose certificate the browser doesn't trust can still be opened by hand. It asks for
       // the token anew: one in an address would stay in the browser's history.
       $("trouble").replaceChildren(e.message, ...(e.nodes ?? []).flatMap(n => [" ", el("a", {href: n}, n)]));
-      if (first && e.refused) $("view").replaceChildren();
+      if (e.withoutState || first && e.refused) $("view").replaceChildren();
       soon ||= 3000; // it may be busy
     }
     if (!soon) return;

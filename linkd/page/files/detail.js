@@ -3,7 +3,7 @@ import {ask} from "./api.js";
 import {agentsOf, serviceOf, sessionTable} from "./lists.js";
 import {nodeState, uptime} from "./overview.js";
 import {callLink, el, number, properties, table, time} from "./page.js";
-import {findingsOfNode} from "./verdict.js";
+import {findingsOfNode, staleWarning} from "./verdict.js";
 
 export async function node(id) {
   const [status, {sessions = [], applied}] = await Promise.all([ask("Status"), ask("Sessions")]);
@@ -11,6 +11,7 @@ export async function node(id) {
   if (!m) return [el("p", {class: "none"}, `Node ${id} is not a member of the cluster.`)];
   const own = !m.error; // the node itself reported the values below
   return [
+    staleWarning(status),
     el("section", {}, el("h1", {}, `Node ${m.id}`), el("p", {}, nodeState(m, now))),
     findingsOfNode(status, id),
     el("section", {}, properties({

@@ -1,6 +1,7 @@
 // The list views: active calls, ended calls, DNs, clients and the audit log.
 import {ask, hear, seldom} from "./api.js";
 import {ago, callLink, clock, count, dnLink, el, nodeLink, number, table, time} from "./page.js";
+import {staleWarning} from "./verdict.js";
 
 const address = (view, what, state) => `#${view}/${encodeURIComponent(what)}${state ? "?" + state : ""}`;
 
@@ -13,11 +14,7 @@ function controls(view, what, hint, state, states) {
       el("a", {href: address(view, what, value), "aria-current": value == state && "true"}, label))));
 }
 
-/** stale warns that there is no leader, so the view shows one node's last state. */
-async function stale() {
-  const {leader, applied} = await seldom("Status");
-  return !leader && el("p", {class: "bad"}, `No leader: showing the state of ${applied.node} at ${time(applied.timeMs, true)}.`);
-}
+const stale = async () => staleWarning(await seldom("Status"));
 
 /** digits removes the punctuation with which people write numbers. */
 const digits = what => /^[+\d\s().-]+$/.test(what) ? what.replace(/[\s().-]/g, "") : what;
@@ -112,6 +109,7 @@ function clientTable({clients = [], applied}) {
 export async function clients() {
   const [list, said] = await Promise.all([ask("Clients/ListClients"), ask("Sessions")]);
   return [
+    await stale(),
     list.unreachable && el("p", {class: "bad"}, `The clients of these nodes may be missing: ${list.unreachable.join(", ")}.`),
     el("section", {}, clientTable(list)),
     el("section", {}, el("h2", {}, "CSTA and Cisco sessions"), sessionTable(said.sessions ?? [], said.applied.nowMs, "No client sessions.")),

@@ -16,13 +16,25 @@ function verdictOf({verdict, health, findings = []}) {
 export const isLeaderless = status => ["no_leader", "leader_lost"].includes(verdictOf(status).condition);
 
 export function headline(status) {
-  const verdict = verdictOf(status);
+  const verdict = verdictOf(status), sentence = verdict.cause ?? status.survival?.text;
   return el("section", {class: "verdict " + verdict.condition},
     el("h1", {}, verdict.headline),
-    status.survival && el("p", {class: "survival"}, status.survival.text),
-    el("p", {}, isLeaderless(status) && status.applied.timeMs && `Old counts, from ${time(status.applied.timeMs, true)}: `,
+    sentence && el("p", {class: "survival"}, sentence),
+    el("p", {}, isLeaderless(status) && oldCounts(status.applied),
       `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}, ${count(status.streams, "event stream")}`,
       verdict.recentGaps > 0 && [", ", el("a", {href: "#history"}, `${count(verdict.recentGaps, "gap")} in the last 24 hours`)]));
+}
+
+const withoutState = node => `${node} has not loaded the cluster's state`;
+
+function oldCounts({node, timeMs}) {
+  return timeMs ? `Old counts, from ${time(timeMs, true)}: ` : `Old counts, because ${withoutState(node)}: `;
+}
+
+/** staleWarning says that there is no leader, so a view shows one node's last state, if it has one. */
+export function staleWarning({leader, applied: {node, timeMs}}) {
+  const shown = timeMs ? `showing the state of ${node} at ${time(timeMs, true)}` : withoutState(node);
+  return !leader && el("p", {class: "bad"}, `No leader: ${shown}.`);
 }
 
 export const problems = status => verdictOf(status).problems.map(problem);
