@@ -68,7 +68,7 @@ var leaderlessEffects = []finding.Kind{
 	finding.NoMajority, finding.NoLeader, finding.NodeUnreachable, finding.EdgeUnreachable, finding.SiteCutOff,
 	finding.NodeNotReady, finding.NodeBehind, finding.Overloaded,
 	finding.SwitchOutOfService, finding.SwitchImpaired, finding.DevicesUnheard, finding.EventsLost,
-	finding.LinkLost, finding.LinkSilent, finding.NoSpareLink, finding.ServerLost,
+	finding.LinkLost, finding.LinkSilent, finding.ServerLost,
 }
 
 // followsFromDeparture also covers a refusal, which the departure's remedy names. A lost site comes first.

@@ -117,8 +117,11 @@ func failingLogins(s *snapshot) (found findings) {
 }
 
 // missingSpares reports the switches with several enabled links, of which at most one may work. A link
-// is lost if it is broken on some node, and open on none.
+// is lost if it is broken on some node, and open on none. A node without a leader cannot know that.
 func missingSpares(s *snapshot) (found findings) {
+	if s.leader == "" {
+		return nil
+	}
 	for _, sw := range s.switches {
 		if len(sw.Servers) > 0 { // no server is another's spare
 			continue

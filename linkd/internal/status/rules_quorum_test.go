@@ -105,3 +105,15 @@ func TestNodeWithOldStateDoesNotJudgeTheClients(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeWithoutALeaderCountsNoWorkingLinks(t *testing.T) {
+	r := well()
+	lost(r, 1)
+	lost(r, 2)
+	down(r, "b")
+	r.Leader, r.Links[1].State, r.Links[3].State = "", "unreachable node", "unreachable node"
+	judge(r, fsm.New().View())
+	if f := first(r.Findings, finding.NoSpareLink); f != nil {
+		t.Errorf("the other voters may use both links, but status says %q", f.Text)
+	}
+}
