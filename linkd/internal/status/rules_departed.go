@@ -1,6 +1,7 @@
 package status
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -74,9 +75,27 @@ func (s *snapshot) listensFor(node, listener, sw string) bool {
 	})
 }
 
+const correctAddress = "correct it with linkctl client set --addresses ADDRESS NAME"
+
+// qualifyRefusals puts a condition before the advice to add a refused client while a required one is absent.
+// They may be the same, and a second client block would leave the first one absent.
+func (s *snapshot) qualifyRefusals(found findings) {
+	var absent []string
+	for _, f := range found {
+		if finding.ClientAbsent.Matches(f) {
+			absent = append(absent, f.Object)
+		}
+	}
+	for _, f := range found {
+		if finding.ClientRefused.Matches(f) && len(absent) > 0 {
+			f.Todo = fmt.Sprintf("if an absent client (%s) connects from there, %s; otherwise, %s", EnumerateFew(absent), correctAddress, f.Todo)
+		}
+	}
+}
+
 func (s *snapshot) departureRemedy(names []string) string {
 	if refused := s.refusedAddresses(); len(refused) > 0 {
-		return "the nodes refuse " + EnumerateFew(refused) + "; if a required client connects from there, correct it with linkctl client set --addresses ADDRESS NAME"
+		return "the nodes refuse " + EnumerateFew(refused) + "; if a required client connects from there, " + correctAddress
 	}
 	for _, c := range s.absentees() {
 		if c.State == clientConnected && slices.Contains(names, c.Name) {

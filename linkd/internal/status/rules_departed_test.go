@@ -30,7 +30,7 @@ func refuseEverywhere(addresses ...string) func(*apipb.StatusResponse) {
 	return func(r *apipb.StatusResponse) {
 		for _, m := range r.Members {
 			for _, address := range addresses {
-				m.Findings = append(m.Findings, finding.ClientRefused.New(finding.Degraded, address, "", "refuses %s", address))
+				m.Findings = append(m.Findings, finding.ClientRefused.New(finding.Degraded, address, "add it", "refuses %s", address))
 			}
 		}
 	}
@@ -90,5 +90,19 @@ func TestRejectedClientsAreOneProblem(t *testing.T) {
 	const sentence = "No required client of switch pbx receives events: the nodes refuse 192.0.2.7 and 192.0.2.8."
 	if r.Survival.Text != sentence || r.Verdict.HealthWithClients != finding.Unhealthy {
 		t.Errorf("%s  %s", r.Verdict.HealthWithClients, r.Survival.Text)
+	}
+}
+
+func TestRefusedAddressMayBeThatOfAnAbsentClient(t *testing.T) {
+	for changes, want := range map[string]string{
+		"refused at-e1":   "add it",
+		"refused ts-gone": "if an absent client (ts) connects from there, correct it with linkctl client set --addresses ADDRESS NAME; otherwise, add it",
+	} {
+		r := judged(t, "add session on-edge", changes)
+		for _, f := range r.Findings {
+			if finding.ClientRefused.Matches(f) && f.Todo != want {
+				t.Errorf("%s: the remedy on %s is %q, want %q", changes, f.Node, f.Todo, want)
+			}
+		}
 	}
 }

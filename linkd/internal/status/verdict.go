@@ -65,6 +65,7 @@ func (s *snapshot) applyRules(found findings) findings {
 	}
 	slices.SortStableFunc(found, func(a, b *apipb.Finding) int { return finding.Severity(b.Health) - finding.Severity(a.Health) })
 	s.attributeToLostSites(found)
+	s.qualifyRefusals(found)
 	return found
 }
 
