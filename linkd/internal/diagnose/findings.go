@@ -72,8 +72,8 @@ func (d *Checks) Findings() (out []*apipb.Finding) {
 	return out
 }
 
-// replacementShown is how long a replaced history is reported, which is enough for its alarm.
-const replacementShown = time.Minute
+// replacementShown is how long a replaced history is reported. A ticket for its alarm can take 10 minutes.
+const replacementShown = 15 * time.Minute
 
 func (d *Checks) stateFindings() (out []*apipb.Finding) {
 	if time.Since(d.HistoryReplaced) < replacementShown {
