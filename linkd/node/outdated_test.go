@@ -29,6 +29,27 @@ func TestEveryNodeReportsVotersThatAreAllRejectedCopies(t *testing.T) {
 	})
 }
 
+func TestRecoveryFindsTheRejectedCopies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := threeAndEdge(t)
+		defer c.end()
+		c.takeImages(voterIDs...)
+		c.commitSome("lost")
+		c.restoreImages(voterIDs...)
+		time.Sleep(10 * time.Second)
+		n := c.nodes["n1"]
+		others, err := n.Survey(t.Context(), &Remains{State: c.nodes["e1"].Replica().View(), Members: n.KnownMembers()})
+		if err != nil || len(others) != 3 {
+			t.Fatalf("others %+v, error %v", others, err)
+		}
+		for _, o := range others {
+			if o.Copy == o.Edge {
+				t.Errorf("only the voters are copies: %+v", o)
+			}
+		}
+	})
+}
+
 func TestOneCopyIsNoStalemate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _, old, behind := withOldImage(t)

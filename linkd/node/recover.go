@@ -137,6 +137,7 @@ type Survivor struct {
 	ID     string
 	Edge   bool
 	Blank  bool   // it responds, with an empty data directory
+	Copy   bool   // it responds, and its data is a rejected copy, which it sets aside by itself
 	Report string // a sentence about it
 }
 
@@ -162,7 +163,7 @@ func (n *Node) Survey(ctx context.Context, r *Remains) (others []Survivor, err e
 	longest := r.last.Index
 	for _, id := range slices.Sorted(maps.Keys(c.addresses)) {
 		s, responds := c.responses[id]
-		o := Survivor{ID: id, Edge: s.Edge || r.State.IsEdge(id), Blank: s.Blank, Report: id}
+		o := Survivor{ID: id, Edge: s.Edge || r.State.IsEdge(id), Blank: s.Blank, Copy: s.Copy, Report: id}
 		if o.Edge {
 			o.Report = "edge " + id
 		}

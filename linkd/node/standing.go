@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/node/internal/admission"
 )
 
 // methodStanding requests a node's standing. A node responds even before its Raft runs.
@@ -37,6 +38,8 @@ type standing struct {
 
 	// Outdated means that its data is a rejected copy, or has another history. Release 0.18 added it.
 	Outdated bool
+	// Copy means that its data is a rejected copy. Release 0.18 added it.
+	Copy bool
 
 	address string // where it has responded; empty for this node's own
 }
@@ -47,7 +50,7 @@ func (n *Node) standing() standing {
 		Leader: n.Role().Leader(), Peers: n.configuredPeers(), Members: n.KnownMembers(),
 		Voting: n.raftRuns(), Cluster: n.Replica().View().ClusterID(), Generation: n.Replica().View().Generation(),
 		StartedMS: n.started.UnixMilli(), ServedMS: max(n.o.LastServed().UnixMilli(), 0),
-		Outdated: n.admitter.state().Verdict.IsOutdated(),
+		Outdated: n.admitter.state().Verdict.IsOutdated(), Copy: n.admitter.state().Verdict == admission.VerdictCopy,
 	}
 	s.Last, _ = n.o.Store.Logs.LastIndex()
 	if len(s.Members) == 0 {

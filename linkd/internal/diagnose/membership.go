@@ -29,8 +29,7 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 		say(finding.TwoClusters, finding.Unhealthy, "choose the cluster to keep, and run linkd rejoin on each host of the other (docs/guides/backup-restore.md)",
 			"leads one cluster and %s leads another (split brain): %s", rival, d.Node.SplitReport())
 	} else if strangers := d.absentPeers(); len(strangers) > 0 {
-		say(finding.PeerUnknown, finding.OK, "run linkd rejoin on their hosts, or remove them from the file if they are permanently gone",
-			"has peer blocks for nodes that are not members: %s", strings.Join(strangers, " and "))
+		out = append(out, absentPeersFinding(id, strangers))
 	}
 	for _, r := range d.Node.Rejected() {
 		health, what := finding.OK, "node"
@@ -70,8 +69,7 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 		}
 	}
 	if lost := d.Node.Orphaned(); len(lost) > 0 {
-		say(finding.NoMajority, finding.Unhealthy, "if that data is permanently lost, run linkd recover on this host (docs/guides/backup-restore.md)",
-			"has the cluster's data, but %s restarted with empty data directories: quorum is lost", strings.Join(lost, " and "))
+		out = append(out, orphanFinding(id, lost))
 	}
 	if are, wanted := d.Node.Votes(); are < wanted {
 		say(finding.VotesMissing, finding.Degraded, "check in linkctl members whether a non-voter is catching up; if not, start another node, or remove permanently lost peers from the leader's configuration file",
@@ -81,6 +79,18 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 		say(finding.NodeOutside, finding.Degraded, d.exclusionRemedy(), finding.Excluded+"%s", why)
 	}
 	return out
+}
+
+// absentPeersFinding advises no rejoin, because a peer without usable data joins by itself.
+func absentPeersFinding(id string, peers []string) *apipb.Finding {
+	return finding.PeerUnknown.New(finding.OK, id, "start them, and follow linkctl status on their hosts; if they are permanently gone, remove them from the file",
+		"has peer blocks for nodes that are not members: %s", strings.Join(peers, " and "))
+}
+
+// orphanFinding names the host in its remedy, because status shows it on the other hosts too.
+func orphanFinding(id string, lost []string) *apipb.Finding {
+	return finding.NoMajority.New(finding.Unhealthy, id, "if that data is permanently lost, run linkd recover on the host of "+id+" (docs/guides/backup-restore.md)",
+		"has the cluster's data, but %s restarted with empty data directories: quorum is lost", strings.Join(lost, " and "))
 }
 
 func (d *Checks) exclusionRemedy() string {

@@ -24,6 +24,6 @@ func stalemateFinding(s *node.Stalemate) *apipb.Finding {
 	if len(s.Unreachable) > 0 {
 		remedy = fmt.Sprintf("bring back %s, whose data may be newer; only if that is impossible, %s", status.EnumerateFew(s.Unreachable), remedy)
 	}
-	return finding.NoMajority.New(finding.Unhealthy, "", remedy+"; then run linkd rejoin on every other host (docs/guides/backup-restore.md)",
+	return finding.NoMajority.New(finding.Unhealthy, "", remedy+"; then run linkd rejoin on the nodes that linkd recover names (docs/guides/backup-restore.md)",
 		"no leader can be elected, because the data of %s is outdated, as after a restore from disk images", status.EnumerateFew(s.Outdated))
 }

@@ -54,7 +54,7 @@ func Recover(ctx context.Context, c *config.Config, open func(*store.Store) (*no
 	}
 	fmt.Fprintf(out, "\nThe cluster will restart with this node as its only voter. Calls are resynced from the switch; other later changes are lost.\n"+
 		"Make sure that the other voters and spares are stopped. If they are only unreachable, they may still be serving, which would cause a split brain.\n"+
-		"Afterwards, run linkd rejoin on each of their hosts, and on each edge.\n")
+		"Afterwards, they and the edges must rejoin. This command then names those that need linkd rejoin.\n")
 	if !confirm() {
 		return errors.New("nothing was changed")
 	}
@@ -73,7 +73,7 @@ func nextSteps(others []node.Survivor) string {
 	var names []string
 	for _, o := range others {
 		switch {
-		case o.Blank: // it joins by itself
+		case o.Blank, o.Copy: // it joins by itself
 		case o.Edge:
 			names = append(names, "edge "+o.ID)
 		default:
