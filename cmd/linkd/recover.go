@@ -18,7 +18,7 @@ func recoverCommand() *cli.Command {
 		Name:  "recover",
 		Usage: "rebuild the cluster from this node after permanent quorum loss",
 		Description: "Stop linkd on this host first. The command shows this node's data and refuses if a majority is alive.\n" +
-			"Afterwards run linkd rejoin on every other host: none may continue with its old data.\n\n" +
+			"No other node may continue with its old data: afterwards, run linkd rejoin on those that it names.\n\n" +
 			"Example:\n  linkd recover --config /etc/holdline/linkd.hcl",
 		Flags:        []cli.Flag{configFlag(), &cli.BoolFlag{Name: "yes", Usage: "skip the confirmation"}},
 		Before:       exactly(0, "no argument"),
@@ -28,6 +28,7 @@ func recoverCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			file.Node.LogFormat = "text" // a person reads the warnings
 			log := linkd.NewLogger(file, os.Stderr)
 			log.SetLevel(hclog.Warn)
 			return linkd.Recover(c.Context, file, log, c.App.Writer, func() bool { return c.Bool("yes") || agreed(c.App.Reader, c.App.Writer) })
