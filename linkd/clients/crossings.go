@@ -30,6 +30,8 @@ const (
 type Crossings struct {
 	mu       sync.Mutex
 	switches map[string]*crossing
+	cluster  Replica    // nil before Watch
+	seen     *fsm.State // the cluster's crossings up to this state have been noted
 }
 
 type crossing struct {
@@ -48,6 +50,8 @@ func (c *crossing) add(device string, call uint64) {
 
 // Cross notes a state that a node leaves or enters when its island forms or ends.
 func (x *Crossings) Cross(v *fsm.State, node string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	for sw := range v.AloneOn(node) {
 		x.note(sw.Name, v, v, false)
 	}
@@ -55,27 +59,17 @@ func (x *Crossings) Cross(v *fsm.State, node string) {
 
 // Watch notes the crossings that the cluster's log shows, until ctx ends.
 func (x *Crossings) Watch(ctx context.Context, r Replica) {
-	for before := r.View(); ; {
-		changed, now := r.Changed(), r.View()
-		for sw := range now.Switches() {
-			was, known := before.Node(sw.Island)
-			is, _ := now.Node(sw.Island)
-			// The node's process may have been an island if it was cut off, or has been replaced. A node
-			// that catches up sees the start and end of a cut together, and only the count shows it.
-			if sw.Island != "" && known && (was.CutOff != is.GetCutOff() || was.Cuts != is.GetCuts() || was.BootId != is.GetBootId() ||
-				was.IslandTakenIn != is.GetIslandTakenIn() || before.Arriving(sw.Name) != now.Arriving(sw.Name)) {
-				x.note(sw.Name, before, now, is.GetCutOff())
-			}
-		}
-		for was := range before.Switches() {
-			if sw, _ := now.Switch(was.Name); was.Island != "" && was.Island != sw.GetIsland() && isCutOff(before, was.Island) {
-				x.note(was.Name, before, now, isCutOff(now, sw.GetIsland())) // that node's return will not end it
-			}
-		}
-		before = now
-		if !hasIsland(now) { // most clusters: do not wake for every entry
+	x.mu.Lock()
+	x.cluster, x.seen = r, r.View()
+	x.mu.Unlock()
+	for {
+		changed := r.Changed()
+		x.mu.Lock()
+		x.catchUp()
+		if !hasIsland(x.seen) { // most clusters: do not wake for every entry
 			changed = nil
 		}
+		x.mu.Unlock()
 		select {
 		case <-changed:
 		case <-time.After(time.Second):
@@ -83,6 +77,55 @@ func (x *Crossings) Watch(ctx context.Context, r Replica) {
 			return
 		}
 	}
+}
+
+// catchUp notes the crossings up to the cluster's present state. The caller holds the lock.
+func (x *Crossings) catchUp() {
+	if x.cluster == nil {
+		return
+	}
+	before, now := x.seen, x.cluster.View()
+	x.seen = now
+	for sw := range now.Switches() {
+		if sw.Island != "" && hasCrossed(before, now, sw) {
+			x.note(sw.Name, before, now, isCutOff(now, sw.Island))
+		}
+	}
+	for was := range before.Switches() {
+		sw, _ := now.Switch(was.Name)
+		if was.Island != "" && was.Island != sw.GetIsland() && isCutOff(before, was.Island) {
+			x.note(was.Name, before, now, isCutOff(now, sw.GetIsland())) // that node's return will not end it
+		}
+	}
+}
+
+// hasCrossed reports whether a switch's island may have formed or ended between two states. Any number of
+// entries can lie between them: a node that catches up sees the start and end of a cut together, and one that
+// starts without a Raft snapshot sees the whole log at once.
+func hasCrossed(before, now *fsm.State, sw *fsmpb.Switch) bool {
+	was, known := before.Node(sw.Island)
+	is, _ := now.Node(sw.Island)
+	switch {
+	case was.GetCutOff() != is.GetCutOff(), was.GetCuts() != is.GetCuts():
+		return true
+	case was.GetIslandTakenIn() != is.GetIslandTakenIn(), before.Arriving(sw.Name) != now.Arriving(sw.Name):
+		return true
+	case known: // a process that has been replaced may have been an island
+		return was.BootId != is.GetBootId()
+	default: // there is no boot ID to compare, but a restart ends the node's sessions
+		return is != nil && hasEndedSession(now, sw)
+	}
+}
+
+// hasEndedSession reports whether the feed has the end of a switch's session on its island's node.
+func hasEndedSession(v *fsm.State, sw *fsmpb.Switch) (found bool) {
+	feed := v.Feed()
+	_ = feed.Scan(feed.Floor(), func(i fsm.FeedItem) bool {
+		r := i.Record()
+		found = r.Switch == sw.Name && r.GetSession().GetKind() == fsmpb.SessionChange_ENDED && r.GetSession().Node == sw.Island
+		return !found
+	})
+	return found
 }
 
 func isCutOff(v *fsm.State, node string) bool {
@@ -100,9 +143,8 @@ func hasIsland(v *fsm.State) bool {
 }
 
 // note remembers a switch's calls in two states, and in the events that a client may not have read.
+// The caller holds the lock.
 func (x *Crossings) note(sw string, before, now *fsm.State, open bool) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
 	c := x.recent(sw)
 	if c == nil {
 		c = &crossing{calls: make(map[string][]uint64), out: make(map[string]bool), had: make(map[string]featureSet)}
@@ -181,6 +223,7 @@ func (x *Crossings) of(sw, device string) (calls []uint64, had featureSet, out, 
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	x.catchUp() // a monitor can start before Watch has woken
 	c := x.recent(sw)
 	if c == nil {
 		return nil, had, false, false

@@ -18,8 +18,6 @@ type polled struct {
 func (p polled) View() *fsm.State         { return p.machine.View() }
 func (p polled) Changed() <-chan struct{} { return nil }
 
-// A node that catches up applies the start and the end of a cut together. The cut has ended its
-// clients' sessions all the same.
 func registerIsland() *fsmpb.Command {
 	return &fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsm.Node{Id: "n1", Level: fsm.MaxLevel}}}}
 }
@@ -61,6 +59,8 @@ func TestCrossingExpiresAfterTheIslandIsRemoved(t *testing.T) {
 	})
 }
 
+// A node that catches up applies the start and the end of a cut together. The cut has ended its
+// clients' sessions all the same.
 func TestCrossingIsNoticedAfterTheCutHasEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, crossed := cutOffIsland(t)
@@ -70,4 +70,47 @@ func TestCrossingIsNoticedAfterTheCutHasEnded(t *testing.T) {
 			t.Error("there is no crossing after the cut")
 		}
 	})
+}
+
+func bootIsland(boot string) *fsmpb.Command {
+	c := registerIsland()
+	c.GetPutNode().Node.BootId = boot
+	return c
+}
+
+// A node that starts without a Raft snapshot applies the whole log at once. A monitor can start on it before
+// the watch has woken.
+func TestCrossingIsNoticedByANodeThatHasJustStarted(t *testing.T) {
+	cut := &fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: &fsmpb.NodesReached{Term: 1, Lost: []string{"n1"}}}}
+	back := &fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: &fsmpb.NodesReached{Term: 1, Back: []string{"n1"}}}}
+	for name, c := range map[string]struct {
+		then []*fsmpb.Command
+		want bool
+	}{
+		"the island's node restarts": {[]*fsmpb.Command{bootIsland("second")}, true},
+		"it is cut off":              {[]*fsmpb.Command{cut}, true},
+		"it has returned":            {[]*fsmpb.Command{cut, back}, true},
+		"it has only started":        {nil, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFeatures(t, 1024)
+				var x Crossings
+				go x.Watch(t.Context(), polled{machine: f.machine})
+				synctest.Wait()
+				f.apply(bootIsland("first"))
+				f.apply(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.MaxLevel}}})
+				f.apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "pbx", Protocol: "csta", Island: "n1"}}}})
+				f.apply(&fsmpb.Command{Kind: &fsmpb.Command_OpenSession{OpenSession: &fsmpb.OpenSession{
+					Switch: "pbx", Identity: "client", Attach: &fsmpb.AttachSession{Node: "n1", Nonce: "1"},
+				}}})
+				for _, command := range c.then {
+					f.apply(command)
+				}
+				if _, _, _, got := x.of("pbx", "1000"); got != c.want {
+					t.Errorf("there is a crossing: %t, want %t", got, c.want)
+				}
+			})
+		})
+	}
 }
