@@ -118,8 +118,7 @@ func (r *review) checkIdentity(e receipt) {
 	if r.mayNameAnotherCall(e) {
 		return
 	}
-	// Before the last messagesLost, the match may be wrong: a repair queues calls in any order, and the summaries are equal.
-	if r.fidelity != Relayed && e.name == "Queued" && e.notices < len(r.notices) {
+	if r.mayBeSwapped(e) {
 		sent = nil
 	}
 	if problem := x.checkCaller(r.paired, e.message); problem != "" {
@@ -144,6 +143,22 @@ func (r *review) checkIdentity(e receipt) {
 			return
 		}
 	}
+}
+
+// mayBeSwapped reports whether a received event may be matched with its like of another call. A repair brings a
+// device's simultaneous calls in any order, and events that are not relayed are matched by their summaries.
+func (r *review) mayBeSwapped(e receipt) bool {
+	sent := r.matches[e.message]
+	if sent == nil || r.fidelity == Relayed || e.notices == len(r.notices) {
+		return false
+	}
+	x, first := &r.identities, r.paired[e.call]
+	return slices.ContainsFunc(r.sent, func(like *message) bool {
+		if like.call == sent.call || like.summary() != sent.summary() || !r.lives[like.call].overlaps(r.lives[sent.call]) {
+			return false
+		}
+		return first == "" || x.family(first) == x.family(like.call)
+	})
 }
 
 // mayNameAnotherCall reports whether the terms exempt an event after a gap from checkIdentity.

@@ -73,6 +73,13 @@ type lifetime struct {
 	returned bool // after an earlier stay, whose end a client may receive late
 }
 
+// overlaps reports whether the device was in both calls at once. Either lifetime may be nil.
+func (l *lifetime) overlaps(o *lifetime) bool {
+	return l != nil && o != nil && !l.endedBefore(o.from) && !o.endedBefore(l.from)
+}
+
+func (l *lifetime) endedBefore(t time.Time) bool { return !l.to.IsZero() && l.to.Before(t) }
+
 // NewJudge returns a Judge for a client that monitors devices without calls.
 func NewJudge(devices []string, f Fidelity) *Judge {
 	j := &Judge{

@@ -103,6 +103,29 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+// The client's ID 8 is the switch's call 2, as the external party's event shows.
+func TestOnlyARepairSwapsSimultaneousCalls(t *testing.T) {
+	const (
+		swapped = "< Failed 8, < Failed 7, "
+		party   = "> ConnectionCleared 2 +15550002, < ConnectionCleared 8 +15550002"
+	)
+	for name, c := range map[string]struct{ script, want string }{
+		"failed calls":  {"> Failed 1, > Failed 2, " + swapped + "lost, " + party, ""},
+		"queued calls":  {"> Queued 1, > Queued 2, < Queued 8, < Queued 7, lost, " + party, ""},
+		"no repair":     {"> Failed 1, > Failed 2, " + swapped + party, "two calls"},
+		"after it":      {"lost, > Failed 1, > Failed 2, " + swapped + party, "two calls"},
+		"one at a time": {"> Failed 1, > ConnectionCleared 1, > Failed 2, < Failed 8, < ConnectionCleared 8, < Failed 8, lost", "two calls"},
+		"a third call":  {"> Delivered 3, < Delivered 8, > Failed 1, > Failed 2, " + swapped + "lost", "two calls"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			got := play(c.script, Modelled, []promise.Check{promise.NoLoss, promise.KeepsID})
+			if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+				t.Errorf("%s: problems %q, want %q", name, got, c.want)
+			}
+		})
+	}
+}
+
 func TestLostEventNeedsAGapOfItsOwnDevice(t *testing.T) {
 	at := func(seconds int64) time.Time { return time.Unix(seconds, 0) }
 	gaps := Gaps{{From: at(10), To: at(20), Devices: []string{"100"}}, {From: at(30), To: at(40), Devices: []string{"101"}}}
