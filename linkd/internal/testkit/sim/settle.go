@@ -75,10 +75,12 @@ func (w *world) settle(ep *episodeRun) {
 // isStill pauses the traffic once the cluster is whole, and reports whether nothing is in flight any more.
 func (s *settling) isStill() bool {
 	w := s.w
+	why := w.incomplete()
+	// That can take time, in which a probe makes a busy queue move. Nothing from here to the judges may.
 	if seq := w.switchSeq(); seq != s.seq {
 		s.seq, s.quiet = seq, time.Now()
 	}
-	if why := w.incomplete(); why != "" {
+	if why != "" {
 		s.whole, s.lacks = time.Now(), why
 		return false
 	}
