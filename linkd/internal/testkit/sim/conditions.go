@@ -38,6 +38,9 @@ func hasLateMonitors(s *situation) bool { return s.lag > 0 }
 func hasNamesake(s *situation) bool     { return s.client.namesake }
 func islandFormed(s *situation) bool    { return s.islandFormed }
 
+// mayHaveBeenIsland reports whether the other nodes must assume that an island has served clients.
+func mayHaveBeenIsland(s *situation) bool { return s.islandFormed || s.islandRestarted }
+
 func hasFault(kinds ...Kind) func(*situation) bool {
 	return func(s *situation) bool { return s.e.has(kinds...) }
 }

@@ -50,7 +50,7 @@ var streamsAndCalls = []exception{
 	},
 	{
 		name: "island-restates-calls", check: promise.LegalOnConnecting,
-		when:   islandFormed,
+		when:   mayHaveBeenIsland,
 		reason: withheld("../guides/sites.md", "find the island's calls on reconnecting"),
 	},
 	{

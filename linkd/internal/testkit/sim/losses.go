@@ -24,7 +24,8 @@ const (
 type lossRecord struct {
 	gaps    []*fsmpb.Outage // that were listed or extended
 	reports []gapReport
-	// feedIsWhole is false if the feed has dropped records, or an island has replaced it.
+	// feedIsWhole is false if the feed has dropped records, or an island has replaced it. So it is after a restart
+	// of the island's node: the feed reports no gap of a device whose monitors have ended with their sessions.
 	feedIsWhole bool
 	ownLoss     time.Time // when the T-Server alone lost events; zero if it did not
 }
@@ -54,7 +55,7 @@ func (d *domain) readLosses(v *fsm.State) {
 		}
 		return true
 	})
-	l.feedIsWhole = err == nil && !d.w.islandFormed.Load()
+	l.feedIsWhole = err == nil && !d.w.islandFormed.Load() && !d.w.islandRestarted.Load()
 	if a := lastClientLoss(v); a.GetId() != d.checked.alarm {
 		l.ownLoss = time.UnixMilli(a.GetRaisedMs())
 	}

@@ -127,6 +127,9 @@ func (m *machine) started(p *process, n *node.Node) {
 	if err := n.Raft().ReloadConfig(c); err != nil {
 		m.w.fail("configure Raft on %s: %v", m.id, err)
 	}
+	if m.w.o.Island && m == m.w.machines[islandVoter] {
+		m.w.islandRestarted.Store(true)
+	}
 	p.node.Store(n)
 }
 

@@ -183,6 +183,7 @@ func (w *world) close(ep *episodeRun, verdicts map[*domain]streams.Verdict) {
 		d.acceptLosses(view)
 	}
 	w.islandFormed.Store(false)
+	w.islandRestarted.Store(false)
 	w.settled.Store(new(time.Now()))
 	w.control.resume(next)
 	w.hotDesk.changeUser()

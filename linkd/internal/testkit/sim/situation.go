@@ -70,6 +70,8 @@ type situation struct {
 	gap    bool // the cluster has listed a gap of the switch
 	// islandFormed says that the island's node was partitioned.
 	islandFormed bool
+	// islandRestarted says that it has started a new process.
+	islandRestarted bool
 }
 
 // note records an observation. It does nothing before the first episode.
@@ -88,7 +90,7 @@ func (d *domain) situation(ep *episodeRun, client conduct) *situation {
 	defer ep.mu.Unlock()
 	return &situation{
 		plan: ep.plans[d], course: ep.course, client: client, began: ep.began,
-		gap: len(d.losses.gaps) > 0, islandFormed: d.w.islandFormed.Load(),
+		gap: len(d.losses.gaps) > 0, islandFormed: d.w.islandFormed.Load(), islandRestarted: d.w.islandRestarted.Load(),
 	}
 }
 
