@@ -436,6 +436,9 @@ const (
 
 	// LevelStalledLog: the sessions' deadlines start again if one of them has passed while commits were stalled.
 	LevelStalledLog = 18
+
+	// LevelPartyOrder: a device's snapshot does not overtake the waiting facts that name the device as a party.
+	LevelPartyOrder = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -4,6 +4,7 @@
 //	tracks.go       the entry points
 //	known.go        the call IDs that need no decision
 //	pass.go         the facts that wait, and their release
+//	order.go        the facts that must keep their order
 //	sighting.go     the evidence in facts
 //	orphans.go      the evidence in the state
 //	consultation.go the primary call of a consultation after a gap

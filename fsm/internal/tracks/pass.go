@@ -11,15 +11,16 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Facts keep their order within each device and within each call ID, and are otherwise independent. So
-// a fact waits only for its own call IDs to be decided, and for earlier facts of its device or its IDs.
-
 // row is a waiting fact, or the present one.
 type row struct {
 	*fsmpb.WaitingFact
 	stored bool
 	forced bool     // it cannot wait any longer
 	tracks []*track // of its undecided call IDs
+
+	// From LevelPartyOrder:
+	parties []string // the devices that it can add to a call
+	resyncs bool     // it is a snapshot that replaces its device's calls
 
 	leavesUnknown bool // it is an exit from a track that has had no other events
 
@@ -29,22 +30,6 @@ type row struct {
 
 func (r *row) waits() bool {
 	return !r.forced && (len(r.primaryAwaited) > 0 || slices.ContainsFunc(r.tracks, (*track).waits))
-}
-
-// keys are the devices and call IDs of some rows. They are only looked up.
-type keys map[key]bool
-
-type key struct{ device, callID string }
-
-func (k keys) add(r *row) {
-	k[key{device: r.Device}] = r.Device != ""
-	for _, id := range r.Calls {
-		k[key{callID: id}] = true
-	}
-}
-
-func (k keys) meet(r *row) bool {
-	return k[key{device: r.Device}] || slices.ContainsFunc(r.Calls, func(id string) bool { return k[key{callID: id}] })
 }
 
 // pass decides as many tracks as the evidence allows, and releases their facts.
@@ -69,6 +54,12 @@ func (t *Tracks) run(src *callmodel.Source, present *row, force func(*row) bool)
 	if len(rows) >= maxWaiting && present != nil {
 		rows[0].forced = true
 	}
+	if present != nil {
+		rows = append(rows, present)
+	}
+	for _, r := range rows {
+		r.findParties(src)
+	}
 	if present != nil || force != nil {
 		rows = affected(rows, present)
 	}
@@ -84,21 +75,22 @@ func (t *Tracks) run(src *callmodel.Source, present *row, force func(*row) bool)
 	t.relay.SetSource(src)
 }
 
-// affected selects the rows for which a pass can change something: the present one, which it appends, those
-// that are forced or await its snapshot, and all that are connected with them by devices and call IDs.
+// affected selects the rows for which a pass can change something: the present one, those that are forced
+// or await its snapshot, and all that are connected with them by their keys.
 func affected(rows []*row, present *row) []*row {
-	if present != nil {
-		rows = append(rows, present)
-	}
 	if len(rows) == 1 && present != nil {
 		return rows
 	}
 	compares := present != nil && present.Fact.GetDeviceSnapshot() != nil
 	reached, selected := make(keys), make(map[*row]bool) // only looked up
+	isAffected := func(r *row) bool {
+		hasEvidence := compares && slices.Contains(r.Awaited, present.Device) || reached.resyncAny(r.Awaited)
+		return r == present || r.forced || hasEvidence || reached.meet(r)
+	}
 	for grown := true; grown; {
 		grown = false
 		for _, r := range rows {
-			if !selected[r] && (r == present || r.forced || compares && slices.Contains(r.Awaited, present.Device) || reached.meet(r)) {
+			if !selected[r] && isAffected(r) {
 				reached.add(r)
 				selected[r], grown = true, true
 			}
@@ -155,7 +147,7 @@ func (p *pass) gather(rows []*row) {
 		if r.tracks, r.leavesUnknown = nil, false; p.isOutdated(r) {
 			continue
 		}
-		if s := r.Fact.GetDeviceSnapshot(); s.GetCallsKnown() || s.GetUnknownDevice() {
+		if hasAllCalls(r.Fact.GetDeviceSnapshot()) {
 			if p.compared == nil {
 				p.compared = make(map[string]bool)
 			}
