@@ -1,6 +1,10 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/promise"
+)
 
 // All nodes restart without a Raft snapshot. No island forms, but the others cannot know that, so they correct
 // the client's new monitors.
@@ -8,5 +12,19 @@ func TestClientIsCorrectedAfterARestartOfTheIslandsNode(t *testing.T) {
 	outage := Episode{{Outage, 0, 0, 3000, 0}}
 	for seed := range uint64(3) {
 		mustHold(t, Options{Seed: 1 + seed, Island: true, LongLog: true, Episodes: []Episode{outage, outage}})
+	}
+}
+
+func TestRestartOfTheIslandsNodeAllowsCorrectionsButClearsNoCall(t *testing.T) {
+	for _, restarted := range []bool{false, true} {
+		s := situationOf(Options{Island: true}, Episode{{Crash, 0, 0, 100, 0}})
+		s.islandRestarted = restarted
+		allowed := make(map[promise.Check]bool)
+		for _, a := range s.allowances() {
+			allowed[a.Check] = true
+		}
+		if allowed[promise.LegalOnConnecting] != restarted || allowed[promise.KeepsCalls] {
+			t.Errorf("restarted %t: corrections are allowed: %t, and clearing a live call: %t", restarted, allowed[promise.LegalOnConnecting], allowed[promise.KeepsCalls])
+		}
 	}
 }
