@@ -62,6 +62,12 @@ var pauses = []exception{
 		reason: withheld("links.md", "takes over with the missed events after 15 s"),
 	},
 	{
+		name: "no-standby-notices-missing-events", check: promise.ShortPause,
+		when:   func(s *situation) bool { return s.o.speaksCSTA() && !s.o.hot() },
+		by:     func(s *situation) time.Duration { return s.e.lengthOf(LinkStopsEvents) },
+		reason: withheld("links.md", "if a hot standby has meanwhile received events for at least three devices"),
+	},
+	{
 		name: "asterisk-without-events", check: promise.ShortPause,
 		when: func(s *situation) bool { return s.o.Protocol == Asterisk },
 		by: func(s *situation) time.Duration {
