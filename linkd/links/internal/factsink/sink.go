@@ -229,8 +229,13 @@ func (s *Sink) commit(f *fsmpb.Fact) {
 	}
 }
 
-// propose dates and numbers a fact, and hands it to the stream.
+// propose dates and numbers a fact, and hands it to the stream. Once the context has ended, facts may have been
+// dropped, and no later one may follow such a hole.
 func (s *Sink) propose(f *fsmpb.Fact) {
+	if s.ctx.Err() != nil {
+		s.noteUnsent()
+		return
+	}
 	driver.Date(f, s.o.SteadyMS)
 	s.noteSilence(f)
 	if f.ReceivedMs == 0 || f.SilentMs != 0 {
