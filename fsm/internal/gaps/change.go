@@ -3,9 +3,11 @@ package gaps
 import (
 	"cmp"
 	"iter"
+	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
 )
 
 // Only the resync shows whether a change of leader or link has lost events. Until its end, GapList.Change
@@ -111,6 +113,47 @@ func (t *Lists) openChange(l list) {
 	default:
 		l.open(l.Change, t.nowMS())
 	}
+}
+
+// openLossyChange is openChange for a change that has lost events. A CSTA link that has stopped its events still
+// returns snapshots, so gaps of single devices can have begun and ended since. The change's gap includes their time.
+func (t *Lists) openLossyChange(l list) {
+	if t.Level < state.LevelOverlappedGaps || !state.SpeaksCSTA(t.Switches.At(l.Switch)) {
+		t.openChange(l)
+		return
+	}
+	t.reopenOverlapped(l)
+	t.openChange(l)
+	if l.Change.FromMs >= l.last().FromMs {
+		return
+	}
+	before := &fsmpb.Outage{Cause: l.Change.Cause, Detail: l.Change.Detail, Devices: t.allDevices(l)}
+	t.fillSince(l, l.Change.FromMs, before)
+	for i, g := range l.Gaps {
+		if t.understates(l, g) {
+			l.Gaps[i] = proto.CloneOf(g)
+			l.Gaps[i].Devices = before.Devices
+		}
+	}
+}
+
+// reopenOverlapped makes the last confirmed gap that of the change, if it understates the change's loss.
+func (t *Lists) reopenOverlapped(l list) {
+	confirmed := list{&fsmpb.GapList{Gaps: slices.Clone(l.Gaps)}}
+	confirmed.withdraw()
+	if !t.understates(l, confirmed.last()) {
+		return
+	}
+	g := proto.CloneOf(confirmed.last())
+	g.ToMs = 0
+	g.Cause, g.Detail, g.SeenUntilMs = l.Change.Cause, l.Change.Detail, l.Change.SeenUntilMs
+	l.Gaps = append(confirmed.Gaps[:len(confirmed.Gaps)-1], g)
+}
+
+// understates reports whether a gap, which may be nil, has ended within the change's gap and lacks some devices.
+func (t *Lists) understates(l list, g *fsmpb.Outage) bool {
+	endedWithin := g.GetToMs() > max(l.Change.FromMs, l.SinceMs) && g.ToMs <= t.nowMS()+1
+	return endedWithin && g.Cause != causeRestore && g.Devices < t.allDevices(l)
 }
 
 // interrupt opens a gap of switches whose calls have changed without their events.

@@ -97,7 +97,7 @@ func (t *Lists) openFor(l list, fault *fsmpb.Outage, b blame) {
 		if fault.Cause == causeServer {
 			l.Change.FromMs = min(l.Change.FromMs, fault.FromMs)
 		}
-		t.openChange(l)
+		t.openLossyChange(l)
 	case l.isOpen():
 	case t.continues(l.last(), fault):
 		l.last().ToMs = 0

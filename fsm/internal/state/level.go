@@ -439,6 +439,12 @@ const (
 
 	// LevelPartyOrder: a device's snapshot does not overtake the waiting facts that name the device as a party.
 	LevelPartyOrder = 18
+
+	// LevelListedCalls: a client's snapshot that shows another call under a known ID adds no party to the known call.
+	LevelListedCalls = 18
+
+	// LevelOverlappedGaps: the gap of a CSTA link's change reaches back to its last event, across other gaps.
+	LevelOverlappedGaps = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -41,6 +42,28 @@ func (t *Relay) awaitListed(name, device string) {
 	if c := t.byCallID(name); t.src.RanksCalls && t.current(c) && state.PartIn(c, device) == nil {
 		t.edit(c, func(c *fsmpb.RelayedCall) { t.await(c, device, listedState) })
 	}
+}
+
+// listsAnotherCall reports whether a device's snapshot contradicts the call that has the listed ID. The switch has
+// then reused the ID, and the response has overtaken the first call's end, as on a link that has stopped its events.
+func (t *Relay) listsAnotherCall(listed *fsmpb.SnapshotCall, device string) bool {
+	c := t.byCallID(listed.GetCall())
+	if t.Level < state.LevelListedCalls || c == nil {
+		return false
+	}
+	if linked := callmodel.CompareLinkage(c.Linkage, listed.Linkage); linked != 0 {
+		return linked < 0
+	}
+	far := t.partyID(listed.Far)
+	if far == "" || t.callerOf(c) == "" {
+		return false
+	}
+	return !t.hasParty(c, device) && !t.hasParty(c, far)
+}
+
+// hasParty reports whether any message has shown a device in a call.
+func (t *Relay) hasParty(c *fsmpb.RelayedCall, device string) bool {
+	return t.isCaller(c, device) || t.wasParty(c, device) || state.PartIn(c, device) != nil || t.awaits(c, device)
 }
 
 // await notes that a message shows a device in a call, which the caller owns, before the device's stream does.

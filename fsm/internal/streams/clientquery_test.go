@@ -1,6 +1,7 @@
 package streams_test
 
 import (
+	"cmp"
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -38,5 +39,37 @@ func TestResponseToAQueryCountsOnlyIfItsDifferenceLasts(t *testing.T) {
 	r.Pass(5 * state.Second)
 	if dnd, _ := report(true); !dnd {
 		t.Error("the lasting difference was not applied")
+	}
+}
+
+// The link has stopped its events, so a snapshot shows the next call under x before the first one has ended.
+func TestSnapshotOfAnotherCallAddsNoPartyToTheCallWithItsID(t *testing.T) {
+	for name, c := range map[string]struct {
+		level                  uint32
+		first, second, far, id string
+	}{
+		"another linkage ID": {level: state.LevelListedCalls, first: "L1", second: "L2", id: "2"},
+		"other parties":      {level: state.LevelListedCalls, far: "+2", id: "2"},
+		"a lagging monitor":  {level: state.LevelListedCalls, far: "+1", id: "1"},
+		"the same linkage":   {level: state.LevelListedCalls, first: "L1", second: "L1", far: "+2", id: "1"},
+		"a closed level":     {level: state.LevelListedCalls - 1, far: "+2", id: "1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, "")
+			r.Raise(c.level)
+			r.Copies("100: Delivered x/100 calling=+1 called=100 local=alerting linkage=" + c.first)
+			intent := r.Client()(&fsmpb.Request{Service: fsmpb.Service_RELAYED, Device: "200", Relay: &fsmpb.Relay{Name: "SnapshotDevice", Query: true}})
+			listed := &fsmpb.SnapshotCall{Call: "x", State: fsmpb.ConnectionState_ALERTING, Linkage: c.second}
+			if c.far != "" {
+				listed.Far = fsmtest.Party(c.far)
+			}
+			r.Fact(&fsmpb.Fact{Verbatim: &fsmpb.Verbatim{Calls: []string{"x"}}, Body: &fsmpb.Fact_Outcome{Outcome: &fsmpb.Outcome{
+				Intent: intent, Result: fsmpb.OutcomeResult_DONE,
+				Reported: &fsmpb.DeviceSnapshot{Device: "200", CallsKnown: true, Calls: []*fsmpb.SnapshotCall{listed}},
+			}}})
+			r.Copies("100: ConnectionCleared x/100 local=null").Seen()
+			r.Copies("200: Delivered x/200 called=200 local=alerting cause=newCall calling=" + cmp.Or(c.far, "+2") + " linkage=" + c.second)
+			r.want("200: delivered " + c.id + "/200")
+		})
 	}
 }

@@ -68,7 +68,9 @@ func (t *Relay) Response(i *fsmpb.Intent, o *fsmpb.Outcome, done *fsmpb.RequestD
 	}
 	done.Verbatim = t.Translate(!watched)
 	for _, listed := range o.Reported.GetCalls() {
-		t.awaitListed(listed.GetCall(), t.queried)
+		if !t.listsAnotherCall(listed, t.queried) {
+			t.awaitListed(listed.GetCall(), t.queried)
+		}
 	}
 	t.awaitListed(o.Connection.GetCall(), t.queried)
 }
