@@ -198,6 +198,12 @@ var service = []exception{
 		reason: withheld("guarantees.md", "a failover ends an open routing dialogue"),
 	},
 	{
+		name: "island-ends-the-routers-session", check: promise.Routed,
+		when:   func(s *situation) bool { return s.islandRestarted },
+		reach:  fromEpisodeStart,
+		reason: withheld("../guides/sites.md", "callers who wait for a router there take the default route"),
+	},
+	{
 		name: "switch-stops-waiting", check: promise.Routed,
 		when: func(s *situation) bool { return s.e.length() > routeWait/2 },
 		reach: func(s *situation, a *promise.Allowance) {
