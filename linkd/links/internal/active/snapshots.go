@@ -141,12 +141,23 @@ func (s *snapshots) ofRequests(v *fsm.State) (w worklist) {
 			continue
 		}
 		for _, x := range subjects(i.Request) {
-			if x.device != "" {
+			if x.device != "" && !s.canWait(v, i, x.device) {
 				w.devices = append(w.devices, x.device)
 			}
 		}
 	}
 	return w
+}
+
+// canWait reports whether a request leaves its device's recheck postponed. One that names no call is sent
+// without a snapshot, and the switch's response is its outcome.
+func (s *snapshots) canWait(v *fsm.State, i *fsm.Intent, device string) bool {
+	q := i.Request
+	if q.First.GetCall() != 0 || len(q.Relay.GetCalls()) > 0 || awaitsNames(v, i) {
+		return false
+	}
+	d, ok := v.Device(s.link.sw, device)
+	return ok && s.link.postponesRecheck(v, d)
 }
 
 // ofMonitors lists up to n devices whose snapshots MonitorStarts await.

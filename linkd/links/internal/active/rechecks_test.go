@@ -1,0 +1,61 @@
+package active_test
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/transport/switchsim"
+)
+
+// takeOverStoppedLink stops the events of l1, and has the follower that stands by on it replace the leader.
+func takeOverStoppedLink(r *linktest.Rig) {
+	next := "b"
+	if r.Nodes["b"].Link("l1").State != links.StandingBy {
+		next = "c"
+	}
+	r.Fault(switchsim.Fault{Kind: "deafen", Link: 1})
+	r.Nodes["a"].Kill()
+	r.Leads(next)
+}
+
+func forwardTo(n int) *fsmpb.Request {
+	return &fsmpb.Request{
+		Service: fsmpb.Service_SET_FORWARDING, Device: "1900", Option: "forwardBusy", On: true,
+		Destination: fmt.Sprintf("+1900555%04d", n),
+	}
+}
+
+// The stopped link still carries out requests and returns snapshots, which are ahead of its events.
+func TestRequestsOnAStoppedLinkCauseNoGap(t *testing.T) {
+	for name, unanswered := range map[string]int{"all answered": -1, "one unanswered": 5} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := linktest.NewUnstarted(t, nil, "a", "b", "c")
+				defer r.Close()
+				r.Configure("resync_rate", "100")
+				r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
+				start := r.Now()
+				takeOverStoppedLink(r)
+				for n, device := range []string{"1901", "1902", "1903"} {
+					r.Do(switchsim.Move{Action: "inbound", Device: fmt.Sprint("+1900555100", n), To: device})
+				}
+				for n := range 40 {
+					if n == unanswered {
+						r.Fault(switchsim.Fault{Kind: "mute", Services: []string{"SetForwarding"}, Execute: true, Count: 1})
+					}
+					r.Request(forwardTo(n))
+					time.Sleep(700 * time.Millisecond)
+				}
+				r.Await(0, "the other link", linktest.LinkUp("l2"))
+				if gaps := r.ReportedGaps(start.Feed); len(gaps) > 0 {
+					t.Errorf("gaps were reported: %v", gaps)
+				}
+			})
+		})
+	}
+}
