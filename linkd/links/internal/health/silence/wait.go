@@ -55,8 +55,10 @@ type wait struct {
 	scouted bool
 	// recovery is when others became recovered.
 	recovery time.Duration
-	// delivery is when TCP was first seen to work in both directions after that; 0: it was not.
+	// delivery is when the first event arrived after that, with no probe known to be under way; 0: none has.
 	delivery time.Duration
+	// mayBeOneWay is true if the send queue was invisible then. Each direction has its own retransmissions.
+	mayBeOneWay bool
 	// mayHaveArrived is true once TCP has acknowledged the probe, or if that cannot be seen.
 	mayHaveArrived bool
 	// reopened is since when scouts have worked on the connection's own route; 0: the last one has not.
@@ -123,17 +125,20 @@ func (w *wait) routeFails() {
 
 // expectedBy returns until when the connection may resume with events that no other has.
 func (w *wait) expectedBy() time.Duration {
+	retransmitted := min(retransmittedBy(w.recovery), w.limit)
 	switch {
 	case w.others == working, w.others == restarted:
 		return 0
 	case w.others != recovered:
 		return w.limit
+	case w.delivery > 0 && w.mayBeOneWay:
+		return max(w.delivery+catchUp, retransmitted)
 	case w.delivery > 0:
 		return w.delivery + catchUp
 	case w.reopened > 0 && w.mayBeForgotten(): // the outage may have resumed, so the next scouts decide
 		return w.limit
 	}
-	return min(retransmittedBy(w.recovery), w.limit)
+	return retransmitted
 }
 
 // isExpected allows a nil wait. It does not need a silence, because a new connection can work before that.

@@ -92,8 +92,12 @@ func (w *Watch) Responded(at time.Time) {
 // Received notes an event that does not count as a response.
 func (w *Watch) Received() {
 	w.duringWait(func(x *wait) {
-		if x.others == recovered && x.delivery == 0 && w.socket.sendQueue() != unacknowledged {
+		if x.others != recovered || x.delivery != 0 {
+			return
+		}
+		if queue := w.socket.sendQueue(); queue != unacknowledged {
 			x.delivery = x.age()
+			x.mayBeOneWay = queue == invisible
 		}
 	})
 }
