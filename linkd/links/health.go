@@ -60,6 +60,12 @@ func (o healthOwner) OtherCovers(since time.Time) (covers, awaited bool) {
 	return o.link.m.placer.FollowerCovers(o.config.Switch, since)
 }
 
+func (o healthOwner) ExpectsStandby() bool {
+	others := slices.DeleteFunc(o.link.siblingNames(), func(name string) bool { return name == o.link.name })
+	isOther := func(name string) bool { return slices.Contains(others, name) }
+	return slices.ContainsFunc(localLinks{o.link.m}.Expected(), isOther) || o.link.m.placer.Expects(others)
+}
+
 func (o healthOwner) Changed() {
 	o.link.wake.Raise()
 	o.link.m.wake()

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/fitness"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 	"github.com/holdline/holdline/linkd/links/internal/selection"
 	"github.com/holdline/holdline/linkd/links/internal/work"
 )
@@ -277,18 +278,22 @@ func (e *Examiner) fail(err error) {
 }
 
 // standbyCovers reports whether this is the active link, and a hot standby still has the monitors that it has
-// lost. That standby has every event, whereas new monitors here would leave a gap.
+// lost. That standby has every event, whereas new monitors here would leave a gap. After an outage, the
+// standby can be silent for longer than this link, so its retransmission is awaited.
 func (e *Examiner) standbyCovers() bool {
 	if !e.delayed.inEpoch() || !e.o.Owner.Settings().Hot {
 		return false
 	}
 	began := time.Now()
 	for {
+		expected := e.o.Owner.ExpectsStandby() // first, so that one which resumes now is expected or covers
 		covers, awaited := e.o.Owner.OtherCovers(began)
 		if covers {
 			return true
 		}
-		if !awaited || time.Since(began) >= coverWait || !e.pause(examinePause/4) {
+		waited := time.Since(began)
+		mayCover := expected && waited < silence.Longest || awaited && waited < coverWait
+		if !mayCover || !e.pause(examinePause/4) {
 			return false
 		}
 	}

@@ -33,6 +33,8 @@ type Owner interface {
 	// OtherCovers reports whether a hot standby, on any node, is known to have kept its monitors since
 	// some time. awaited is true if such a report may still come.
 	OtherCovers(since time.Time) (covers, awaited bool)
+	// ExpectsStandby reports whether a silent hot standby on another link may still resume with all events.
+	ExpectsStandby() bool
 	// MonitorDenied takes each monitor that the switch ends, or refuses for what may be a limit. It must not wait.
 	MonitorDenied(*fsmpb.UpstreamMonitor)
 	// Listen has the connection deliver its facts to a sink, if its role is Standby.

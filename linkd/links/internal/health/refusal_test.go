@@ -131,6 +131,30 @@ func TestCoveringStandbyLosesNothingToARefusingLink(t *testing.T) {
 	}
 }
 
+// After an outage, the leader can read that its monitors have ended before the standby's retransmission arrives.
+func TestSilentStandbyLosesNothingToEndedMonitors(t *testing.T) {
+	for _, later := range []time.Duration{0, 1500 * time.Millisecond} {
+		t.Run(later.String(), func(t *testing.T) {
+			refusalCase{}.run(t, func(r *linktest.Rig) {
+				const outage = 6 * time.Second
+				r.OneCall() // a busy link is probed as soon as it falls silent
+				start := r.Now()
+				r.Fault(switchsim.Fault{Kind: "late", Link: 1, Seconds: outage.Seconds()})
+				r.Fault(switchsim.Fault{Kind: "late", Link: 2, Seconds: (outage + later).Seconds()})
+				r.Fault(switchsim.Fault{Kind: "stopmonitor", Link: 1})
+				r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+				time.Sleep(3 * outage)
+				if gaps := r.ReportedGaps(start.Feed); len(gaps) > 0 {
+					r.T.Fatalf("gaps were reported: %v", gaps)
+				}
+				if n := r.SameEvents(start); n == 0 {
+					r.T.Error("no event was compared")
+				}
+			})
+		})
+	}
+}
+
 func TestMonitorsThatEndOneByOneLeaveNoGap(t *testing.T) {
 	refusalCase{}.run(t, func(r *linktest.Rig) {
 		start := r.Now()

@@ -55,6 +55,12 @@ func (t *term) lingerEndsSoon(name string) bool {
 	return lost.GetSinceMs()+fsm.Linger(sw)-nowMS < lingerLead.Milliseconds()
 }
 
+// Expects reports whether this node leads, and a possible successor expects one of some links to resume.
+func (p *Placer) Expects(links []string) bool {
+	t := p.term.Load()
+	return t != nil && t.expects(links)
+}
+
 // expects reports whether a possible leader expects one of some links to resume.
 func (t *term) expects(links []string) bool {
 	for _, node := range t.possibleLeaders() {
