@@ -72,12 +72,12 @@ func lastClientLoss(v *fsm.State) (last *fsmpb.Alarm) {
 }
 
 // listedGaps gives each gap its devices. The list only counts them, so they are those that the feed has
-// reported during the gap.
+// reported during the gap. A gap of all devices that runs into the next one is reported with that.
 func (d *domain) listedGaps() (all streams.Gaps) {
 	for i, g := range d.losses.gaps {
 		listed := streams.Gap{From: time.UnixMilli(g.FromMs), To: time.UnixMilli(g.ToMs)}
 		for _, device := range d.monitored {
-			if !d.losses.feedIsWhole || d.losses.isReported(d.dn(device), i) {
+			if !d.losses.feedIsWhole || d.losses.isReported(d.dn(device), i, d.lastOfRun(i)) {
 				listed.Devices = append(listed.Devices, device)
 			}
 		}
@@ -86,10 +86,20 @@ func (d *domain) listedGaps() (all streams.Gaps) {
 	return all
 }
 
-func (l lossRecord) isReported(device string, gap int) bool {
-	g, isLast := l.gaps[gap], gap == len(l.gaps)-1
+// lastOfRun returns the index of the gap that ends an unbroken run, in which all earlier gaps count all devices.
+func (d *domain) lastOfRun(first int) int {
+	gaps, last := d.losses.gaps, first
+	for last+1 < len(gaps) && gaps[last].ToMs == gaps[last+1].FromMs && int(gaps[last].Devices) >= len(d.monitored) {
+		last++
+	}
+	return last
+}
+
+// isReported reports whether the feed has a device's report between the start of one gap and the end of another.
+func (l lossRecord) isReported(device string, first, last int) bool {
+	isOpenEnded := last == len(l.gaps)-1
 	return slices.ContainsFunc(l.reports, func(r gapReport) bool {
-		isInGap := r.at.UnixMilli() >= g.FromMs && (isLast || r.at.Add(-reportLag).UnixMilli() <= g.ToMs)
+		isInGap := r.at.UnixMilli() >= l.gaps[first].FromMs && (isOpenEnded || r.at.Add(-reportLag).UnixMilli() <= l.gaps[last].ToMs)
 		return isInGap && (r.device == "" || r.device == device)
 	})
 }
