@@ -1,11 +1,14 @@
 package setup
 
 import (
+	"fmt"
 	"maps"
 	"os/exec"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/linkd/internal/testkit/fixture"
 )
 
 const (
@@ -72,6 +75,21 @@ func TestProxyReachesEveryServingVoter(t *testing.T) {
 			t.Errorf("%v: %s", err, out)
 		}
 	}
+}
+
+func TestProxyChecksHealthOverHTTPSIfTheNodesServeIt(t *testing.T) {
+	h := newHost(t)
+	h.installed()
+	h.edit(Changes{Listener: csta})
+	h.must(Options{From: "etc/linkd.hcl", HAProxy: "192.0.2.8"})
+	if text := h.files()["holdline/haproxy-192.0.2.8/haproxy.cfg"]; text == "" || strings.Contains(text, "check-ssl") {
+		t.Errorf("want plain health checks:\n%s", text)
+	}
+	cert, key := fixture.Certificate(t, "192.0.2.1")
+	h.write("etc/linkd.hcl", h.files()["etc/linkd.hcl"]+fmt.Sprintf("https {\ncert = %q\nkey = %q\n}\n", cert, key))
+	h.must(Options{From: "etc/linkd.hcl", HAProxy: "192.0.2.9"})
+	contains(t, h.files()["holdline/haproxy-192.0.2.9/haproxy.cfg"], "default-server check-ssl ca-file /etc/haproxy/ca.pem")
+	contains(t, h.out.String(), "Copy the certificate of that CA to /etc/haproxy/ca.pem")
 }
 
 func TestLaterProxiesJoinTheTrustedOnes(t *testing.T) {

@@ -17,6 +17,9 @@ import (
 // haproxyConfig is the file of HAProxy's own service.
 const haproxyConfig = "/etc/haproxy/haproxy.cfg"
 
+// proxyCAFile is where a proxy finds the CA of the nodes' https blocks.
+const proxyCAFile = "/etc/haproxy/ca.pem"
+
 //go:embed haproxy.cfg.tmpl
 var haproxyTemplate string
 
@@ -24,7 +27,9 @@ var haproxyTemplate string
 // because they choose another node themselves.
 type proxySection struct {
 	Name, Bind, Source string
-	Servers            []proxyServer
+	// CAFile is set if the health checks use HTTPS.
+	CAFile  string
+	Servers []proxyServer
 }
 
 type proxyServer struct {
@@ -114,6 +119,9 @@ func (l *layout) proxySections(c *config.Config, host string) (sections []proxyS
 	for _, listener := range c.ClientPorts() {
 		_, port := splitAddress(listener.Address)
 		section := proxySection{Name: listener.Name, Bind: joinAddress(host, port), Source: bracketed(host)}
+		if c.HTTPS != nil {
+			section.CAFile = proxyCAFile
+		}
 		for _, n := range l.voters() {
 			if n.role != witness {
 				section.Servers = append(section.Servers, proxyServer{n.id, joinAddress(n.host, port), healthPort})
@@ -188,6 +196,9 @@ func (e *extension) addProxies(ctx context.Context) error {
 	}
 	e.printf("\nOn each voter's host in turn, accept the proxy. That node's CSTA and Cisco clients reconnect:\n")
 	e.printf("  %s%s\n\n", e.sudo(true), shell("linkd", "edit", "--add-proxy", strings.Join(l.proxies, ",")))
+	if e.from.HTTPS != nil {
+		e.printf("The health checks use HTTPS. Copy the certificate of that CA to %s on each proxy's host.\n", proxyCAFile)
+	}
 	e.printProxyStart(l)
 	e.printf("\n")
 	for _, host := range l.proxies {
