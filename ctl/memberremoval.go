@@ -25,7 +25,8 @@ func confirmRemoval(ctx context.Context, c *cmd) error {
 	return c.ask("Remove " + clean(id) + "?")
 }
 
-// removalWarning is empty if the cluster would still survive the loss of a voter, or will refuse the removal.
+// removalWarning is empty if the cluster would still survive the loss of a voter. It also warns if the rest seem
+// to be no quorum: a voter may only have been late with its status, and then the leader does not refuse.
 func removalWarning(r *apipb.StatusResponse, id string) string {
 	var voters, working, spares int
 	removesVoter := false
@@ -42,7 +43,7 @@ func removalWarning(r *apipb.StatusResponse, id string) string {
 			spares++
 		}
 	}
-	if !removesVoter || r.Leader == "" || r.Leader == id || 2*working <= voters {
+	if !removesVoter || r.Leader == id {
 		return ""
 	}
 	if spares > 0 { // one of them gets the vote

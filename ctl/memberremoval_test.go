@@ -26,7 +26,7 @@ func TestRemovalWarnsIfTheRestWouldSurviveNoLoss(t *testing.T) {
 	for roles, want := range map[string]bool{
 		"vvv": true, "vdv": true, "vvve": true, "vvvvd": true,
 		"vvvs": false, "vvvv": false, "vvvvv": false, "vevv": false, "vsvv": false,
-		"vvd": false, // the leader refuses it
+		"vvd": true, // n3 may only have been late
 	} {
 		warning := removalWarning(&apipb.StatusResponse{Leader: "n1", Members: clusterOf(roles)}, "n2")
 		if (warning != "") != want {
