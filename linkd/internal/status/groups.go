@@ -54,7 +54,7 @@ func (s *snapshot) causeOf(f *apipb.Finding, problems findings) *apipb.Finding {
 	}
 	for _, cause := range problems {
 		switch {
-		case s.followsFromDeparture(f, cause):
+		case s.followsFromDeparture(f, cause), followsFromExclusion(f, cause):
 			return cause
 		case finding.SiteCutOff.Matches(cause) && slices.Contains(consequences(problems, cause.Object), f):
 			return cause
@@ -77,6 +77,14 @@ func (s *snapshot) followsFromDeparture(f, cause *apipb.Finding) bool {
 		return false
 	}
 	return finding.ClientRefused.Matches(f) || finding.ClientAbsent.Matches(f) && s.mayUse(f.Object, cause.Object)
+}
+
+// followsFromExclusion leaves the findings of a lost site below that site.
+func followsFromExclusion(f, cause *apipb.Finding) bool {
+	if !finding.NodeOutside.Matches(cause) || !finding.NodeNotReady.Matches(f) {
+		return false
+	}
+	return f.Node == cause.Node && f.LostSite == "" && cause.LostSite == ""
 }
 
 // consequences returns the findings that are listed below a lost site, without their own remedies. It

@@ -86,9 +86,13 @@ func TestExcludedVoterIsOneProblemAndDoesNotCount(t *testing.T) {
 		m.State = "follower"
 	}
 	r.Members[2].Leader, r.Members[2].Hash = "", "0000"
-	r.Members[2].Findings = findings{finding.NodeOutside.New(finding.Degraded, "n3", "", finding.Excluded+"it has another history")}
+	r.Members[2].Findings = findings{
+		finding.NodeNotReady.New(finding.Degraded, "n3", "", "is waiting for a leader"),
+		finding.NodeOutside.New(finding.Degraded, "n3", "", finding.Excluded+"it has another history"),
+	}
 	judge(r, v)
-	if got := outline(r); !slices.Equal(got, []string{"node_outside:"}) || !strings.Contains(r.Survival.Text, "leave no quorum") {
+	const sentence = "leave no quorum: bring back n3, which the cluster has excluded."
+	if got := outline(r); !slices.Equal(got, []string{"node_outside: node_not_ready"}) || !strings.HasSuffix(r.Survival.Text, sentence) {
 		t.Errorf("%s %q", r.Survival.Text, got)
 	}
 }

@@ -26,6 +26,8 @@ type Node struct {
 	Drained  bool
 	// Up is true if the node responds, and its disk has not stalled.
 	Up bool
+	// Excluded is true if it is not Up because the cluster has rejected it.
+	Excluded bool
 	// SlowDisk is true if events would be late under its leadership.
 	SlowDisk bool
 	// Behind counts the Raft log entries that the node has yet to apply.

@@ -22,7 +22,8 @@ func Observed(v *fsm.State, r *apipb.StatusResponse) *Layout {
 		n := Node{ID: m.Id, Site: cmp.Or(m.Site, layout.Node(m.Id).Site), Voter: m.Voter, Drained: layout.Node(m.Id).Drained}
 		n.Behind = int(m.Behind)
 		n.Lag = time.Duration(m.LagMs) * time.Millisecond
-		n.Up = slices.Contains([]string{"leader", "follower", "candidate", "drained"}, m.State) && !finding.IsExcluded(m)
+		n.Excluded = finding.IsExcluded(m)
+		n.Up = slices.Contains([]string{"leader", "follower", "candidate", "drained"}, m.State) && !n.Excluded
 		for _, f := range m.Findings {
 			if finding.DiskSlow.Matches(f) {
 				n.SlowDisk = true

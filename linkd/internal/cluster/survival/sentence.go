@@ -166,6 +166,8 @@ func (l *Layout) quorumRemedy(loss Loss) string {
 		return "run three voting nodes"
 	case !possible:
 		return "spread the voters over three sites, one of which may be a witness"
+	case len(down) > 0 && !slices.ContainsFunc(down, func(id string) bool { return !l.Node(id).Excluded }):
+		return "bring back " + list(down, "and") + ", which the cluster has excluded"
 	case len(down) > 0:
 		return "bring back " + list(down, "and")
 	case len(stuck) > 0:
