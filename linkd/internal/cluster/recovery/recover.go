@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,6 +56,9 @@ func Recover(ctx context.Context, c *config.Config, open func(*store.Store) (*no
 	fmt.Fprintf(out, "\nThe cluster will restart with this node as its only voter. Calls are resynced from the switch; other later changes are lost.\n"+
 		"Make sure that the other voters and spares are stopped. If they are only unreachable, they may still be serving, which would cause a split brain.\n"+
 		"Afterwards, they and the edges must rejoin. This command then names those that need linkd rejoin.\n")
+	if slices.ContainsFunc(others, func(o node.Survivor) bool { return o.Copy }) {
+		fmt.Fprintln(out, "Nodes whose data the cluster has rejected can keep running.")
+	}
 	if !confirm() {
 		return errors.New("nothing was changed")
 	}
