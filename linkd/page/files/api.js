@@ -69,7 +69,9 @@ async function post(method, type, body, signal) {
 /** ask asks a question that has one answer; what the API refuses is an error with its reason. */
 export async function ask(method, question = {}) {
   const answer = await post(method, "application/json", JSON.stringify(question));
-  const said = await answer.json();
+  const said = await answer.json().catch(e => {
+    throw e.name == "TimeoutError" || e.name == "AbortError" ? new Error("The node has stopped responding. Retrying.") : e;
+  });
   if (!answer.ok) throw Object.assign(new Error(said.message), {refused: true});
   return said;
 }
