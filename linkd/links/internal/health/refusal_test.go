@@ -137,7 +137,10 @@ func TestSilentStandbyLosesNothingToEndedMonitors(t *testing.T) {
 		t.Run(later.String(), func(t *testing.T) {
 			refusalCase{}.run(t, func(r *linktest.Rig) {
 				const outage = 6 * time.Second
-				r.OneCall() // a busy link is probed as soon as it falls silent
+				r.OneCall()
+				// Each link is probed a second after its last event. All those probes must fall into the outage.
+				r.Do(switchsim.Move{Action: "dial", Device: "1902", To: "1903"})
+				time.Sleep(500 * time.Millisecond)
 				start := r.Now()
 				r.Fault(switchsim.Fault{Kind: "late", Link: 1, Seconds: outage.Seconds()})
 				r.Fault(switchsim.Fault{Kind: "late", Link: 2, Seconds: (outage + later).Seconds()})
