@@ -2,7 +2,6 @@ package links
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
@@ -86,33 +85,27 @@ func (c *connection) noteOthers(others placement.Activity, works bool) {
 	}
 }
 
-// silences returns the state of the connection, or of each that a carrier's servers have.
-func (c *connection) silences() (states []silence.State) {
+// Silence implements health.Owner. A carrier has resumed when any of its servers has, and is holding or expected
+// while all are.
+func (c *connection) Silence() silence.State {
 	if c.composite() == nil {
-		return []silence.State{c.silence.State()}
+		return c.silence.State()
 	}
+	var states []silence.State
 	for _, l := range c.link.serverLinks() {
 		if server := l.current.Load(); server != nil {
 			states = append(states, server.silence.State())
 		}
 	}
-	return states
-}
-
-// allSilences reports whether there are any states, and all pass a test.
-func (c *connection) allSilences(test func(silence.State) bool) bool {
-	states := c.silences()
-	return len(states) > 0 && !slices.ContainsFunc(states, func(s silence.State) bool { return !test(s) })
-}
-
-// isHolding is silence.State.Holding, also for a carrier.
-func (c *connection) isHolding() bool {
-	return c.allSilences(func(s silence.State) bool { return s.Holding })
-}
-
-// isExpected is silence.State.Expected, also for a carrier.
-func (c *connection) isExpected() bool {
-	return c.allSilences(func(s silence.State) bool { return s.Expected })
+	all := silence.State{Holding: len(states) > 0, Expected: len(states) > 0}
+	for _, s := range states {
+		all.Holding = all.Holding && s.Holding
+		all.Expected = all.Expected && s.Expected
+		if s.Resumed.After(all.Resumed) {
+			all.Resumed = s.Resumed
+		}
+	}
+	return all
 }
 
 // Expected implements placer.Local.

@@ -131,8 +131,7 @@ func (c *connection) compare(others placement.Activity) {
 	if c.health.Role().StandsBy() && !m.leads() {
 		surveys = surveysToCloseStandby * m.patience()
 	}
-	dead := c.health.Probes.Compare(others, surveys)
-	if dead && !c.isExpected() {
+	if c.health.Probes.Compare(others, surveys) {
 		m.wg.Go(func() { c.abort(errPathDead) })
 	}
 }

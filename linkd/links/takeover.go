@@ -137,7 +137,7 @@ func (t *tenure) consult(ctx context.Context) error {
 // A claim ends the previous link. While that may be read, as by a node that is partitioned together with the
 // switch, it can have the only copy of the events. Otherwise the claim comes soon, because it ends linger.
 func (t *tenure) awaitsResponse(waited time.Duration) bool {
-	if t.c.isHolding() && t.handover(t.m.o.Replica.View()).StillRead {
+	if t.c.Silence().Holding && t.handover(t.m.o.Replica.View()).StillRead {
 		return waited < silence.Longest
 	}
 	return t.c.health.Status(health.Brief).Probe != health.Answered && waited < t.settings.ConnectTimeout

@@ -110,6 +110,13 @@ func TestBriefOutageBeforeALostLeaderCostsNoEvent(t *testing.T) {
 	}
 }
 
+// The restarted leader's new connections work for 10 s before the standbys resume. Their carriers' probes have
+// timed out by then, so only the servers' own connections show that the switch responds.
+func TestServersThatResumeLateKeepTheirEvents(t *testing.T) {
+	episode := Episode{{SwitchUnreachable, 0, 0, 15800, 1}, {Isolation, 0, 80, 4000, 0}, {Crash, 0, 3000, 9000, 0}}
+	onEachSwitch(t, map[string]Options{"servers": {Episodes: []Episode{episode}, Traits: []Trait{Servers}}}, wantNoGap)
+}
+
 func TestForgottenConnectionIsReplacedWithinSeconds(t *testing.T) {
 	forgotten := onTheLeader(SwitchFirewall, 35000, 1)
 	onEachSwitch(t, map[string]Options{

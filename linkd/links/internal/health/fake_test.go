@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
@@ -36,10 +37,11 @@ type fakeOwner struct {
 	state *fsm.State
 }
 
-func (o fakeOwner) View() *fsm.State { return o.state }
-func (fakeOwner) Settings() Settings { return Settings{Hot: true, RequestTimeout: 5 * time.Second} }
-func (fakeOwner) Unwanted() error    { return nil }
-func (fakeOwner) Changed()           {}
+func (o fakeOwner) View() *fsm.State     { return o.state }
+func (fakeOwner) Settings() Settings     { return Settings{Hot: true, RequestTimeout: 5 * time.Second} }
+func (fakeOwner) Unwanted() error        { return nil }
+func (fakeOwner) Silence() silence.State { return silence.State{} }
+func (fakeOwner) Changed()               {}
 
 func (fakeOwner) MonitorDenied(*fsmpb.UpstreamMonitor) {}
 

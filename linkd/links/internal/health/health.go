@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/contract"
+	"github.com/holdline/holdline/linkd/links/internal/health/silence"
 	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
@@ -28,6 +29,8 @@ type Owner interface {
 	Settings() Settings
 	// Unwanted is Status.Unwanted.
 	Unwanted() error
+	// Silence returns the state of the connection's silence. It is zero for a driver with a rule of its own.
+	Silence() silence.State
 	// Released reports whether standbys must leave a device's monitor to the active link.
 	Released(device string) bool
 	// OtherCovers reports whether a hot standby, on any node, is known to have kept its monitors since
@@ -243,7 +246,7 @@ func (h *Health) describeCover(s *Status, detail Detail) {
 		return
 	}
 	s.Covered = 0
-	s.CoversIfResumed = s.Stage == Working && h.Probes.silence.State().Expected && covers()
+	s.CoversIfResumed = s.Stage == Working && h.o.Owner.Silence().Expected && covers()
 }
 
 // awaitsCover is placement.Path.AwaitsCover.

@@ -41,8 +41,7 @@ type Events interface {
 // no response while another link does. The evidence is counted in surveys instead of time, so a stalled
 // process accuses no link.
 type Probes struct {
-	o       Options
-	silence *silence.Watch // may be nil
+	o Options
 
 	mu     sync.Mutex
 	events Events // nil: no sink receives the connection's events
@@ -63,7 +62,7 @@ type Probes struct {
 }
 
 func newProbes(o Options) *Probes {
-	return &Probes{o: o, silence: o.Conn.Abilities().Silence, answered: time.Now()}
+	return &Probes{o: o, answered: time.Now()}
 }
 
 // Watch takes the arrival of events from a new sink; nil: there is none any more.
@@ -75,11 +74,11 @@ func (p *Probes) Watch(events Events) {
 
 // activity returns when the connection last received an event, and anything at all. It clears asked if
 // that was later. The caller holds the lock.
-func (p *Probes) activity() (event, heard time.Time) {
+func (p *Probes) activity(keepalives silence.State) (event, heard time.Time) {
 	if p.events != nil {
 		event = p.events.LastEvent()
 	}
-	heard = latest(p.answered, event, p.silence.State().Resumed)
+	heard = latest(p.answered, event, keepalives.Resumed)
 	if heard.After(p.asked) {
 		p.asked = time.Time{}
 	}
@@ -108,10 +107,10 @@ func (p *Probes) rtt() time.Duration {
 }
 
 func (p *Probes) describe(s *Status) {
+	keepalives := p.o.Owner.Silence()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	event, heard := p.activity()
-	keepalives := p.silence.State()
+	event, heard := p.activity(keepalives)
 	s.Probe, s.Quiet, s.Silent = p.state(), age(heard), keepalives.Silent > 0
 	s.Undelivered = keepalives.Undelivered
 	s.Path.Activity = placement.Activity{Event: age(event), Heard: age(latest(heard, keepalives.Heard)), Steady: keepalives.Steady}
@@ -135,9 +134,9 @@ func (p *Probes) Send() {
 	if !p.o.Proof.Traits().Probed {
 		return
 	}
-	sent := time.Now()
+	sent, keepalives := time.Now(), p.o.Owner.Silence()
 	p.mu.Lock()
-	p.activity()
+	p.activity(keepalives)
 	if p.asked.IsZero() {
 		p.asked = sent
 	}
@@ -211,14 +210,14 @@ func (p *Probes) keeperLags(others placement.Activity) bool {
 }
 
 func (p *Probes) count(others placement.Activity, surveys int) (dead, suspect bool) {
-	now := time.Now()
+	now, keepalives := time.Now(), p.o.Owner.Silence()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if now.Sub(p.compared) < placement.SurveyEvery*3/4 {
 		return false, false
 	}
 	p.compared = now
-	_, heard := p.activity()
+	_, heard := p.activity(keepalives)
 	state := p.state()
 	lags := p.events != nil && now.Add(-others.Event).Sub(heard) > eventLag
 	othersRespond := state != Answered && now.Add(-others.Heard).After(p.asked)
@@ -226,7 +225,7 @@ func (p *Probes) count(others placement.Activity, surveys int) (dead, suspect bo
 	read := p.events == nil || !p.events.Backlogged()
 	p.lagging = streak(p.lagging, read && lags)
 	p.unanswered = streak(p.unanswered, read && othersRespond)
-	dead = p.unanswered >= surveys && state == Overdue && !p.silence.State().Expected
+	dead = p.unanswered >= surveys && state == Overdue && !keepalives.Expected
 	suspect = p.lagging >= surveysToProbe || state != Answered
 	return dead, suspect
 }
