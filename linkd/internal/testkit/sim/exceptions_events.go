@@ -29,6 +29,11 @@ var streamsAndCalls = []exception{
 		reason: knownFault("the events of up to six of those slow writes"),
 	},
 	{
+		name: "replay-across-a-stall", check: promise.ShortReplay,
+		when: always, by: func(s *situation) time.Duration { return s.e.lengthOf(StalledDisk, StalledStorage) },
+		reason: limit("The judge measures a replay by times of receipt. A stall delays a connection's last events, but adds none."),
+	},
+	{
 		name: "replay-after-a-bad-line", check: promise.ShortReplay,
 		when: always, by: (*situation).unconfirmedFor,
 		reason: knownFault("A node that can receive from the leader but not send to it"),
