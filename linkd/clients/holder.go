@@ -48,6 +48,15 @@ type Nodes interface {
 	Vital(ctx context.Context, id string) crash.Vital
 }
 
+// Dismissals has the connections that their nodes have closed without a commit of their final positions. A
+// nonce names a connection.
+type Dismissals interface {
+	// Dismiss adds one of this node's.
+	Dismiss(nonce string)
+	// Dismissed reports whether a node says that it has added one.
+	Dismissed(ctx context.Context, node, nonce string) bool
+}
+
 // awaitRegistration waits until the Raft log has this process's registration, which frees the previous
 // process's sessions. It also waits until the cluster has the calls of a returning island.
 func (l *Listener) awaitRegistration(ctx context.Context) error {
@@ -120,8 +129,16 @@ func (l *Listener) nodeLost(ctx context.Context, s *fsm.Session) bool {
 	case l.d.Replica.View().Level() < fsm.LevelOneReplayRule:
 		return l.d.Nodes.Vital(brief, s.Node) == crash.Ended
 	}
-	lost := l.d.Nodes.Vital(ctx, s.Node) != crash.Alive || l.d.Offline != nil && l.d.Offline(ctx, s.Node)
+	lost := l.d.Nodes.Vital(ctx, s.Node) != crash.Alive || l.endedService(ctx, s)
 	return lost && ctx.Err() == nil
+}
+
+// endedService reports whether a session's node says that it has stopped serving all clients, or this one.
+func (l *Listener) endedService(ctx context.Context, s *fsm.Session) bool {
+	if l.d.Offline != nil && l.d.Offline(ctx, s.Node) {
+		return true
+	}
+	return l.d.Dismissals != nil && l.d.Dismissals.Dismissed(ctx, s.Node, s.Nonce)
 }
 
 // freeEvery is how often Freed checks the holders.

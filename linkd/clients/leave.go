@@ -43,20 +43,32 @@ func endSession(end *fsmpb.EndSession) *fsmpb.Command {
 const releaseLimit = 250 * time.Millisecond
 
 // release commits the final position of a client without probes before this node sends it away. The
-// client may otherwise take its session on another node first, and receive a report of a loss.
+// client may otherwise take its session on another node first, and receive a report of a loss. Without
+// that commit, the other node learns of the dismissal from this one.
 func (s *Session) release(why error) {
-	if s.reports == nil || !s.c.Unasking || !endsService(why) || !s.c.l.d.Role.Live() {
+	if s.reports == nil || !s.c.Unasking || !endsService(why) {
 		return
 	}
 	if _, viaProxy := socketOf(s.c.nc); viaProxy { // its acknowledgements are the proxy's
 		return
+	}
+	committed := s.commitRelease()
+	if dismissals := s.c.l.d.Dismissals; !committed && dismissals != nil {
+		dismissals.Dismiss(s.nonce)
+	}
+}
+
+// commitRelease reports whether the final position was committed within releaseLimit.
+func (s *Session) commitRelease() bool {
+	if !s.c.l.d.Role.Live() {
+		return false
 	}
 	s.reports.Leave()
 	ctx, cancel := context.WithTimeout(context.Background(), releaseLimit)
 	defer cancel()
 	p, _ := positionsOf(s.reports.delivery)
 	p.confirmed = p.delivered // as finalPositions will
-	s.c.l.commitPositions(ctx, s.reports.item(p))
+	return s.c.l.commitPositions(ctx, s.reports.item(p))
 }
 
 // endsService reports whether a connection ends because its node stops, or no longer serves clients.

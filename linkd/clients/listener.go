@@ -52,6 +52,8 @@ type Deps struct {
 	Excluded func(ctx context.Context, node string) bool
 	// Offline reports whether a node says that it has stopped serving clients. May be nil.
 	Offline func(ctx context.Context, node string) bool
+	// Dismissals is the same for all listeners of the process. May be nil.
+	Dismissals Dismissals
 	// Crossings is the same for all listeners of the process. May be nil.
 	Crossings *Crossings
 	// Activity records connections and rejections. May be nil.

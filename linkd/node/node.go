@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
@@ -101,6 +102,7 @@ type Node struct {
 	admitter  *admitter
 	formation *formation
 	members   *Members
+	dismissed *lru.Cache[string, struct{}] // the nonces that Dismiss was given
 
 	// Start sets these.
 	transport *crash.Transport
@@ -137,6 +139,7 @@ func New(o Options) (*Node, error) {
 	n := &Node{o: o, log: o.Logger, started: o.Clock.Now()}
 	n.members = newMembers(n)
 	n.formation = &formation{node: n}
+	n.dismissed, _ = lru.New[string, struct{}](maxDismissed) // fails only for a size below 1
 	var err error
 	if n.disk, err = o.Store.Disk(); err != nil {
 		return nil, err
@@ -232,6 +235,7 @@ func (n *Node) Start(ctx context.Context) error {
 	n.port.Handle("propose", func(ctx context.Context, _ string, data []byte) ([]byte, error) { return n.Log().Hand(ctx, data) })
 	n.port.Handle(methodSilent, n.answerSilent)
 	n.port.Handle(methodOffline, n.answerOffline)
+	n.port.Handle(methodDismissed, n.answerDismissed)
 	n.port.Handle(methodHash, n.answerHash)
 	n.running.Go(func() { n.admitter.watch(ctx) })
 	n.running.Go(func() { n.watchHistory(ctx) })

@@ -30,35 +30,59 @@ func (d distant) Vital(ctx context.Context, _ string) crash.Vital {
 	}
 }
 
-// distantLog is a Raft log whose leader is 50 ms away.
-type distantLog struct{ proposer.Log }
-
-func (l distantLog) Propose(ctx context.Context, c *fsmpb.Command) (fsm.Result, error) {
-	time.Sleep(50 * time.Millisecond)
-	return l.Log.Propose(ctx, c)
+// distantLog is a Raft log whose leader is some time away.
+type distantLog struct {
+	proposer.Log
+	delay time.Duration
 }
 
+func (l distantLog) Propose(ctx context.Context, c *fsmpb.Command) (fsm.Result, error) {
+	select {
+	case <-time.After(l.delay):
+		return l.Log.Propose(ctx, c)
+	case <-ctx.Done():
+		return fsm.Result{}, ctx.Err()
+	}
+}
+
+// dismissals are those of all nodes.
+type dismissals struct{ nonces sync.Map }
+
+func (d *dismissals) Dismiss(nonce string) { d.nonces.Store(nonce, true) }
+
+func (d *dismissals) Dismissed(_ context.Context, _, nonce string) bool {
+	_, ok := d.nonces.Load(nonce)
+	return ok
+}
+
+// The longer delay exceeds the node's wait for the commit of the final position.
 func TestDesktopThatReturnsAtOnceFromAStoppingNodeHasNoLoss(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		cl := newCluster(t, "1000", "1001")
-		old := listen(t, cl, clients.Options{}, func(o Options, d clients.Deps) (*clients.Listener, error) {
-			d.Log = distantLog{d.Log}
-			return New(o, d)
+	for _, delay := range []time.Duration{50 * time.Millisecond, 410 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			cl, dismissed := newCluster(t, "1000", "1001"), new(dismissals)
+			old := listen(t, cl, clients.Options{}, func(o Options, d clients.Deps) (*clients.Listener, error) {
+				d.Log, d.Dismissals = distantLog{d.Log, delay}, dismissed
+				return New(o, d)
+			})
+			next := listen(t, cl, clients.Options{}, func(o Options, d clients.Deps) (*clients.Listener, error) {
+				d.Dismissals = dismissed
+				return New(o, d)
+			})
+			a := old.dial(20)
+			a.open(control)
+			cl.ring("a")
+			time.Sleep(5 * time.Second)
+			var stopping sync.WaitGroup
+			stopping.Go(old.stop)
+			defer stopping.Wait()
+			a.read.Wait()
+			b := next.dial(20)
+			b.open(control)
+			if got := b.hear(); slices.ContainsFunc(got, func(l string) bool { return strings.HasPrefix(l, "SYSTEM 5 ") }) {
+				t.Errorf("commits take %v: received %q", delay, got)
+			}
 		})
-		next, a := follower(t, cl, clients.Options{}), old.dial(20)
-		a.open(control)
-		cl.ring("a")
-		time.Sleep(5 * time.Second)
-		var stopping sync.WaitGroup
-		stopping.Go(old.stop)
-		defer stopping.Wait()
-		a.read.Wait()
-		b := next.dial(20)
-		b.open(control)
-		if got := b.hear(); slices.ContainsFunc(got, func(l string) bool { return strings.HasPrefix(l, "SYSTEM 5 ") }) {
-			t.Errorf("received %q", got)
-		}
-	})
+	}
 }
 
 // A desktop abandons its connection, perhaps unread. Only its node's failure excuses the report.
@@ -68,7 +92,7 @@ func TestDistantNodeIsNotLost(t *testing.T) {
 			cl := newCluster(t, "1000", "1001")
 			old := follower(t, cl, clients.Options{})
 			next := listen(t, cl, clients.Options{}, func(o Options, d clients.Deps) (*clients.Listener, error) {
-				d.Nodes = distant{vital}
+				d.Nodes, d.Dismissals = distant{vital}, new(dismissals)
 				return New(o, d)
 			})
 			old.dial(20).open(control)

@@ -136,7 +136,7 @@ func (f *planeFactory) clientDeps(p *dataPlane) clients.Deps {
 	return clients.Deps{
 		Node: c.Node.ID, Site: c.Node.Site, Edge: c.IsEdge(), Boot: f.node.Port().BootID(), Known: c.Clients,
 		Log: g.Log(), Replica: g.Replica(), Role: g.Role(), Vault: f.vault, Forgets: protocols.All.Forgets,
-		Nodes: f.node, Excluded: f.node.Excluded, Offline: f.node.Offline, Crossings: &f.crossings,
+		Nodes: f.node, Excluded: f.node.Excluded, Offline: f.node.Offline, Dismissals: f.node, Crossings: &f.crossings,
 		Progress: clients.NewProgress(g.Log(), log), Pressure: p.pressure,
 		Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(), Turns: clients.NewTurns(),
 		Failover: p.failover, Notices: crowd.NewNotices(maxNotices), Trace: f.trace, Activity: f.activity, Logger: log,
