@@ -48,7 +48,8 @@ import (
 //	failover     stop application server {"server": 1}; the calls of its users are lost but for {"percent": 30}, of which
 //	             {"uncontrolled": 50} percent can be seen and not controlled. Subscribers learn of it within 1.5 s, unless a
 //	             new call comes first: {"notice": "resync"}, by "unsolicited" snapshots, or "none"
-//	resync       tell {"device": "1000"} or all what they have, with a {"notice": "resync"} or "unsolicited"
+//	resync       tell {"device": "1000"} or all what they have, with a {"notice": "resync"} or "unsolicited"; a setting
+//	             whose last event was lost is repeated
 //	silence      write nothing more on the open channels of {"link": 1}, but answer their heartbeats
 //	answer       answer requests with {"status_code": 503, "retry_after": 5}: on {"link": 1}, {"services": ["heartbeat"]},
 //	             {"percent": 50} or {"count": 10} of them, for {"seconds": 60}; status_code 0 ends all of these

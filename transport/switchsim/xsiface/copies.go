@@ -55,3 +55,14 @@ func (x *subscriptions) repeatService(s *subscription, p string) {
 		w.within("info", func() { feature(w, name+"Event", on, to) })
 	}))
 }
+
+// repeatLostServices repeats the setting on each of a user's subscriptions to a service that has lost its last event.
+// Those have no snapshot whose number would show the loss.
+func (x *subscriptions) repeatLostServices(u *user) {
+	for _, s := range x.about[u] {
+		p := s.packages[0]
+		if _, isService := forwardings[strings.ReplaceAll(p, " ", "")]; isService && s.lostLast {
+			x.repeatService(s, p)
+		}
+	}
+}

@@ -54,3 +54,20 @@ func TestLeastHelpfulServerRepeatsServicesAndReplacesTheLoginsList(t *testing.T)
 		}
 	})
 }
+
+// A setting's subscription has no snapshot, and its next change may be hours away.
+func TestResyncShowsThatASettingsLastEventWasLost(t *testing.T) {
+	withXsi(t, switchsim.Options{}, func(t *testing.T, r *xsiRig) {
+		l := r.listen(1, "set", "app", 1)
+		l.subscribe("1900", xsi.PackageDoNotDisturb, xsi.PackageCallForwardingBusy)
+		r.cause(switchsim.Fault{Kind: "losenumbers", Next: 1})
+		r.do(switchsim.Move{Action: "dnd", Device: "1900", On: true})
+		r.cause(switchsim.Fault{Kind: "resync"})
+		events := l.delayed()
+		if len(events) != 1 || events[0].Data.EventType() != xsi.DoNotDisturb || events[0].SequenceNumber != 2 {
+			t.Errorf("received %q, want one DoNotDisturbEvent with the number 2", types(events))
+		}
+		r.cause(switchsim.Fault{Kind: "resync"})
+		sameTexts(t, "without a loss", types(l.delayed()), []string{}...)
+	})
+}

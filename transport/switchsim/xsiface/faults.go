@@ -74,6 +74,7 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		for _, u := range f.book.all {
 			if x.Device == "" || u.device.ID == x.Device {
 				f.subscriptions.resync(u, notice)
+				f.subscriptions.repeatLostServices(u)
 			}
 		}
 	case "silence": // heartbeats are still answered

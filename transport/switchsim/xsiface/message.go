@@ -44,7 +44,8 @@ func (x *messages) post(s *subscription, u *user, data string) {
 		s.seq = 1
 	}
 	x.f.counts.Events++
-	if x.f.hit("losenumbers") {
+	s.lostLast = x.f.hit("losenumbers")
+	if s.lostLast {
 		x.f.s.Model.Counts.Lost++
 		return // and its number with it
 	}

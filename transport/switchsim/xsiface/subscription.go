@@ -26,6 +26,7 @@ type subscription struct {
 	behind                 []*message    // that wait until it is
 	delay                  time.Duration // of each event; with LeastHelpful
 	delayed                []*message
+	lostLast               bool // its last event has vanished, which no later number has shown
 }
 
 // packages says which events a package has, and what kind of user has it. Only those that are simulated are here.
