@@ -126,13 +126,14 @@ func (s *Set) refresh(ctx context.Context, class driver.Class, sub *subscription
 		sub.snapshots.open = append(sub.snapshots.open, r)
 		s.mu.Unlock()
 	}
+	requestedAt := time.Now()
 	granted, err := s.o.Server.Refresh(ctx, class, sub.id)
 	s.pace.note(err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case err == nil:
-		sub.refreshedAt = time.Now()
+		sub.refreshedAt = requestedAt
 		s.noteGrant(sub, granted)
 		s.limitWait(sub, r)
 	case mayHaveSucceeded(err):

@@ -30,7 +30,8 @@ type subscription struct {
 
 	counter   counter
 	snapshots snapshots
-	// refreshedAt is when it was last made or refreshed; zero: before the node's restart.
+	// refreshedAt is the time of the last request that made or refreshed it; zero: before the node's restart. That
+	// request's events can precede its response.
 	refreshedAt time.Time
 	// restartReported is true if the count of the device's calls has restarted, and this one's has yet to.
 	restartReported bool
@@ -128,6 +129,7 @@ func (s *Set) add(ctx context.Context, d *device, p xsi.Package, subscribe Subsc
 	if s.adopt(d, p) {
 		return nil
 	}
+	requestedAt := time.Now()
 	made, err := subscribe(ctx, d.user, p)
 	if err != nil {
 		return err
@@ -138,7 +140,7 @@ func (s *Set) add(ctx context.Context, d *device, p xsi.Package, subscribe Subsc
 		return context.Canceled
 	}
 	sub := s.attach(d, p, made)
-	sub.refreshedAt = time.Now()
+	sub.refreshedAt = requestedAt
 	if sub.hasSnapshots() {
 		first := ignoreSnapshot()
 		if sub.flows() {
