@@ -197,7 +197,7 @@ func (d *draft) transition(e *fsmpb.CallEvent, dev string, to fsmpb.ConnectionSt
 		if d.Level >= state.LevelMembers {
 			updateParty(&d.c.Called, e.Called) // for the caller's Originated
 		}
-		d.reconstructOriginated(dev)
+		d.reconstructOriginated(e, dev)
 		d.leaveQueue(dev)
 	}
 	d.absorb(e)
@@ -313,10 +313,15 @@ func (d *draft) addCaller(e *fsmpb.CallEvent, dev string) {
 
 // reconstructOriginated emits the missing Originated of a caller that is still initiated when the
 // call reaches dev.
-func (d *draft) reconstructOriginated(dev string) {
+func (d *draft) reconstructOriginated(e *fsmpb.CallEvent, dev string) {
 	for _, x := range d.c.Connections {
 		if x.Device != dev && x.State == fsmpb.ConnectionState_INITIATED {
-			d.step(d.reconstructed(fsmpb.EventType_ORIGINATED, x.Device), "", fsmpb.ConnectionState_CONNECTED, "", false)
+			originated := d.reconstructed(fsmpb.EventType_ORIGINATED, x.Device)
+			if d.overtakesConsultation(e, x.Device) {
+				originated.Cause = CauseConsultation
+				d.copyConsultedData(x.Device)
+			}
+			d.step(originated, "", fsmpb.ConnectionState_CONNECTED, "", false)
 			return
 		}
 	}

@@ -31,6 +31,20 @@ func (d *draft) copyConsultedData(device string) {
 	}
 }
 
+// overtakesConsultation reports whether another party's event starts a call whose caller is consulting. BroadWorks
+// has no such cause: its driver infers one from the caller's held call, and the same rule applies here.
+func (d *draft) overtakesConsultation(e *fsmpb.CallEvent, caller string) bool {
+	if d.Level < state.LevelOvertakenConsultation || d.Switches.At(d.c.Switch).GetProtocol() != "broadworks" {
+		return false
+	}
+	dev, ok := d.DeviceByID(d.c.Switch, caller)
+	if !ok || d.existed || state.IsDevice(e.LastRedirection) {
+		return false
+	}
+	from := d.primaryCall(dev)
+	return from != nil && state.ConnOf(from, caller).GetState() == fsmpb.ConnectionState_HOLD
+}
+
 // primaryCall returns the call from which a device consults, or nil.
 func (d *draft) primaryCall(dev *fsmpb.Device) (from *fsmpb.Call) {
 	if c, live := d.Calls.Get(d.Primary); live {

@@ -422,6 +422,9 @@ const (
 	// LevelWrapUpWait: after a queue's call, applications see a BroadWorks agent as busy until its next state.
 	LevelWrapUpWait = 18
 
+	// LevelOvertakenConsultation: a BroadWorks call that its target reports first is a consultation if its caller holds another.
+	LevelOvertakenConsultation = 18
+
 	// LevelSilenceIsNoLag: the silence of a link does not count as the lag of the copies that it has delayed.
 	LevelSilenceIsNoLag = 18
 
