@@ -46,8 +46,8 @@ type Buffer struct {
 	lastLogged time.Time
 	mismatches uint64
 	delivery   delivery
-	// activeStopped is true if a round has shown that the active link receives no events, and none has come since.
-	activeStopped bool
+	// activeLacked is for how long rounds have shown the active link to lack an event. Its next event resets it.
+	activeLacked time.Duration
 
 	reordered, overtaken Anomaly
 }
@@ -190,7 +190,7 @@ func (b *Buffer) commitEvent(f *fsmpb.Fact) {
 	device := evidence.Device(f)
 	if device != "" {
 		b.lastLogged = time.Now()
-		b.activeStopped = false
+		b.activeLacked = 0
 	}
 	s := b.streams[device]
 	if s == nil {

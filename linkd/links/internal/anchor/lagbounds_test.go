@@ -103,6 +103,8 @@ func TestLongUndeclaredLagIsAReportedGap(t *testing.T) {
 			s.rounds(750 * time.Millisecond)
 		},
 		"the active link's monitor lags": func(s *standby) {
+			s.own("1001 AGENT_BUSY") // without any event, that link might have stopped before the standby's start
+			s.log("1001 AGENT_BUSY")
 			s.own(held)
 			s.rounds(time.Second)
 			s.own(retrieved)

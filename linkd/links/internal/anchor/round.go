@@ -82,8 +82,8 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 	}
 	b.round = nil
 	behind := b.activeLinkIsBehind()
-	if behind && b.activeLinkHasStopped(v, r) {
-		b.activeStopped = true
+	if behind {
+		b.noteLackedEvents(v, r)
 	}
 	sw, _ := v.Switch(b.sw)
 	if sw.GetEpoch() == b.stamps.epoch {

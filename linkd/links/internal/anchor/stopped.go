@@ -15,16 +15,17 @@ func (b *Buffer) activeLinkIsBehind() bool {
 	return slices.ContainsFunc(b.withBacklog(), func(s *stream) bool { return !b.aheadSince(s).IsZero() })
 }
 
-// activeLinkHasStopped reports whether it still lacked such an event in a round that began long afterwards.
-func (b *Buffer) activeLinkHasStopped(v *fsm.State, r *Round) bool {
-	return slices.ContainsFunc(b.withBacklog(), func(s *stream) bool {
+// noteLackedEvents measures for how long it had lacked such an event when a round began.
+func (b *Buffer) noteLackedEvents(v *fsm.State, r *Round) {
+	for _, s := range b.withBacklog() {
 		since := b.aheadSince(s)
-		if since.IsZero() || r.began.Sub(since) < b.patience() {
-			return false
+		if since.IsZero() || r.began.Sub(since) <= b.activeLacked {
+			continue
 		}
-		d, _ := v.Device(b.sw, s.monitor.GetMonitor().Device)
-		return v.Reported(d)
-	})
+		if d, _ := v.Device(b.sw, s.monitor.GetMonitor().Device); v.Reported(d) {
+			b.activeLacked = r.began.Sub(since)
+		}
+	}
 }
 
 // aheadSince returns when a stream first received a call's event long after the Raft log's last event; zero: never.
@@ -62,7 +63,7 @@ func (b *Buffer) witness(s *stream, now time.Time) {
 // did. The later rounds have refuted it only because that link lacks events.
 func (b *Buffer) restoreWitnessed(device string, s *stream) bool {
 	offset := s.search.witnessed
-	if !b.activeStopped || offset == nil || !s.consistent(*offset, b.callIDs()) {
+	if b.activeLacked < b.patience() || offset == nil || !s.consistent(*offset, b.callIDs()) {
 		return false
 	}
 	b.settle(device, s, *offset)
@@ -70,9 +71,10 @@ func (b *Buffer) restoreWitnessed(device string, s *stream) bool {
 }
 
 // markUnobserved gives a gap to the streams that began after a stopped link's last event, and adds them to differ.
-// Even a silent one may have had events in between, which neither connection has received.
+// Even a silent one may have had events in between, which neither connection has received. Their anchors rest
+// only on probes, so one probe that has overtaken an event by more than the lag is enough.
 func (b *Buffer) markUnobserved(differ map[string]bool) {
-	if !b.activeStopped {
+	if b.activeLacked < b.lag {
 		return
 	}
 	for device, s := range b.streams {

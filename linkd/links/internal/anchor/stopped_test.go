@@ -33,6 +33,34 @@ func TestStandbyCoversNothingIfTheActiveLinkStoppedBeforeItsStart(t *testing.T) 
 	}
 }
 
+// The active link is lost soon after it has stopped, and the standby has started in between.
+func TestYoungStandbyCoversNothingIfTheActiveLinkHasOnlyMissedEvents(t *testing.T) {
+	for name, c := range map[string]struct {
+		before   []string // the events of both links
+		after    []string // the active link's events after the standby's own
+		missed   time.Duration
+		wantGaps []string
+	}{
+		"no event since the start": {missed: 750 * time.Millisecond, wantGaps: []string{"1000", "1001"}},
+		"an event since the start": {before: []string{"1000 HELD 1"}, missed: 750 * time.Millisecond},
+		"lost within the lag":      {wantGaps: []string{"1000"}},
+		"only late":                {missed: 750 * time.Millisecond, after: []string{"1000 RETRIEVED 1"}, wantGaps: []string{"1000"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newStandby(t, "b")
+			s.own(c.before...)
+			s.log(c.before...)
+			s.rounds(2 * time.Second)
+			s.own("1000 RETRIEVED 1")
+			s.rounds(c.missed)
+			s.log(c.after...)
+			if _, gaps := s.claim(); !slices.Equal(gaps, c.wantGaps) {
+				t.Errorf("%s: the devices %v have a gap, want %v", name, gaps, c.wantGaps)
+			}
+		})
+	}
+}
+
 // The anchors are not final yet, and the rounds after the stop contradict them.
 func TestYoungStandbyKeepsItsCoverIfTheActiveLinkStops(t *testing.T) {
 	for _, worked := range []time.Duration{time.Second, 4 * time.Second} {
