@@ -20,6 +20,18 @@ func awaitsNames(v *fsm.State, i *fsm.Intent) bool {
 	return isSnapshot(i) && fsm.AwaitsNames(v, i.Switch, i.Request.Device)
 }
 
+// overtakesBacklog reports whether the response to a client's SnapshotDevice could list calls whose events only
+// standbys have. Those events may come under other IDs, and the client would keep the listed calls for good.
+// It gets the calls of the device's stream instead. A link that outlasts recheckWait has not stopped.
+func (r *requests) overtakesBacklog(v *fsm.State, i *fsm.Intent) bool {
+	l := r.link
+	if !isSnapshot(i) || !l.lacksEvents() || time.Since(l.node.LastEvent(l.sw)) >= recheckWait {
+		return false
+	}
+	d, _ := v.Device(l.sw, i.Request.Device)
+	return d.GetCompared() && !d.EventsLost && v.StillVerified(d)
+}
+
 // query sends a relayed query, or merges it with an identical one that is still queued.
 func (r *requests) query(ctx context.Context, i *fsm.Intent, d *delivery) {
 	querier := r.link.c.Conn.Abilities().Querier

@@ -17,13 +17,18 @@ const (
 	recheckWait = 2 * MissedAfter
 )
 
+// lacksEvents reports whether a standby has received an event well after this link's last one.
+func (l *Link) lacksEvents() bool {
+	return time.Since(l.node.LastEvent(l.sw)) <= l.c.Sink.Quiet()-copyLag
+}
+
 // postponesRecheck reports whether a device's snapshot is a recheck that must wait, because standbys receive
 // events that this link lacks. No client or operator waits for a postponed one.
 func (l *Link) postponesRecheck(v *fsm.State, d *fsm.Device) bool {
 	switch {
 	case len(d.Doubts) == 0, d.EventsLost, !v.StillVerified(d):
 		return false
-	case l.c.Sink.Quiet()-copyLag < time.Since(l.node.LastEvent(l.sw)):
+	case !l.lacksEvents():
 		return false
 	case fsm.Awaited(v, d), hasRequestedCall(v, d):
 		return false

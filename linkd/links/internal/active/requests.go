@@ -75,6 +75,8 @@ func (r *requests) deliver(ctx context.Context, v *fsm.State, i *fsm.Intent, d *
 	_, err := r.order(v, i)
 	var refused *refusal
 	switch {
+	case err == nil && r.overtakesBacklog(v, i):
+		l.term.refuse(ctx, i.Id, d, errTooLate)
 	case err == nil && i.Request.Relay.GetQuery():
 		r.query(ctx, i, d)
 	case err == nil:
