@@ -167,8 +167,8 @@ func (src *Source) ReportGap(d *fsmpb.Device, reason string) {
 	src.EmitGap(reason, d.Id)
 }
 
-// ReportUnrepairedGap is ReportGap for a device whose snapshot has failed. A later one may still repair the
-// gap, and clients must then receive another report after the reconstructed events.
+// ReportUnrepairedGap is ReportGap for a device whose snapshots have failed or run out of tries. A later one may
+// still repair the gap, and clients must then receive another report after the reconstructed events.
 func (src *Source) ReportUnrepairedGap(d *fsmpb.Device, reason string) {
 	if src.Level >= state.LevelLateRepair && src.TracksGaps() {
 		d = src.devices.Edit(d, func(d *fsmpb.Device) { d.Unrepaired = true })
@@ -226,7 +226,7 @@ func (r *resync) report(d *fsmpb.Device) {
 	complete := r.TracksGaps() && !d.EventsLost && (r.Relayed(r.Switch) || d.DeferredEpoch != r.Epoch)
 	switch {
 	case r.conflict && !complete:
-		r.ReportGap(d, "device "+d.Id+" could not be compared with the switch")
+		r.ReportUnrepairedGap(d, "device "+d.Id+" could not be compared with the switch")
 	case !d.EventsLost || !r.Reported(d):
 	case r.TracksGaps() && !r.HasClients(d):
 		r.devices.Edit(d, func(d *fsmpb.Device) { d.EventsLost = false })

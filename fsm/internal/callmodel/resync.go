@@ -372,7 +372,7 @@ func (r *resync) conclude() {
 	r.concludeRestart(d)
 	r.report(d)
 	d.EventsLost = r.current().EventsLost
-	d.Unrepaired = false
+	d.Unrepaired = r.current().Unrepaired && (r.conflict || len(r.doubts) > 0)
 	d.Tries = 0
 	if len(r.doubts) == 0 || r.Level < state.LevelStuckCallGaps { // otherwise the recheck continues the audit
 		d.Audit = false
