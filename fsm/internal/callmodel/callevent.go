@@ -112,7 +112,7 @@ func (src *Source) startCall(m callMatch) Verdict {
 		}
 		old.end(CauseTerminated)
 	}
-	d := src.newCall(m.event.Subject.Call)
+	d := src.startedCall(m)
 	d.c.LinkedTo = cmp.Or(m.linkedTo, d.c.LinkedTo)
 	d.c.Late = !src.Switches.At(src.Switch).GetReady() // from a standby's backlog, or redelivered
 	d.unseen = src.mayContinueUnseen(m.event, m.device)

@@ -63,16 +63,23 @@ func (t *Calls) ExpectRequested(l *fsmpb.Link, switchCall, caller, called string
 	if same {
 		return t.Successor(id)
 	}
+	if src.keepsCallID(t.Calls.At(id), switchCall) {
+		return src.announceWithoutID(switchCall, caller, called)
+	}
 	return src.announce(switchCall, caller, called)
 }
 
 func (src *Source) announce(switchCall, caller, called string) uint64 {
-	d := src.newCall(switchCall)
-	if src.Level >= state.LevelExpectedCall {
+	return src.newCall(switchCall).putAnnounced(caller, called)
+}
+
+// putAnnounced stores a new call without parties, and returns its ID.
+func (d *draft) putAnnounced(caller, called string) uint64 {
+	if d.Level >= state.LevelExpectedCall {
 		d.c.Calling, d.c.Called = state.DeviceParty(caller), state.DeviceParty(called)
 	}
 	d.put()
-	src.calls.ExpireIn(d.c.Id, src.Settings.TombstoneMs)
+	d.calls.ExpireIn(d.c.Id, d.Settings.TombstoneMs)
 	return d.c.Id
 }
 

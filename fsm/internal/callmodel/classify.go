@@ -280,6 +280,8 @@ func (src *Source) reusesCallID(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) b
 		return false
 	case src.TracksGaps() && !src.observed(c) && src.startsAnotherCall(c, e, dev):
 		return true
+	case Originates(e.Type) && x == nil && src.announcedWithoutID(e, dev) != nil:
+		return true
 	case src.startedRecently(c):
 		return false // a copy with a differently spelt device is more likely
 	case Originates(e.Type) && x == nil:

@@ -32,6 +32,13 @@ func (src *Source) edit(c *fsmpb.Call) *draft {
 
 // newCall drafts a call without parties for a switch's call ID.
 func (src *Source) newCall(name string) *draft {
+	d := src.newUnnamedCall(name)
+	d.setCallID(name)
+	return d
+}
+
+// newUnnamedCall is newCall, but leaves the switch's ID to any call that has it.
+func (src *Source) newUnnamedCall(name string) *draft {
 	id := src.calls.notify.Streams.ReservedID(src, name)
 	if id == 0 {
 		src.Counters.Call++
@@ -41,7 +48,6 @@ func (src *Source) newCall(name string) *draft {
 	d := &draft{Source: src, c: &fsmpb.Call{Id: id, Switch: src.Switch, BeganMs: src.TimeMS, BeganOffsetMs: src.Now().WallMS - src.TimeMS, Epoch: src.Epoch}}
 	d.c.LinkedTo = src.endedWithServer(name)
 	d.restoreAttached(name)
-	d.setCallID(name)
 	return d
 }
 

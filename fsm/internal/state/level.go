@@ -448,6 +448,9 @@ const (
 
 	// LevelOverlappedGaps: the gap of a CSTA link's change reaches back to its last event, across other gaps.
 	LevelOverlappedGaps = 18
+
+	// LevelEarlyResponses: the call that a response announces takes no events of earlier calls with its ID.
+	LevelEarlyResponses = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

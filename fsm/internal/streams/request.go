@@ -72,7 +72,16 @@ func (t *Relay) Response(i *fsmpb.Intent, o *fsmpb.Outcome, done *fsmpb.RequestD
 			t.awaitListed(listed.GetCall(), t.queried)
 		}
 	}
-	t.awaitListed(o.Connection.GetCall(), t.queried)
+	if !t.announcesAnotherCall(o, done) {
+		t.awaitListed(o.Connection.GetCall(), t.queried)
+	}
+}
+
+// announcesAnotherCall reports whether the model has announced a response's call without its ID, which an
+// earlier call still has.
+func (t *Relay) announcesAnotherCall(o *fsmpb.Outcome, done *fsmpb.RequestDone) bool {
+	c, live := t.Calls.Get(done.Connection.GetCall())
+	return live && t.Level >= state.LevelEarlyResponses && !t.src.IsCurrentID(c, o.Connection.GetCall())
 }
 
 // addExistingCalls puts the calls that predate a new monitor into its stream, when a client's snapshot

@@ -108,3 +108,15 @@ func (t *Tracks) hasOnlyStaleConnections(src *callmodel.Source, id string) bool 
 	c, live := t.Calls.Get(t.CallFor(src.Link.Name, id))
 	return live && !hasObserver(src, c) && t.calls.HasWatchedParty(c)
 }
+
+// voidAnnounced has a row's call IDs decided if only a response on an earlier link has bound them. The row may
+// be older than that response.
+func (t *Tracks) voidAnnounced(src *callmodel.Source, r *row) {
+	for _, id := range r.Calls {
+		c := t.Calls.At(t.CallFor(src.Link.Name, id))
+		if src.PredatesBacklog(c) && src.IsCurrentID(c, id) {
+			src.VoidCallID(id)
+			t.relay.VoidCallID(src, id)
+		}
+	}
+}

@@ -121,7 +121,7 @@ func (t *Tracks) isOrdinary(src *callmodel.Source, f *fsmpb.Fact) bool {
 		return src.IsCurrentID(c, id)
 	}
 	d, ok := t.DeviceByID(src.Switch, e.Via)
-	if !ok || !t.Verified(d) || t.calls.IsAway(c) || src.IsRedial(c, e) {
+	if !ok || !t.Verified(d) || t.calls.IsAway(c) || src.IsRedial(c, e) || src.PredatesBacklog(c) {
 		return false
 	}
 	return src.CallIDCurrent(call, id) || c == nil && t.startsCall(src, d, e)
@@ -162,6 +162,7 @@ func voidsCallIDs(src *callmodel.Source, f *fsmpb.Fact) (device string, voids bo
 func (t *Tracks) admit(src *callmodel.Source, r *row) {
 	follows := t.WaitsAt(src.Switch, r.Device) || slices.ContainsFunc(r.Calls, func(id string) bool { return t.WaitsUnder(src.Switch, id) })
 	t.endReplaced(src, r)
+	t.voidAnnounced(src, r)
 	if !follows { // a forgotten ID may be an orphan's on this link
 		t.relay.SeparateLives(r.Fact)
 	}
