@@ -199,7 +199,7 @@ var service = []exception{
 	},
 	{
 		name: "island-ends-the-routers-session", check: promise.Routed,
-		when:   func(s *situation) bool { return s.islandRestarted },
+		when:   func(s *situation) bool { return s.islandRestarted || s.islandFormed && !s.islandServed },
 		reach:  fromEpisodeStart,
 		reason: withheld("../guides/sites.md", "callers who wait for a router there take the default route"),
 	},

@@ -223,6 +223,7 @@ func (l logger) Info(text string, args ...any) {
 	case text != "entering leader state":
 	case strings.Contains(l.Name(), "island"): // it has terms of its own, and may end before watch sees it
 		l.m.w.islandFormed.Store(true)
+		l.m.w.islandServed.Store(true)
 	default:
 		l.m.w.elected(l.m)
 	}

@@ -184,6 +184,7 @@ func (w *world) close(ep *episodeRun, verdicts map[*domain]streams.Verdict) {
 	}
 	w.islandFormed.Store(false)
 	w.islandRestarted.Store(false)
+	w.islandServed.Store(false)
 	w.settled.Store(new(time.Now()))
 	w.control.resume(next)
 	w.hotDesk.changeUser()

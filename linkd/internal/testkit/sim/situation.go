@@ -72,6 +72,8 @@ type situation struct {
 	islandFormed bool
 	// islandRestarted says that it has started a new process.
 	islandRestarted bool
+	// islandServed says that it has led an island.
+	islandServed bool
 }
 
 // note records an observation. It does nothing before the first episode.
@@ -91,6 +93,7 @@ func (d *domain) situation(ep *episodeRun, client conduct) *situation {
 	return &situation{
 		plan: ep.plans[d], course: ep.course, client: client, began: ep.began,
 		gap: len(d.losses.gaps) > 0, islandFormed: d.w.islandFormed.Load(), islandRestarted: d.w.islandRestarted.Load(),
+		islandServed: d.w.islandServed.Load(),
 	}
 }
 
