@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/links/internal/active"
@@ -96,13 +97,19 @@ func nameOf(l *link) string {
 // have waited long enough.
 func (s *switchLeader) reportNoLink(ctx context.Context) {
 	v := s.m.o.Replica.View()
-	if old := lastActive(v, s.sw); old != nil {
-		draining := old.Reason == HandingOver && !s.m.o.Ended(old.Node) && time.Since(s.began) <= phase.DrainLimit
-		if !draining {
-			s.m.report(ctx, &fsmpb.LinkReport{Link: old.Name, Epoch: old.Epoch, Reason: "no link of the switch can be used"})
-		}
+	if old := lastActive(v, s.sw); old != nil && !s.isDraining(old) {
+		s.m.report(ctx, &fsmpb.LinkReport{Link: old.Name, Epoch: old.Epoch, Reason: "no link of the switch can be used"})
 	}
 	s.requests.RefuseWaiting(ctx, v)
+}
+
+// isDraining reports whether a former leader still reads its link. A link that was silent has made no offer, but
+// it may have the only copy of the events, which its end would discard.
+func (s *switchLeader) isDraining(old *fsm.Link) bool {
+	if s.m.o.Ended(old.Node) || time.Since(s.began) > phase.DrainLimit {
+		return false
+	}
+	return old.Reason == HandingOver || s.m.placer.Keeps(old)
 }
 
 // candidates returns ranked. Among links with cold standby, it opens the next that is due once the last has

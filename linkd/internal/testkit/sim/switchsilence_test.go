@@ -117,6 +117,16 @@ func TestServersThatResumeLateKeepTheirEvents(t *testing.T) {
 	onEachSwitch(t, map[string]Options{"servers": {Episodes: []Episode{episode}, Traits: []Trait{Servers}}}, wantNoGap)
 }
 
+// Leadership moves just before a pause, and back during it. The first leader has closed its link by then and cannot
+// open another. The third node is drained, so only the second leader's link will have the events.
+func TestLeaderWithoutALinkLeavesASilentOneOpen(t *testing.T) {
+	episode := Episode{
+		{Drain, 1, 0, 15000, 0}, {Transfer, 2, 250, 100, 1}, {SwitchPause, 0, 350, 8000, 0}, {SwitchUnreachable, 0, 1700, 4500, 2},
+		{Transfer, 0, 2200, 100, 1},
+	}
+	onEachSwitch(t, map[string]Options{"one link": {Episodes: []Episode{episode}, Delay: 5 * time.Millisecond}}, wantNoGap)
+}
+
 func TestForgottenConnectionIsReplacedWithinSeconds(t *testing.T) {
 	forgotten := onTheLeader(SwitchFirewall, 35000, 1)
 	onEachSwitch(t, map[string]Options{

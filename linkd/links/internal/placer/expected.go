@@ -61,6 +61,18 @@ func (p *Placer) Expects(links []string) bool {
 	return t != nil && t.expects(links)
 }
 
+// Keeps reports whether another node that has claimed a link has just reported it as working, or as expected to
+// resume.
+func (p *Placer) Keeps(claimed *fsm.Link) bool {
+	t := p.term.Load()
+	if t == nil {
+		return false
+	}
+	isExpected := slices.Contains(t.expectedAt(claimed.Node), claimed.Name) // first, because it may resume now
+	report, _ := p.lastReport(claimed.Node)
+	return isExpected || slices.Contains(report[claimed.Switch].Links, claimed.Name)
+}
+
 // expects reports whether a possible leader expects one of some links to resume.
 func (t *term) expects(links []string) bool {
 	for _, node := range t.possibleLeaders() {
