@@ -87,6 +87,8 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	switch {
 	case !featuresOnly:
 		r.conclude()
+	case r.conflict && src.Level >= state.LevelDoubtedQueries && src.StillVerified(d):
+		src.devices.Recheck(state.DeviceKey(src.Switch, d.Id)) // an event in the span casts no doubt on the calls
 	case r.conflict:
 		src.RequestSnapshots(d.Id)
 	}

@@ -1,0 +1,25 @@
+package callmodel_test
+
+import (
+	"testing"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// The snapshot that follows such a response may overtake a new call's first event, like any other.
+func TestEventDuringAQueryLeavesTheCallsTrusted(t *testing.T) {
+	r := fsmtest.NewRig(t, "A")
+	r.Raise(state.LevelDoubtedQueries)
+	r.Snapshot("A", r.Ordinal)
+	began := r.Ordinal
+	r.Agent("agentloggedon", "7", "g1")
+	r.Seen()
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: "A", Began: began, AgentsKnown: true}}})
+	r.WantVerified("A", false)
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
+		Device: "A", Began: r.Ordinal, CallsKnown: true, Calls: []*fsmpb.SnapshotCall{{Call: "x", State: fsmpb.ConnectionState_ALERTING}},
+	}}})
+	r.Want("")
+}
