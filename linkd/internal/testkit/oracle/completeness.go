@@ -14,6 +14,7 @@ func (r *review) checkCompleteness(got []receipt) {
 	sent := r.sent
 	if slices.EqualFunc(got, sent, r.equal) {
 		r.match(got, sent)
+		r.unmatchReordered(got, sent)
 		return
 	}
 	if r.terms.Waives(promise.InOrder) {
@@ -48,6 +49,17 @@ func (r *review) match(got []receipt, sent []*message) {
 		r.matches[e.message] = sent[i]
 	}
 	r.compared += len(got)
+}
+
+// unmatchReordered forgets the matches of neighbours that are alike but for their calls, if the terms let them
+// change places.
+func (r *review) unmatchReordered(got []receipt, sent []*message) {
+	for i := 1; i < len(sent); i++ {
+		if sent[i-1].call != sent[i].call && r.equal(got[i], sent[i-1]) && r.terms.Waives(promise.InOrder) {
+			delete(r.matches, got[i-1].message)
+			delete(r.matches, got[i].message)
+		}
+	}
 }
 
 // commonEnds counts the equal events at the start and at the end of both sides. The two may overlap.

@@ -103,6 +103,18 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestLikeEventsOfTwoCallsChangePlacesOnlyByAnException(t *testing.T) {
+	const script = "= Delivered 1, = Established 1, = Delivered 2, > ConnectionCleared 2, = ConnectionCleared 1, < ConnectionCleared 2"
+	synctest.Test(t, func(t *testing.T) {
+		if got := play(script, Modelled, nil); !strings.Contains(got, "two calls") {
+			t.Errorf("in strict order: problems %q, want two calls under one ID", got)
+		}
+		if got := play(script, Modelled, []promise.Check{promise.InOrder}); got != "" {
+			t.Errorf("in any order: problems %q, want none", got)
+		}
+	})
+}
+
 // The client's ID 8 is the switch's call 2, as the external party's event shows.
 func TestOnlyARepairSwapsSimultaneousCalls(t *testing.T) {
 	const (

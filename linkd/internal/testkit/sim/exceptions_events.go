@@ -50,7 +50,7 @@ var streamsAndCalls = []exception{
 	},
 	{
 		name: "repair-overtakes-events", check: promise.LegalNearRepair,
-		when: hasLateMonitors, by: lagAndTransit,
+		when: hasLateMonitors, by: func(s *situation) time.Duration { return lagAndTransit(s) + s.e.heldFor() },
 		reason: knownFault("Events can repeat or contradict reconstructed ones"),
 	},
 	{
