@@ -35,6 +35,8 @@ type Buffer struct {
 	texts     [][]byte
 	// backlogged has every stream with own events, and some that no longer have any.
 	backlogged []*stream
+	// unreviewed has each device's last committed snapshot, until ReviewSnapshots has seen its effect.
+	unreviewed map[string]*fsmpb.Fact
 	// lacking is a wanted device that had no monitor on this connection at the last call of Covers.
 	lacking string
 	running *runningMonitors // may be nil
@@ -65,7 +67,7 @@ type stamps struct {
 func New(sw *fsm.Switch, link string, limit int, lag time.Duration) *Buffer {
 	b := &Buffer{
 		sw: sw.GetName(), link: link, limit: limit, lag: max(lag, MinAgreement),
-		streams: make(map[string]*stream), searching: make(map[string]*stream),
+		streams: make(map[string]*stream), searching: make(map[string]*stream), unreviewed: make(map[string]*fsmpb.Fact),
 	}
 	b.follow(sw)
 	return b
@@ -166,7 +168,7 @@ func (b *Buffer) Commit(f *fsmpb.Fact) {
 	case *fsmpb.Fact_Probe:
 		b.probed(body.Probe.Round)
 	case *fsmpb.Fact_DeviceSnapshot:
-		b.noteSnapshot(body.DeviceSnapshot)
+		b.noteSnapshot(f)
 	case *fsmpb.Fact_Monitor:
 		if m := body.Monitor; !m.Unanswered && (!m.Stood || m.Incomplete) {
 			b.restart(m.Device)

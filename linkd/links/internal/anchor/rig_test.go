@@ -15,6 +15,12 @@ import (
 // that clients want.
 func activeState(t *testing.T, devices ...string) (*fsm.State, *fsm.Switch) {
 	t.Helper()
+	return stateAfter(t, devices, nil)
+}
+
+// stateAfter is activeState after further commands.
+func stateAfter(t *testing.T, devices []string, further []*fsmpb.Command) (*fsm.State, *fsm.Switch) {
+	t.Helper()
 	var dns []*fsmpb.DeviceSetup
 	for _, id := range devices {
 		dns = append(dns, &fsmpb.DeviceSetup{Id: id})
@@ -32,7 +38,7 @@ func activeState(t *testing.T, devices ...string) (*fsm.State, *fsm.Switch) {
 		commands = append(commands, &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}})
 	}
 	m := fsm.New()
-	for i, c := range commands {
+	for i, c := range append(commands, further...) {
 		results, err := m.ApplyEntry(uint64(i+1), 1, &fsmpb.Entry{Commands: []*fsmpb.Command{c}})
 		if err != nil || results[0].Err != nil {
 			t.Fatalf("apply %v: %v, %v", c, err, results)

@@ -3,6 +3,7 @@ package anchor
 import (
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
@@ -13,11 +14,13 @@ import (
 const confirmedAfter = MaxLag - undeclaredLag
 
 // noteSnapshot takes a committed snapshot of a device.
-func (b *Buffer) noteSnapshot(of *fsmpb.DeviceSnapshot) {
+func (b *Buffer) noteSnapshot(f *fsmpb.Fact) {
+	of := f.GetDeviceSnapshot()
 	s := b.streams[of.Device]
 	if s == nil || isEmpty(of) {
 		return
 	}
+	b.unreviewed[of.Device] = f
 	missedAt := b.firstUncommitted(s, time.Time{})
 	switch {
 	case missedAt.IsZero(), s.snapshotAt.Before(missedAt.Add(-b.lag - undeclaredLag)): // no earlier one can have shown it
@@ -26,6 +29,21 @@ func (b *Buffer) noteSnapshot(of *fsmpb.DeviceSnapshot) {
 		s.snapshotAt = time.Now()
 	case time.Since(s.snapshotAt) >= confirmedAfter:
 		s.superseded = b.seq
+	}
+}
+
+// ReviewSnapshots forgets the snapshots that have left no doubt in the state. A later one cannot confirm them.
+func (b *Buffer) ReviewSnapshots(v *fsm.State) {
+	for device, f := range b.unreviewed {
+		l, _ := v.Link(f.Link)
+		if isApplied := l.GetEpoch() > f.Epoch || l.GetEpoch() == f.Epoch && l.GetLastOrdinal() >= f.Ordinal; !isApplied {
+			continue
+		}
+		delete(b.unreviewed, device)
+		d, _ := v.Device(b.sw, device)
+		if s := b.streams[device]; s != nil && len(d.GetDoubts()) == 0 {
+			s.snapshotAt = time.Time{}
+		}
 	}
 }
 

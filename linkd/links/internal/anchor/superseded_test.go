@@ -85,3 +85,40 @@ func TestFailedSnapshotsKeepTheBacklog(t *testing.T) {
 		}
 	})
 }
+
+// An audit's snapshot comes just before the active link stops its events, and the next audit's long after.
+func TestOnlyASnapshotThatLeftADoubtCanBeConfirmed(t *testing.T) {
+	command := func(epoch, ordinal uint64, f *fsmpb.Fact) *fsmpb.Command {
+		f.Link, f.Epoch, f.Ordinal = "a", epoch, ordinal
+		return &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}}
+	}
+	listing := func(calls ...*fsmpb.SnapshotCall) *fsmpb.Fact {
+		return driver.SnapshotFact(&fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true, Calls: calls})
+	}
+	for name, c := range map[string]struct {
+		listed   []*fsmpb.SnapshotCall
+		wantGaps []string
+	}{
+		"it agreed":   {},
+		"it differed": {listed: []*fsmpb.SnapshotCall{{Call: "1", State: fsmpb.ConnectionState_HOLD}}, wantGaps: []string{"1000"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			audited, _ := stateAfter(t, []string{"1000"}, []*fsmpb.Command{
+				command(1, 2, listing()),
+				{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "sw", Link: "a", Node: "n2", Term: 1}}},
+				command(2, 1, &fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: &fsmpb.Inheritance{MonitorEpoch: 1, NameEpoch: 1}}}),
+				command(2, 2, listing(c.listed...)),
+			})
+			s := newStandby(t, "b")
+			s.rounds(2 * anchor.MaxLag)
+			s.snapshot(listing(c.listed...).GetDeviceSnapshot())
+			s.own("1000 HELD 1")
+			s.ReviewSnapshots(audited)
+			time.Sleep(anchor.MaxLag)
+			s.snapshot(listing().GetDeviceSnapshot())
+			if _, gaps := s.claim(); !slices.Equal(gaps, c.wantGaps) {
+				t.Errorf("%s: the devices %v have a gap, want %v", name, gaps, c.wantGaps)
+			}
+		})
+	}
+}

@@ -31,9 +31,11 @@ func (a *anchors) runRounds(ctx context.Context) {
 	quick := 0
 	for clock.Sleep(ctx, quickRoundGap); ctx.Err() == nil; clock.Sleep(ctx, quickRoundGap) {
 		a.checkCopies(ctx)
+		v := a.link.View()
+		a.beforeClaim(func(buffer) { a.anchored.ReviewSnapshots(v) })
 		provisional, uncovered := 0, 0
 		a.beforeClaim(func(buffer) { provisional, uncovered = a.anchored.Searching() })
-		sw, _ := a.link.View().Switch(a.link.Switch)
+		sw, _ := v.Switch(a.link.Switch)
 		if now := (shortfall{uncovered, sw.GetEpoch()}); now != before {
 			quick, before = quickRounds, now
 		}
