@@ -113,7 +113,7 @@ func (p *Placer) AwaitedCover(sw string) (node string) {
 	return ""
 }
 
-// LastEvent returns when any member last received an event of a switch, by the last survey; zero: unknown.
+// LastEvent returns when any member last received an event of a switch, by the surveys of this term; zero: unknown.
 func (p *Placer) LastEvent(sw string) time.Time {
 	t := p.term.Load()
 	if t == nil {

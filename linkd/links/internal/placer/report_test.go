@@ -3,6 +3,7 @@ package placer
 import (
 	"reflect"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
@@ -36,4 +37,17 @@ func TestSteadyTimeDoesNotSpanAnOutage(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestSilentStandbysLastEventIsRemembered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leader, received := &term{lastEvents: make(map[string]time.Time)}, time.Now()
+		for _, switches := range []map[string]placement.Activity{{"sw": {}}, {"sw": {Event: time.Minute}}, nil} {
+			leader.noteEvents(placement.Survey{Switches: switches})
+			time.Sleep(time.Second)
+			if got := leader.lastEvents["sw"]; !got.Equal(received) {
+				t.Errorf("after a survey with %v, the last event is at %v, want %v", switches, got, received)
+			}
+		}
+	})
 }

@@ -169,12 +169,15 @@ func (t *term) survey(ctx context.Context, c *placement.Cluster, links Links) {
 	}
 }
 
+// noteEvents keeps a later time from an earlier survey, because a silent standby is in no report.
 func (t *term) noteEvents(s placement.Survey) {
+	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	clear(t.lastEvents)
 	for sw, activity := range s.Switches {
-		t.lastEvents[sw] = time.Now().Add(-activity.Event)
+		if at := now.Add(-activity.Event); at.After(t.lastEvents[sw]) {
+			t.lastEvents[sw] = at
+		}
 	}
 }
 
