@@ -75,7 +75,7 @@ const Never = 1000 * time.Hour
 type Activity struct {
 	Event time.Duration
 	Heard time.Duration // an event, or the response to a probe
-	// Steady is how long a link has been open without a silence; 0: unknown.
+	// Steady is how long a link has been open without a late probe; 0: unknown.
 	Steady time.Duration `json:",omitempty"`
 }
 

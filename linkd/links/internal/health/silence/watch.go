@@ -38,6 +38,8 @@ type Watch struct {
 	// heard is the time of the last response, and resumed that of the last one that ended a silence. Both
 	// begin with the connection.
 	heard, resumed time.Time
+	// steadyFrom is the time of the last response that was late enough to have waited out an outage.
+	steadyFrom time.Time
 	// silentFrom is when the silence before resumed began; zero: there was none.
 	silentFrom time.Time
 	// lastBefore is the time of the last response before that silence.
@@ -55,7 +57,7 @@ type Watch struct {
 // New returns the Watch of a connection that has just been opened.
 func New(t Tolerance) *Watch {
 	return &Watch{
-		tolerance: t, noticed: make(chan struct{}, 1), heard: time.Now(), resumed: time.Now(),
+		tolerance: t, noticed: make(chan struct{}, 1), heard: time.Now(), resumed: time.Now(), steadyFrom: time.Now(),
 		requests: make(map[*request]bool), covered: func() bool { return false },
 	}
 }
@@ -85,6 +87,9 @@ func (w *Watch) Responded(at time.Time) {
 	if w.wait.isSilent() {
 		w.silentFrom = w.backlogFrom()
 		w.lastBefore, w.resumed = w.heard, at
+	}
+	if w.wait != nil && w.wait.age() >= min(w.roundTrip+inFlight, After) {
+		w.steadyFrom = at
 	}
 	w.heard, w.wait = at, nil
 }
@@ -175,7 +180,7 @@ func (w *Watch) duringWait(change func(*wait)) {
 type State struct {
 	// Heard is the time of the last response, and Resumed that of the last one that ended a silence.
 	Heard, Resumed time.Time
-	// Steady is the time since Resumed.
+	// Steady is for how long no probe has been late.
 	Steady time.Duration
 	// Instance is Socket.Instance.
 	Instance Instance
@@ -198,7 +203,7 @@ func (w *Watch) State() State {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s := State{Heard: w.heard, Resumed: w.resumed, Steady: time.Since(w.resumed), Instance: w.socket.Instance}
+	s := State{Heard: w.heard, Resumed: w.resumed, Steady: time.Since(w.steadyFrom), Instance: w.socket.Instance}
 	s.Expected = w.wait.isExpected()
 	s.Undelivered = w.hasUndelivered()
 	if x := w.wait; x.isSilent() {

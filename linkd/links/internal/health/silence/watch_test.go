@@ -211,3 +211,20 @@ func TestConnectionIsExpectedBeforeItIsSilent(t *testing.T) {
 		}
 	})
 }
+
+// A connection that is probed late in an outage gets its response before it is silent. It has not worked throughout,
+// so it must not have the connections given up that were probed earlier.
+func TestLateResponseEndsTheSteadyTime(t *testing.T) {
+	for took, want := range map[time.Duration]time.Duration{100 * time.Millisecond: time.Minute + 100*time.Millisecond, time.Second: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			w := New(Tolerance{})
+			time.Sleep(time.Minute)
+			w.Probed()
+			time.Sleep(took)
+			response(w)
+			if got := w.State().Steady; got != want {
+				t.Errorf("after a response in %v, the connection has been steady for %v, want %v", took, got, want)
+			}
+		})
+	}
+}
