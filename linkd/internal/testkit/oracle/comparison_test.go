@@ -91,6 +91,26 @@ func TestComparisonBoundsTheSkewOfTimes(t *testing.T) {
 	}
 }
 
+// The control node's client receives b1 between a comparison and the end of its episode.
+func TestMessageAfterAComparisonBelongsToTheNext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var a, b Transcript
+		c, strict := NewComparison(&a, &b), promise.NewTerms(promise.Needs{})
+		transcribe(&a, "a1", false)
+		transcribe(&b, "a1", false)
+		outcome, compared := c.Compare(strict), time.Now()
+		time.Sleep(time.Millisecond)
+		transcribe(&b, "b1", false)
+		c.Accept(outcome)
+		a.Clear(compared)
+		b.Clear(compared)
+		transcribe(&a, "b1", false)
+		if o := c.Compare(strict); o.Difference != "" || o.Compared != 1 {
+			t.Errorf("%d messages were compared with the difference %q, want one and none", o.Compared, o.Difference)
+		}
+	})
+}
+
 // Call 3 began in a gap, so it has no counterpart when the next episode replays it.
 func TestReplayOfACallThatBeganInAGap(t *testing.T) {
 	for tested, equal := range map[string]bool{"| x3 a4": true, "| x3": false, "| x3 y3 a4": false} {
@@ -100,7 +120,7 @@ func TestReplayOfACallThatBeganInAGap(t *testing.T) {
 			time.Sleep(time.Second)
 			transcribe(&a, "x3", true)
 			c.Accept(c.Compare(promise.NewTerms(promise.Needs{}, promise.Allowance{Check: promise.SameMessages, From: gap})))
-			a.Clear()
+			a.Clear(time.Now())
 			transcribe(&a, tested, true)
 			transcribe(&b, "a5", true)
 			terms := promise.NewTerms(promise.Needs{}, promise.Allowance{Check: promise.ShortReplay, Slack: time.Minute})

@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -149,17 +150,21 @@ func (t *Transcript) LastReceipt() time.Time {
 	return t.spans[len(t.spans)-1].last
 }
 
-// Clear discards the messages and reports so far.
-func (t *Transcript) Clear() {
+// Clear discards the messages up to a time, and all reports so far.
+func (t *Transcript) Clear(through time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	clear(t.streams)
-	t.order, t.notices = nil, 0
+	for s, received := range t.streams {
+		t.streams[s] = slices.DeleteFunc(slices.Clone(received), func(m receipt) bool { return !m.at.After(through) })
+	}
+	maps.DeleteFunc(t.streams, func(_ Stream, kept []receipt) bool { return len(kept) == 0 })
+	t.order = slices.DeleteFunc(t.order, func(s Stream) bool { return t.streams[s] == nil })
+	t.notices = 0
 }
 
 // Restart is Clear, and also discards later messages about the calls so far.
 func (t *Transcript) Restart() {
-	t.Clear()
+	t.Clear(time.Now())
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	clear(t.agents)

@@ -29,7 +29,7 @@ func (c *control) disagreement(ep *episodeRun) string {
 	if c == nil || ep == nil {
 		return ""
 	}
-	c.outcomes = nil
+	c.outcomes, c.compared = nil, time.Now()
 	for _, o := range c.observed {
 		terms := c.termsOf(o, ep)
 		if o.HasGap() && !(o.conductSoFar().mayMissEvents() && terms.Waives(promise.Resumes)) && !terms.AllowsReport() {
@@ -79,8 +79,11 @@ func (c *control) check(ep *episodeRun) resumption {
 			next.restarts = next.restarts || o.HasGap() && !o.conductSoFar().mayMissEvents()
 		}
 	}
+	if ep == nil {
+		c.compared = time.Now()
+	}
 	for _, t := range c.transcripts() {
-		t.Clear()
+		t.Clear(c.compared) // the other checks have taken time since
 	}
 	return next
 }

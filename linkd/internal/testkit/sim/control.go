@@ -44,6 +44,7 @@ type control struct {
 	counterparts map[string]*streams.Transcript
 	observed     []*observed
 	outcomes     []streams.Outcome // of the last comparison, in the order of observed
+	compared     time.Time         // the time of that comparison
 }
 
 // observed is a client of the cluster under test that is compared with its counterpart.
