@@ -28,7 +28,10 @@ func (r *request) prepareKeys(t transferCheck) (string, error) {
 	if err != nil && !errors.Is(err, ami.ErrRefused) {
 		return "", err
 	}
-	patterns := t.patternsOf(list.Rows)
+	patterns, err := t.patternsOf(r.get, list.Rows)
+	if err != nil {
+		return "", err
+	}
 	if t.isCutShort(patterns) {
 		r.log.Warn("consultation refused: Asterisk would dial only the number's first digits; end the pattern with . in place of !",
 			"intent", r.Intent, "context", t.context, "pattern", patterns[0].text)
@@ -76,17 +79,37 @@ func parsePattern(text string) pattern {
 
 // patternsOf returns the extensions that match the number, in the order of Asterisk's search. One with a ! ends the
 // search of its context, and of the includes.
-func (t transferCheck) patternsOf(rows []*ami.Message) (patterns []pattern) {
+func (t transferCheck) patternsOf(get getter, rows []*ami.Message) (patterns []pattern, err error) {
 	ended := make(map[string]bool)
 	for _, m := range rows {
 		context, p := m.Get("Context"), parsePattern(m.Get("Extension"))
 		if m.Get("Priority") != "1" || ended[context] || ended[t.context] {
 			continue
 		}
-		ended[context] = p.wildcard == "!"
-		patterns = append(patterns, p)
+		applies, err := t.appliesToPhone(get, p)
+		if err != nil {
+			return nil, err
+		}
+		if applies {
+			ended[context] = p.wildcard == "!"
+			patterns = append(patterns, p)
+		}
 	}
-	return patterns
+	return patterns, nil
+}
+
+// appliesToPhone tries a pattern with a number that only its wildcard would match. ShowDialPlan also lists the
+// extensions for other caller IDs, and does not mark them.
+func (t transferCheck) appliesToPhone(get getter, p pattern) (bool, error) {
+	if p.wildcard == "" {
+		return true, nil
+	}
+	number := t.exten + "0"
+	if p.wildcard == "!" && p.fixed < len(t.exten) {
+		number = t.exten[:max(p.fixed, 1)]
+	}
+	exists, err := get.exists(t.channel, t.context, number)
+	return exists != "0", err
 }
 
 // isCutShort reports whether Asterisk would stop collecting before the number's last key.

@@ -1,6 +1,7 @@
 package amilink
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ func TestConsultationEntersExactlyItsNumber(t *testing.T) {
 	for name, x := range map[string]struct {
 		to       string
 		matches  []string // as CONTEXT/EXTENSION, in the order of ShowDialPlan
+		foreign  []string // further matches, which come first and are for another caller ID
 		longer   string   // another number that exists
 		isOld    bool     // Asterisk lacks transferannouncesound
 		silences bool
@@ -34,11 +36,15 @@ func TestConsultationEntersExactlyItsNumber(t *testing.T) {
 		"and the includes":             {to: "1002", matches: []string{"from-internal/_X!", "local/_10XX"}},
 		"but no other context":         {to: "004722550123", matches: []string{"out/_00X!", "wrong/_X."}, keys: "004722550123#"},
 		"and no better route":          {to: "004722550123", matches: []string{"out/_0047X.", "out/_00X!"}, keys: "004722550123#"},
+		"another caller's early match": {to: "5500", foreign: []string{"out/_55!"}, matches: []string{"local/5500"}, keys: "5500"},
+		"another caller's route":       {to: "5300", foreign: []string{"out/_5[13]."}, matches: []string{"local/5300"}, keys: "5300"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			k, _ := answeredCall(t)
 			k.values[agentChannel+" CHANNEL(dtmf_features)"] = "T"
-			k.numbers, k.matches = []string{strings.ReplaceAll(x.to, " ", ""), x.longer}, x.matches
+			to := strings.ReplaceAll(x.to, " ", "")
+			k.numbers = append(wildcardMatches(to, x.matches), to, x.longer)
+			k.matches = slices.Concat(x.foreign, x.matches)
 			if x.isOld {
 				k.unknownFunction = transferPrompt
 			}
@@ -60,4 +66,23 @@ func TestConsultationEntersExactlyItsNumber(t *testing.T) {
 			}
 		})
 	}
+}
+
+// wildcardMatches returns the numbers around one that some extensions match too.
+func wildcardMatches(number string, extensions []string) (matched []string) {
+	asRegexp := strings.NewReplacer("_", "^", "X", `\d`, "+", `\+`, "0-0", "00", ".", ".+", "!", ".*")
+	candidates := []string{number + "0"}
+	for n := range number {
+		candidates = append(candidates, number[:n])
+	}
+	for _, e := range extensions {
+		_, text, _ := strings.Cut(e, "/")
+		matches := regexp.MustCompile(asRegexp.Replace(text) + "$").MatchString
+		for _, c := range candidates {
+			if matches(c) {
+				matched = append(matched, c)
+			}
+		}
+	}
+	return matched
 }
