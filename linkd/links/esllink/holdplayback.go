@@ -100,6 +100,7 @@ func (h holdPair) stopSilence() batch {
 func (h holdPair) playSilence() esl.Command {
 	phone := esl.ID(h.phone)
 	scope := esl.Phrase("%["+ownPlayback+","+unlogged+","+silentChannel+"=%s]", phone)
-	step := esl.Phrase("playback:${cond(%s != %s ? : "+endlessSilence+")}", legOf(h.peer).get(heldBy), phone)
+	holder := esl.Phrase("${url_encode(%s)}", legOf(h.peer).get(heldBy)) // an error's text once the peer is gone
+	step := esl.Phrase("playback:${cond(%s != ${url_encode(%s)} ? : "+endlessSilence+")}", holder, phone)
 	return esl.Run(phone, esl.Phrase("%s%s", scope, slices.Repeat(inline{step}, silenceRepeats).argument()), false)
 }
