@@ -115,9 +115,6 @@ type pairing map[string]string
 // stood for no other. The switch's event identifies the call, and so do the external parties.
 func (r *review) checkIdentity(e receipt) {
 	x, sent := &r.identities, r.matches[e.message]
-	if r.mayNameAnotherCall(e) {
-		return
-	}
 	if r.mayBeSwapped(e) {
 		sent = nil
 	}
@@ -159,21 +156,6 @@ func (r *review) mayBeSwapped(e receipt) bool {
 		}
 		return first == "" || x.family(first) == x.family(like.call)
 	})
-}
-
-// mayNameAnotherCall reports whether the terms exempt an event after a gap from checkIdentity.
-func (r *review) mayNameAnotherCall(e receipt) bool {
-	isCertain := r.matches[e.message] != nil
-	switch e.name {
-	case "ServiceInitiated":
-		return !r.identities.lastGap.IsZero() && r.excuses(promise.InitiatedCallsDiffer, e.at)
-	case "ConnectionCleared":
-		isCertain = isCertain && (r.fidelity == Relayed || e.notices == len(r.notices))
-	case "Diverted":
-	default:
-		return false
-	}
-	return !isCertain && r.excuses(promise.RepairNamesItsCall, e.at)
 }
 
 // checkCaller returns a contradiction if a received event names a caller that its ID's call never had.

@@ -67,10 +67,6 @@ const (
 const (
 	// SimilarCallsDiffer: two calls of one caller have different IDs, even across a gap.
 	SimilarCallsDiffer Check = "similar calls differ"
-	// InitiatedCallsDiffer: a call that is only initiated has its own ID, even after a gap.
-	InitiatedCallsDiffer Check = "initiated calls differ"
-	// RepairNamesItsCall: an event that clears, diverts or queues a call during a repair has that call's ID.
-	RepairNamesItsCall Check = "repair names its call"
 	// KeepsID: a call keeps its ID across a gap.
 	KeepsID Check = "keeps its ID"
 	// KeepsCalls: no connection is cleared that continues at the switch.

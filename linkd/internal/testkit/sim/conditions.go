@@ -12,14 +12,10 @@ import (
 const (
 	// inFlight is how long an event may take from the switch to a client.
 	inFlight = 500 * time.Millisecond
-	// linger is the default of that setting.
-	linger = 30 * time.Second
 	// isolationTime is how long a node serves without a leader.
 	isolationTime = 4500 * time.Millisecond
 	// clockError is how far the leader's clock may be off before the majority's clocks apply.
 	clockError = 10 * time.Second
-	// contested is how long a switchover may wait for a monitor or association that another node has.
-	contested = 7 * time.Second
 	// failoverTrips bounds the round trips between sites from an election to a returning client's first event.
 	failoverTrips = 15
 	// confirmationSyncs bounds the syncs until a position is committed. It waits for the commit of the last
@@ -35,8 +31,6 @@ const (
 
 func always(*situation) bool            { return true }
 func hasLateMonitors(s *situation) bool { return s.lag > 0 }
-func hasNamesake(s *situation) bool     { return s.client.namesake }
-func islandFormed(s *situation) bool    { return s.islandFormed }
 
 // mayHaveBeenIsland reports whether the other nodes must assume that an island has served clients.
 func mayHaveBeenIsland(s *situation) bool { return s.islandFormed || s.islandRestarted }
@@ -121,11 +115,6 @@ func (s *situation) cutsPathToSwitch() bool {
 	return s.e.has(SwitchCut, LinkMute, Isolation, Cut, CutLine, Blip, ProcessStall, TornWrite, Firewall)
 }
 
-// mayOutlastLinger reports whether the switch may be without a link for linger.
-func (s *situation) mayOutlastLinger() bool {
-	return s.mayLose() && max(s.e.length(), s.e.heldFor())+reconnectLimit >= linger
-}
-
 // endangersMajority reports whether a fault that is survived only by a minority meets a loss of the quorum.
 func (s *situation) endangersMajority() bool {
 	return !s.keepsQuorum() && slices.ContainsFunc(s.e, func(f Fault) bool { return kinds[f.Kind].minority })
@@ -202,11 +191,6 @@ func (s *situation) stallsElections() bool {
 // stallsCommits reports whether commits may wait for seconds.
 func (s *situation) stallsCommits() bool {
 	return !s.keepsQuorum() || s.stallsElections() || len(s.e) > 1 && s.e.slowSyncs() >= time.Second
-}
-
-// mayDelayElections reports whether an unharmed node may be without a leader for the isolation time.
-func (s *situation) mayDelayElections() bool {
-	return s.stallsCommits() || s.overlaps() || s.e.has(Partial, Cut, Firewall)
 }
 
 // mayLackLinkForASecond reports whether the switch may be without an active link for long enough to be reported.
@@ -311,10 +295,6 @@ func onStruckNodesAndEdge(s *situation, a *promise.Allowance) {
 	if a.Subjects != nil {
 		a.Subjects = append(a.Subjects, edgeIP)
 	}
-}
-
-func onIsolatedNodes(s *situation, a *promise.Allowance) {
-	a.Subjects = append([]string{}, s.isolated...)
 }
 
 // untilRefusalIsKnown reaches the requests that may have gone to a refusing server before that was noticed.

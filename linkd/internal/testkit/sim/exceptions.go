@@ -131,13 +131,6 @@ var lossExceptions = []exception{
 		reason: withheld("links.md", "A firewall that forgets its connections causes a gap"),
 	},
 	{
-		name: "refusal-hidden-by-a-pause", check: promise.NoLoss, reach: fromFirstFault,
-		when: func(s *situation) bool {
-			return s.e.has(LinkRefuses) && s.e.silencesSwitch() && (s.harms(s.leader) || s.moves() > 0)
-		},
-		reason: knownFault("If a link begins to refuse work while the switch pauses"),
-	},
-	{
 		name: "island", check: promise.NoLoss, reach: fromFirstFault,
 		when:   (*situation).disturbsIsland,
 		reason: withheld("../guides/sites.md", "Only the island's node keeps a standby link"),
@@ -163,22 +156,6 @@ var lossExceptions = []exception{
 
 // reports relax how a loss is reported and listed.
 var reports = []exception{
-	{
-		name: "firewall", check: promise.NoReport,
-		when:   hasFault(Firewall),
-		reason: withheld("guarantees.md", "Other failures can cause a gap"),
-	},
-	{
-		name: "cisco-client-of-an-isolated-node", check: promise.NoReport, despiteStatus: true,
-		when:   func(s *situation) bool { return s.client.isCisco && len(s.isolated) > 0 },
-		reason: knownFault("A Cisco client that an isolated node has disconnected"),
-	},
-	{
-		name: "client-outlives-its-session", check: promise.Listed,
-		when:   func(s *situation) bool { return !s.client.ownLoss.IsZero() },
-		reach:  func(s *situation, a *promise.Allowance) { a.From, a.To = s.earliestLoss(), s.client.ownLoss },
-		reason: withheld("guarantees.md", "If only one CSTA or Cisco client has missed events"),
-	},
 	{
 		name: "gap-starts-at-receipt", check: promise.GapStartsInTime,
 		when: always, by: fixed(inFlight),

@@ -44,11 +44,6 @@ var streamsAndCalls = []exception{
 		reason: withheld("guarantees.md", "every event that it had not confirmed"),
 	},
 	{
-		name: "replay-for-a-namesake", check: promise.ShortReplay,
-		when: hasNamesake, by: fixed(together),
-		reason: knownFault("can receive up to 10 s of duplicates"),
-	},
-	{
 		name: "repair-overtakes-events", check: promise.LegalNearRepair,
 		when: hasLateMonitors, by: func(s *situation) time.Duration { return lagAndTransit(s) + s.e.heldFor() },
 		reason: knownFault("Events can repeat or contradict reconstructed ones"),
@@ -69,45 +64,14 @@ var streamsAndCalls = []exception{
 		reason: limit("The simulated switch itself has sent that device a logon or logoff twice."),
 	},
 	{
-		name: "broadworks-late-snapshot", check: promise.StaysCleared,
-		when:   hasFault(ChannelFault),
-		reason: knownFault("A delayed snapshot can clear a connection"),
-	},
-	{
 		name: "same-caller-again", check: promise.SimilarCallsDiffer,
 		when:   lacksLinkage,
 		reason: knownFault("The earlier call ends in a gap, and the same parties call again"),
 	},
 	{
-		name: "only-initiated", check: promise.InitiatedCallsDiffer,
-		when:   lacksLinkage,
-		reason: knownFault("A new call can also get an earlier call's ID"),
-	},
-	{
-		name: "repair-is-not-paired", check: promise.RepairNamesItsCall,
-		when:   always,
-		reason: limit("The judge cannot tell whether a repair ends the old call or a later one with its ID."),
-	},
-	{
-		name: "new-id-after-a-gap", check: promise.KeepsID,
-		when:   lacksLinkage,
-		reason: knownFault("a call that changes its parties in a gap can get a new ID"),
-	},
-	{
 		name: "merged-in-a-gap", check: promise.KeepsMergedCalls,
 		when:   lacksLinkage,
 		reason: knownFault("a call that changes its parties in a gap can get a new ID"),
-	},
-	{
-		name: "linger-expires", check: promise.KeepsCalls,
-		when:   (*situation).mayOutlastLinger,
-		reach:  func(s *situation, a *promise.Allowance) { a.From = s.firstFault().Add(linger) },
-		reason: withheld("links.md", "Otherwise every connection is cleared"),
-	},
-	{
-		name: "island-clears-calls", check: promise.KeepsCalls, reach: fromFirstFault,
-		when:   islandFormed,
-		reason: withheld("../guides/sites.md", "A live call can then get a new ID"),
 	},
 }
 

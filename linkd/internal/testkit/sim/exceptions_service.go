@@ -52,11 +52,6 @@ var pauses = []exception{
 		reason: limit("The pause is measured from the switch's change, and not from its late copy."),
 	},
 	{
-		name: "contested-monitors", check: promise.ShortPause,
-		when: func(s *situation) bool { return s.o.limited() }, by: fixed(contested),
-		reason: withheld("links.md", "the standbys give up theirs for 10 minutes"),
-	},
-	{
 		name: "link-without-events", check: promise.ShortPause,
 		when: always, by: func(s *situation) time.Duration { return min(s.e.lengthOf(LinkStopsEvents), stoppedEventsGap) },
 		reason: withheld("links.md", "takes over with the missed events after 15 s"),
@@ -86,11 +81,6 @@ var pauses = []exception{
 		reason: knownFault("Events that were sent to a silent XSP wait for the server's timeout"),
 	},
 	{
-		name: "broadworks-refusing-xsp", check: promise.ShortPause,
-		when: always, by: (*situation).refusalGrace,
-		reason: withheld("links.md", "treats the link as lost"),
-	},
-	{
 		name: "freeswitch-slow-command", check: promise.ShortPause,
 		when: func(s *situation) bool { return s.o.Protocol == FreeSWITCH }, by: func(s *situation) time.Duration { return s.e.slowResponses() },
 		reason: knownFault("FreeSWITCH sends a connection no events while it runs one of its commands"),
@@ -108,11 +98,6 @@ var service = []exception{
 		name: "switch-is-disabled", check: promise.StaysConnected,
 		when:   (*situation).mayLackLinkForASecond,
 		reason: withheld("links.md", "T-Servers abandon a link with any other status"),
-	},
-	{
-		name: "node-has-no-leader", check: promise.StaysConnected, reach: onIsolatedNodes,
-		when:   (*situation).mayDelayElections,
-		reason: withheld("guarantees.md", "or has no leader for the isolation time"),
 	},
 	{
 		name: "island-ends-sessions", check: promise.KeepsMonitors,
@@ -141,7 +126,7 @@ var service = []exception{
 	},
 	{
 		name: "confirmation-of-a-namesake", check: promise.ConfirmedOnce,
-		when: hasNamesake, by: fixed(together + promise.ReplayTime),
+		when: func(s *situation) bool { return s.client.namesake }, by: fixed(together + promise.ReplayTime),
 		reason: knownFault("can receive up to 10 s of duplicates"),
 	},
 	{
@@ -163,11 +148,6 @@ var service = []exception{
 		name: "request-times-out", check: promise.RequestSucceeds,
 		when:   func(s *situation) bool { return s.stallsCommits() || s.e.silencesSwitch() },
 		reason: withheld("guarantees.md", "Requests wait for a failover, within `timers.request`"),
-	},
-	{
-		name: "request-held-for-all-servers", check: promise.RequestSucceeds, reach: fromFirstFault,
-		when:   func(s *situation) bool { return s.o.has(Servers) && s.cutsPathToSwitch() },
-		reason: knownFault("If the leader loses its path to all separate servers"),
 	},
 	{
 		name: "relayed-request-at-a-dead-leader", check: promise.RequestSucceeds, reach: fromFirstFault,

@@ -40,9 +40,6 @@ func (w *world) watch(ctx context.Context) {
 				if island, _ := n.Replica().View().Node("n1"); w.o.Island && (island.GetCutOff() || m.id == "n1" && n.Role().Isolated()) {
 					w.islandFormed.Store(true)
 				}
-				if n.Role().Isolated() {
-					w.lastEpisode.Load().note(func(c *course) { c.noteIsolated(m.ip) })
-				}
 				compared[m] = w.compareLog(m, compared[m], n.Raft().CommitIndex())
 			}
 		}

@@ -153,7 +153,7 @@ func (s *settling) judgeEvents(d *domain) (problems []string) {
 		return nil
 	}
 	gaps := d.listedGaps()
-	client := conduct{ownLoss: d.losses.ownLoss, everReported: d.notified.Load() != 0}
+	client := conduct{everReported: d.notified.Load() != 0}
 	v := promise.Decide(d.terms(s.ep, client), func(t *promise.Terms) (streams.Verdict, bool) {
 		v := d.judge.Review(t, gaps)
 		return v, len(v.Problems) == 0

@@ -33,8 +33,6 @@ type course struct {
 	withoutLink time.Duration
 	// linkEnded is when a leader lost its link, until the next claim. Slow commits can hide that from its state.
 	linkEnded time.Time
-	// isolated has the addresses of the nodes that had no leader for the isolation time.
-	isolated []string
 	// lacksSpare says that the leader had no other connection when a link began to refuse work.
 	lacksSpare bool
 }
@@ -56,9 +54,7 @@ type conduct struct {
 	expired      bool          // its session or monitors may have expired, or it has confirmed nothing
 	noReplay     bool          // its listener promises no replay, or it is a Cisco client that has reset its connection
 	namesake     bool          // a second session has its name
-	isCisco      bool
-	isDesktop    bool      // it is a Cisco client of one station
-	ownLoss      time.Time // when the cluster raised client_lost_events for it; zero if it did not
+	isDesktop    bool          // it is a Cisco client of one station
 }
 
 // situation is all that an exception may consider.
@@ -165,10 +161,4 @@ func (s *situation) addresses(strikes func(Kind) bool) []string {
 type deviation struct {
 	promise.Deviation
 	text string
-}
-
-func (c *course) noteIsolated(ip string) {
-	if !slices.Contains(c.isolated, ip) {
-		c.isolated = append(c.isolated, ip)
-	}
 }
