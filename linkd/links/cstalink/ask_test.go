@@ -238,3 +238,25 @@ func TestRoutingDialogue(t *testing.T) {
 		}
 	})
 }
+
+// A RouteRegister that has timed out is repeated, and the switch can carry out both.
+func TestBothRegistrationsOfARoutePointAreAborted(t *testing.T) {
+	for _, order := range [][]string{{"31", "32"}, {"32", "31"}} {
+		linked(t, nil, func(f *fake, c *Conn, s *sink) {
+			aborts := 0
+			for _, registration := range []string{"31", "32"} {
+				c.Route("6000", func(bool, bool) {}, func() { aborts++ })
+				id := f.expect(`<RouteRegister NS><routeingDevice>6000</routeingDevice></RouteRegister>`)
+				f.say(id, `<RouteRegisterResponse NS><routeRegisterReqID>`+registration+`</routeRegisterReqID></RouteRegisterResponse>`)
+			}
+			s.told()
+			for _, registration := range order {
+				f.say("0009", `<RouteRegisterAbort NS><routeRegisterReqID>`+registration+`</routeRegisterReqID></RouteRegisterAbort>`)
+			}
+			want(t, s.told(), `router_up:{device:"6000"}`)
+			if aborts != 1 {
+				t.Errorf("the aborts of %v were reported %d times, want once", order, aborts)
+			}
+		})
+	}
+}

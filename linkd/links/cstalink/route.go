@@ -106,12 +106,14 @@ func (r *routers) down(device string) {
 	r.Tell(driver.RouterFact(&fsmpb.RouterUp{Device: device}))
 }
 
-// abort deals with the switch's ending a registration.
+// abort ends a registration. After a late response a route point can have two, of which only the last counts.
 func (r *routers) abort(m *csta.RouteRegisterAbort) {
-	if device, ok := r.byID[m.RouteRegisterReqID]; ok {
-		aborted := r.byDevice[device].aborted
+	device, isKnown := r.byID[m.RouteRegisterReqID]
+	last, isRegistered := r.byDevice[device]
+	delete(r.byID, m.RouteRegisterReqID)
+	if isKnown && isRegistered && last.id == m.RouteRegisterReqID {
 		r.down(device)
-		aborted()
+		last.aborted()
 	}
 }
 
