@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
@@ -22,4 +23,20 @@ func TestEventDuringAQueryLeavesTheCallsTrusted(t *testing.T) {
 		Device: "A", Began: r.Ordinal, CallsKnown: true, Calls: []*fsmpb.SnapshotCall{{Call: "x", State: fsmpb.ConnectionState_ALERTING}},
 	}}})
 	r.Want("")
+}
+
+func TestRepairAfterTheLastTryIsReportedAgain(t *testing.T) {
+	r := fsmtest.Connected(t)
+	r.Raise(state.LevelLateRepair)
+	r.Change("A", func(d *fsmpb.Device) { d.VerifiedEpoch, d.EventsLost = 0, true })
+	for range 3 {
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
+			Device: "A", Began: r.Ordinal, Error: "systemResourceAvailibility/resourceBusy"}}})
+	}
+	r.Want("status messagesLost A")
+	r.Change("A", callmodel.MarkForResync) // as for a client's snapshot
+	r.Snapshot("A", r.Ordinal)
+	r.Want(`1 unsynced A connected>null
+		1 connectioncleared* A | A=null B=connected
+		status messagesLost A`)
 }

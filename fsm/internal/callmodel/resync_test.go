@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
@@ -118,22 +117,6 @@ func TestSpan(t *testing.T) {
 
 // afterGap makes a device wait for a snapshot because events may have been lost.
 func afterGap(d *fsmpb.Device) { d.VerifiedEpoch, d.EventsLost = 0, fsmtest.AtHighest() }
-
-func TestRepairAfterTheLastTryIsReportedAgain(t *testing.T) {
-	r := fsmtest.Connected(t)
-	r.Raise(state.LevelLateRepair)
-	r.Change("A", afterGap)
-	for range 3 {
-		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
-			Device: "A", Began: r.Ordinal, Error: "systemResourceAvailibility/resourceBusy"}}})
-	}
-	r.Want("status messagesLost A")
-	r.Change("A", callmodel.MarkForResync) // as for a client's snapshot
-	r.Snapshot("A", r.Ordinal)
-	r.Want(`1 unsynced A connected>null
-		1 connectioncleared* A | A=null B=connected
-		status messagesLost A`)
-}
 
 // A snapshot may be nothing but a refusal.
 func TestSnapshotError(t *testing.T) {
