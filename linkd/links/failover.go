@@ -40,8 +40,8 @@ type tenure struct {
 
 	// standby is the stopped hot standby that had the connection before; nil: there was none.
 	standby *hotStandby
-	// earlier is the sink of the connection's earlier epoch, if it was selected while draining.
-	earlier *factsink.Sink
+	// earlier is nil unless the connection was selected while draining.
+	earlier *earlierEpoch
 	// previous is the switch's last active link, as of the selection.
 	previous previousLink
 	// attached is true once the connection delivers its facts to sink.
@@ -50,6 +50,12 @@ type tenure struct {
 	monitorsUp bool
 	// reselected is closed, under the connection's lock, when a later tenure takes the draining connection.
 	reselected chan struct{}
+}
+
+// earlierEpoch is what a tenure takes from the draining one before it. Its sink stays open until the claim.
+type earlierEpoch struct {
+	sink   *factsink.Sink
+	active *active.Link
 }
 
 // newTenure takes a connection from its hot standby, from its draining tenure, or from neither.
@@ -66,7 +72,7 @@ func newTenure(s *switchLeader, c *connection, standby *hotStandby, draining *te
 	}
 	if draining != nil {
 		t.state.Setup.Origin = phase.Draining
-		t.earlier = draining.sink
+		t.earlier = &earlierEpoch{sink: draining.sink, active: draining.active}
 		close(draining.reselected)
 	}
 	if standby != nil {
@@ -205,6 +211,8 @@ func (t *tenure) perform(ctx context.Context, action phase.Action) {
 		t.endEpoch(nil)
 	case phase.RestoreStandby:
 		t.err = t.restoreStandby()
+	case phase.RestoreEpoch:
+		t.restoreEpoch()
 	case phase.Discard:
 		t.discard(ctx, cmp.Or(t.err, t.c.conn.Err()))
 	default:

@@ -42,11 +42,22 @@ func (t *tenure) flushEpoch(ctx context.Context) error {
 	t.c.health.Examiner.EndEpoch()
 	t.attach()
 	t.c.conn.Resume()
-	defer t.earlier.Close()
-	if !t.earlier.Flush(ctx, placer.SuccessorWait) {
+	if !t.earlier.sink.Flush(ctx, placer.SuccessorWait) {
 		return errBehind
 	}
 	return nil
+}
+
+// restoreEpoch commits the buffered facts, and all later ones, in the epoch that flushEpoch was ending.
+func (t *tenure) restoreEpoch() {
+	t.epoch, t.active = t.earlier.sink.Epoch(), t.earlier.active
+	t.sink.Continue(t.earlier.sink)
+}
+
+func (t *tenure) closeEarlierEpoch() {
+	if t.earlier != nil {
+		t.earlier.sink.Close()
+	}
 }
 
 // bufferEvents starts the proof of a warm standby. A hot standby or a softswitch's driver already buffers.
@@ -157,6 +168,7 @@ func (t *tenure) claim(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("make link %s the active link: %w", t.c.link.name, err)
 	}
+	t.closeEarlierEpoch()
 	t.epoch = result.ID
 	t.leader.lastEnd = phase.Abrupt
 	inheritance := t.ownInheritance(before, sw, result.Replaced)
@@ -180,7 +192,7 @@ func (t *tenure) claim(ctx context.Context) error {
 // ownInheritance returns the fact by which a reselected connection keeps its monitors and call IDs, or
 // nil. Only the claim's result shows whether another leader's claim came between its two epochs.
 func (t *tenure) ownInheritance(before *fsm.State, sw *fsm.Switch, replaced uint64) *fsmpb.Fact {
-	if t.earlier == nil || t.earlier.Epoch() != replaced || before.Level() < fsm.LevelInheritance {
+	if t.earlier == nil || t.earlier.sink.Epoch() != replaced || before.Level() < fsm.LevelInheritance {
 		return nil
 	}
 	inheritance := &fsmpb.Inheritance{MonitorEpoch: fsm.MonitorEpoch(sw), NameEpoch: fsm.NameEpoch(sw)}
@@ -224,6 +236,7 @@ func (t *tenure) restoreSoftswitchStandby() error {
 
 // discard pauses at the end, so that a claim that keeps failing is not repeated at once.
 func (t *tenure) discard(ctx context.Context, reason error) {
+	t.closeEarlierEpoch()
 	t.sink.Close()
 	t.c.close(nil)
 	t.log.Info("cannot make this link the active link", "reason", reason)

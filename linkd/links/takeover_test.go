@@ -15,6 +15,7 @@ import (
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
+	"github.com/holdline/holdline/linkd/links/internal/phase"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -179,4 +180,46 @@ func TestReelectedLeaderWaitsForItsSlowCommits(t *testing.T) {
 			t.Errorf("the monitors are of epoch %d, want those of %d: the connection was closed", fsm.MonitorEpoch(sw), before)
 		}
 	})
+}
+
+// The node is deposed again before it has claimed its own draining link. No other connection has the events.
+func TestDeposedLeaderGoesOnDraining(t *testing.T) {
+	for _, deposedIn := range []phase.Phase{phase.Resuming, phase.Claiming} {
+		t.Run(string(deposedIn), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := linktest.New(t, nil, "a", "b")
+				defer r.Close()
+				a := r.Nodes["a"]
+				r.Configure("standby", "warm")
+				r.Begin("a")
+				from, initiated := r.End(), countInitiated(a, "1900")
+				call := func() {
+					r.Do(switchsim.Move{Action: "clearcall", Call: r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"})})
+					time.Sleep(50 * time.Millisecond)
+				}
+				a.Resign()
+				call()
+				a.Mute(true)
+				if deposedIn == phase.Resuming {
+					call() // which the flush waits for
+				}
+				leadUntil(a, deposedIn)
+				call()
+				a.Resign()
+				if now, _ := a.Links.PhaseOf("l1"); now != phase.Draining {
+					t.Fatalf("phase %s after the term, want Draining", now)
+				}
+				a.Mute(false)
+				call()
+
+				if takeOver(r, "b", from) {
+					t.Error("the next leader's claim caused messagesLost")
+				}
+				want := map[phase.Phase]int32{phase.Resuming: 4, phase.Claiming: 3}[deposedIn]
+				if n := initiated.Load(); n != want {
+					t.Errorf("ServiceInitiated was committed %d times, want %d", n, want)
+				}
+			})
+		})
+	}
 }

@@ -75,7 +75,7 @@ type Sink struct {
 	mu sync.Mutex
 	// buffered has the facts from before the claim, unless the proof keeps them.
 	buffered []*fsmpb.Fact
-	// Open sets epoch and stream, which then never change.
+	// Open or Continue sets epoch and stream, which then never change.
 	epoch   uint64
 	stream  proposer.Stream
 	waiters waiters
@@ -108,16 +108,19 @@ func (s *Sink) Fact(f *fsmpb.Fact) {
 		s.noteUnsent()
 		return
 	}
-	if s.endsDraining(f) {
-		s.Close()
-		return
-	}
-	if s.draining.Load() && isRouterEnd(f) { // the clients keep their registrations for the next link
-		return
-	}
-	if s.o.Examiner.Admit(f) {
+	if s.passes(f) && s.o.Examiner.Admit(f) {
 		s.commit(f)
 	}
+}
+
+// passes is false for a fact that a draining connection must not commit. It closes the sink if that fact ends
+// the epoch.
+func (s *Sink) passes(f *fsmpb.Fact) bool {
+	if s.endsDraining(f) {
+		s.Close()
+		return false
+	}
+	return !s.draining.Load() || !isRouterEnd(f) // the clients keep their registrations for the next link
 }
 
 // FactIfOpen is Fact for a fact that is of no use before the claim.
@@ -186,8 +189,28 @@ func (s *Sink) Open(e Epoch) (gaps int) {
 	s.mu.Unlock()
 
 	s.proposeOpening(e, opening)
+	s.commitBuffer(buffered)
+	return opening.Gaps
+}
+
+// Continue replaces Open if the claim has failed. The sink goes on with the epoch of a draining one, which
+// must receive no more facts, and closes that at its own end.
+func (s *Sink) Continue(earlier *Sink) {
+	context.AfterFunc(s.ctx, earlier.Close)
+	s.Drain()
+	s.mu.Lock()
+	s.epoch, s.stream = earlier.epoch, earlier.stream
+	buffered := s.buffered
+	s.mu.Unlock()
+	s.commitBuffer(buffered)
+}
+
+// commitBuffer proposes the facts from before the stream was set, and then lets the later ones through.
+func (s *Sink) commitBuffer(buffered []*fsmpb.Fact) {
 	for i, f := range buffered {
-		s.commit(f)
+		if s.passes(f) {
+			s.commit(f)
+		}
 		s.numberWaiters(i + 1)
 	}
 	s.o.Examiner.BeginEpoch(s.commit)
@@ -197,7 +220,6 @@ func (s *Sink) Open(e Epoch) (gaps int) {
 	close(s.opened)
 	s.mu.Unlock()
 	s.numberWaiters(len(buffered))
-	return opening.Gaps
 }
 
 func (s *Sink) proposeOpening(e Epoch, o standbyproof.Opening) {

@@ -160,10 +160,14 @@ func (s State) proceed(o Observation, now time.Time, next Phase, action Action) 
 	return s.enter(next, now, action)
 }
 
-// giveUp ends a selection without a claim. A deposed leader keeps its buffer, which a later claim may need.
+// giveUp ends a selection without a claim. A deposed leader returns the connection to its origin, because it
+// may have the only copy of some events.
 func (s State) giveUp(o Observation, now time.Time) Step {
-	if o.Deposed {
-		return s.enter(Returning, now, Deselect, RestoreStandby)
+	switch {
+	case !o.Deposed:
+		return s.enter(Closed, now, Deselect, Discard)
+	case s.Setup.Origin == Draining && !s.Setup.Exclusive:
+		return s.enterUntil(Draining, now, now.Add(DrainLimit), Deselect, RestoreEpoch, Offer)
 	}
-	return s.enter(Closed, now, Deselect, Discard)
+	return s.enter(Returning, now, Deselect, RestoreStandby)
 }

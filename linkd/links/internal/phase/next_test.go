@@ -149,6 +149,7 @@ func TestEveryOrderOfObservations(t *testing.T) {
 		}
 		did := func(a Action) bool { return slices.Contains(done, a) }
 		stays := step.Phase == from.Phase
+		hasEpoch := did(Serve) || did(RestoreEpoch)
 		require(true, len(slices.Compact(slices.Sorted(slices.Values(done)))) == len(done), "no action is repeated")
 		require(stays, step.WakeAt.After(now), "every wait has a timer")
 		require(stays && now.After(from.Since), from.Phase == Settling && o.Previous.ProbedAt.IsZero(), "only a probe is awaited beyond the deadline")
@@ -158,11 +159,13 @@ func TestEveryOrderOfObservations(t *testing.T) {
 		require(did(Claim) && from.Setup.Origin == Draining, did(FlushEpoch), "an epoch is flushed before the next one")
 		require(from.Phase == Assessing && o.MayLose, !did(Claim), "a claim that may lose events is consulted")
 		require(step.Phase == Active, from.Phase == Claiming && o.Result != Failed, "only a committed claim is served")
-		require(step.Phase == Closed, (did(Release) != did(EndEpoch)) == did(Serve) && did(Discard) != did(Serve), "a connection is closed once, and its epoch with it")
+		require(step.Phase == Closed, (did(Release) != did(EndEpoch)) == hasEpoch && did(Discard) != hasEpoch, "a connection is closed once, and its epoch with it")
 		require(slices.Contains([]Phase{Closed, Standby, Draining}, step.Phase), did(Deselect), "unsent requests are taken back")
 		require(step.Phase == Draining, did(Offer) && !from.Setup.Exclusive, "draining is offered, and blocks no association")
 		require(from.Phase == Active && !o.Deposed, did(AbandonRequests), "a leader resolves the requests of a link that it leaves")
 		require(did(Discard) && o.Deposed, did(RestoreStandby), "a deposed leader tries to keep its buffer")
+		require(did(Discard) && o.Deposed && !from.Setup.Exclusive, from.Setup.Origin != Draining, "a deposed leader goes on draining")
+		require(did(RestoreEpoch), did(FlushEpoch) && !did(Serve), "only an unclaimed connection returns to its earlier epoch")
 		alive := o.Previous.Reading != NotRead && !o.Previous.Silent && !o.Previous.ProbedAt.IsZero()
 		require(step.Handover == Overlapped && from.Handover != Overlapped, from.Phase == Settling && alive, "an overlap needs a living reader")
 	})
@@ -182,7 +185,7 @@ func TestDiagramShowsEveryTransition(t *testing.T) {
 	explore(func(from State, _ Observation, _ time.Time, step Step, _ []Action) {
 		switch {
 		case step.Phase == from.Phase:
-		case slices.Contains(grouped, from.Phase) && (step.Phase == Closed || step.Phase == Returning):
+		case slices.Contains(grouped, from.Phase) && slices.Contains([]Phase{Closed, Returning, Draining}, step.Phase):
 			taken[[2]Phase{"Takeover", step.Phase}] = true
 		default:
 			taken[[2]Phase{from.Phase, step.Phase}] = true

@@ -81,6 +81,8 @@ const (
 	Release Action = "Release"
 	// RestoreStandby returns the connection and its buffer to the hot standby. It can fail.
 	RestoreStandby Action = "RestoreStandby"
+	// RestoreEpoch returns the connection and its buffer to its earlier epoch.
+	RestoreEpoch Action = "RestoreEpoch"
 	// Discard closes a connection that was never claimed.
 	Discard Action = "Discard"
 )
