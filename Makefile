@@ -121,8 +121,9 @@ test-programs:
 test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
 	HOLDLINE_PAGE=1 ROUNDS=$(ROUNDS) go test ./linkd/demo ./linkd/internal/apps/appserver -p 1 -run TestPage -count 1 -timeout 60m -v
 
-race: ## the tests of what runs concurrently, under the race detector
-	go test $(RACE_FLAGS) -timeout 30m $(RACE)
+# All of the simulator's tests would take hours under the race detector.
+race: simulate-race ## the tests of what runs concurrently, under the race detector
+	go test $(RACE_FLAGS) -timeout 30m $$(go list $(RACE) | grep -v /testkit/sim$$)
 
 # The programs are discarded, so optimisation and debug information would only cost time.
 CROSS := CGO_ENABLED=0 go build -gcflags='all=-N -l -dwarf=false' ./cmd/...
