@@ -51,7 +51,7 @@ func (r *review) checkTransition(e *message) {
 
 // checkCallIsOver requires that a reconstructed ConnectionCleared ends a connection that the switch has ended.
 func (r *review) checkCallIsOver(e *message) {
-	if !r.clearsLiveCall(e) || r.excuses(promise.KeepsCalls, e.at) {
+	if !r.clearsLiveCall(e) {
 		return
 	}
 	wasMerged := r.partiesReplaced(e.call) || r.missedConference(e.call)

@@ -31,7 +31,7 @@ func (gaps Gaps) List(device string, sent time.Time, terms *promise.Terms) bool 
 			return true
 		}
 	}
-	return terms.Excuses(promise.Deviation{Check: promise.Listed, Subject: device, At: sent})
+	return false
 }
 
 // checkListed requires the client to have every event that the switch has sent outside the device's gaps. A

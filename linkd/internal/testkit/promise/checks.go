@@ -8,6 +8,7 @@ import "time"
 //   - A counted vote is on its voter's disk, and no node votes with a damaged log.
 //   - The cluster is whole within 90 s of the last repair. Every client then has the switch's calls and states.
 //   - A T-Server that has lost an event in a gap receives messagesLost. Each gap is both listed and reported.
+//   - A cleared connection does not return.
 //   - A request reaches the switch at most once. One that succeeded was executed, and one that was rejected was not.
 //   - An edge's client keeps its connection while the edge runs, and receives each committed event once.
 
@@ -17,10 +18,8 @@ type Check string
 
 // The events of a T-Server, compared with those that the switch has sent.
 const (
-	// NoLoss: each monitor receives every event, unaltered. No event is reconstructed.
+	// NoLoss: each monitor receives every event, unaltered. No event is reconstructed, and no loss is reported.
 	NoLoss Check = "no loss"
-	// NoReport: a client receives no report of a loss. An exception to NoLoss implies one to this check.
-	NoReport Check = "no report"
 	// InOrder: each monitor receives its events in the switch's order.
 	InOrder Check = "in order"
 	// NoneOvertaken: an event is delivered even if another monitor's later event of its call arrives first.
@@ -35,9 +34,7 @@ const (
 
 // A loss and its repair.
 const (
-	// Listed: a lost event was sent during a listed gap of its own device.
-	Listed Check = "listed"
-	// GapStartsInTime and GapEndsInTime bound by how much an event may miss that gap.
+	// GapStartsInTime and GapEndsInTime bound by how much a lost event may miss a listed gap of its device.
 	GapStartsInTime Check = "gap starts in time"
 	GapEndsInTime   Check = "gap ends in time"
 	// ShortGap: a gap lasts from the last calls before the fault until its last report.
@@ -59,8 +56,6 @@ const (
 	LegalEnd Check = "legal end"
 	// LegalLogon: no agent logs on or off twice, even if the switch itself sends that.
 	LegalLogon Check = "legal logon"
-	// StaysCleared: a cleared connection does not return.
-	StaysCleared Check = "stays cleared"
 )
 
 // The identity of calls. Apart from these cases, one ID always stands for one call on all monitors.
@@ -69,9 +64,8 @@ const (
 	SimilarCallsDiffer Check = "similar calls differ"
 	// KeepsID: a call keeps its ID across a gap.
 	KeepsID Check = "keeps its ID"
-	// KeepsCalls: no connection is cleared that continues at the switch.
-	KeepsCalls Check = "keeps calls"
-	// KeepsMergedCalls is KeepsCalls for a call whose transfer or conference fell into a gap.
+	// KeepsMergedCalls: no connection is cleared that continues at the switch, even if its call's transfer or
+	// conference fell into a gap.
 	KeepsMergedCalls Check = "keeps merged calls"
 )
 

@@ -78,7 +78,7 @@ func (t *Terms) Excuses(d Deviation) bool {
 func (t *Terms) Waives(c Check) bool { return t.Excuses(Deviation{Check: c}) }
 
 // AllowsReport reports whether a client may receive a report of a loss.
-func (t *Terms) AllowsReport() bool { return t.Waives(NoLoss) || t.Waives(NoReport) }
+func (t *Terms) AllowsReport() bool { return t.Waives(NoLoss) }
 
 // Slack returns by how much a check's bound is extended. Only a judge under Decide may call it, because it
 // relies on all of that check's exceptions.

@@ -22,7 +22,7 @@ func TestExceptionReachesOnlyItsCheckDevicesAndTime(t *testing.T) {
 		needs     string // empty: it is not excused
 	}{
 		"within reach":         {Deviation{Check: NoLoss, Subject: "1000", At: at(15)}, "restart"},
-		"another check":        {Deviation{Check: Listed, Subject: "1000", At: at(15)}, ""},
+		"another check":        {Deviation{Check: InOrder, Subject: "1000", At: at(15)}, ""},
 		"another device":       {Deviation{Check: NoLoss, Subject: "1001", At: at(15)}, ""},
 		"before the cause":     {Deviation{Check: NoLoss, Subject: "1000", At: at(9)}, ""},
 		"after the cause":      {Deviation{Check: NoLoss, Subject: "1000", At: at(21)}, ""},
@@ -49,7 +49,7 @@ func TestDecideCountsOnlyNeededExceptions(t *testing.T) {
 		"strict":           {func(t *Terms) bool { t.Waives(InOrder); return true }, true, ""},
 		"one is only read": {func(t *Terms) bool { t.Waives(InOrder); return t.Waives(NoLoss) }, true, "loss"},
 		"two":              {func(t *Terms) bool { return t.Waives(NoLoss) && t.Waives(LegalEnd) }, true, "end loss"},
-		"not enough":       {func(t *Terms) bool { return t.Waives(NoLoss) && t.Waives(Listed) }, false, ""},
+		"not enough":       {func(t *Terms) bool { return t.Waives(NoLoss) && t.Waives(Settles) }, false, ""},
 	} {
 		needs := Needs{}
 		passed := Decide(NewTerms(needs, allowances...), func(t *Terms) (bool, bool) {

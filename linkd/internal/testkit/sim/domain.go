@@ -304,8 +304,6 @@ func checkOf(complaint string) promise.Check {
 	switch {
 	case strings.Contains(complaint, ": MonitorStart ") && strings.Contains(complaint, "CSTAErrorCode"):
 		return promise.AcceptsMonitors
-	case strings.Contains(complaint, ": resurrected: "):
-		return promise.StaysCleared
 	case strings.Contains(complaint, "had cross reference ID"):
 		return promise.KeepsMonitors
 	}

@@ -23,8 +23,8 @@ func TestRestartOfTheIslandsNodeAllowsCorrectionsButClearsNoCall(t *testing.T) {
 		for _, a := range s.allowances() {
 			allowed[a.Check] = true
 		}
-		if allowed[promise.LegalOnConnecting] != restarted || allowed[promise.KeepsCalls] {
-			t.Errorf("restarted %t: corrections are allowed: %t, and clearing a live call: %t", restarted, allowed[promise.LegalOnConnecting], allowed[promise.KeepsCalls])
+		if allowed[promise.LegalOnConnecting] != restarted || allowed[promise.KeepsMergedCalls] {
+			t.Errorf("restarted %t: corrections are allowed: %t, and clearing a live call: %t", restarted, allowed[promise.LegalOnConnecting], allowed[promise.KeepsMergedCalls])
 		}
 	}
 }

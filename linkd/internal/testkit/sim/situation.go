@@ -117,16 +117,15 @@ func (s *situation) allowances() (all []promise.Allowance) {
 	return all
 }
 
-// meets reports whether an exception applies. A promise of status overrules those that allow a loss or a report.
+// meets reports whether an exception applies. A promise of status overrules those that allow a loss.
 func (s *situation) meets(x exception) bool {
-	allowsLoss := x.check == promise.NoLoss || x.check == promise.NoReport
-	if allowsLoss && s.statusPromised && !x.despiteStatus {
+	if x.check != promise.NoLoss {
+		return x.when(s)
+	}
+	if s.statusPromised && !x.despiteStatus {
 		return false
 	}
-	if x.check == promise.NoLoss { // it must not see how the episode has gone
-		return x.when(&situation{plan: s.plan})
-	}
-	return x.when(s)
+	return x.when(&situation{plan: s.plan}) // it must not see how the episode has gone
 }
 
 // mayLose reports whether the episode may have a gap.
