@@ -40,3 +40,34 @@ func TestRepairAfterTheLastTryIsReportedAgain(t *testing.T) {
 		1 connectioncleared* A | A=null B=connected
 		status messagesLost A`)
 }
+
+func TestDeviceIsResyncedAgainIfItsGapEndsWithAnUnreadSnapshot(t *testing.T) {
+	r := fsmtest.Connected(t)
+	r.Raise(state.LevelUnreadSnapshots)
+	r.Change("A", func(d *fsmpb.Device) { d.VerifiedEpoch, d.EventsLost = 0, true })
+	for _, call := range []string{"p", "q", "r"} { // in each span, A leaves a call that the model lacks
+		began := r.Ordinal
+		r.Say("A: ConnectionCleared " + call + "/A")
+		r.Snapshot("A", began)
+	}
+	r.Want("status messagesLost A")
+	r.WantVerified("A", false)
+	r.Snapshot("A", r.Ordinal)
+	r.Want(`1 unsynced A connected>null
+		1 connectioncleared* A | A=null B=connected
+		status messagesLost A`)
+	r.WantVerified("A", true)
+}
+
+func TestUnreadSnapshotsRunOutOfTriesAfterTheGapIsReported(t *testing.T) {
+	r := fsmtest.Connected(t)
+	r.Raise(state.LevelUnreadSnapshots)
+	r.Change("A", func(d *fsmpb.Device) { d.VerifiedEpoch, d.EventsLost = 0, true })
+	for _, call := range []string{"p", "q", "r", "s", "t", "u"} {
+		r.WantVerified("A", false)
+		began := r.Ordinal
+		r.Say("A: ConnectionCleared " + call + "/A")
+		r.Snapshot("A", began)
+	}
+	r.WantVerified("A", true)
+}

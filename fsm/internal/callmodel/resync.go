@@ -54,6 +54,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	}
 	featuresOnly := src.Level >= state.LevelFeatureSnapshots && !s.CallsKnown && !s.UnknownDevice && s.Error == ""
 	before := src.Feed.Last()
+	unreadInGap := false
 	switch {
 	case featuresOnly:
 	case s.UnknownDevice:
@@ -62,7 +63,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 		r.conflict = true
 	case d.DeferredEpoch == src.Epoch && d.DeferredOrdinal > s.Began:
 		// An event inside the span was deferred, and the snapshot may predate it.
-		r.conflict = true
+		r.conflict, unreadInGap = true, src.InGap(d.Id)
 	default:
 		if len(s.Calls) > 0 {
 			src.inferService(d.Id)
@@ -94,6 +95,18 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	}
 	if isLate {
 		src.ReportGap(r.current(), "the gap of device "+d.Id+" was repaired late")
+	}
+	if unreadInGap {
+		r.resyncIfOutOfTries()
+	}
+}
+
+// resyncIfOutOfTries starts a new round of snapshots if an unread one has ended the device's gap. The device
+// still has its calls from before the gap, and no event will clear those that have ended. The new round is
+// outside the gap, so only another gap causes a third.
+func (r *resync) resyncIfOutOfTries() {
+	if r.Level >= state.LevelUnreadSnapshots && !r.InGap(r.device) {
+		r.devices.Edit(r.current(), MarkForResync)
 	}
 }
 

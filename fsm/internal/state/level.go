@@ -451,6 +451,9 @@ const (
 
 	// LevelEarlyResponses: the call that a response announces takes no events of earlier calls with its ID.
 	LevelEarlyResponses = 18
+
+	// LevelUnreadSnapshots: a CSTA device is resynced again if its gap was reported without reading its last snapshot.
+	LevelUnreadSnapshots = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
