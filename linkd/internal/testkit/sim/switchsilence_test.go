@@ -54,6 +54,18 @@ func TestSilentSwitchCostsNoEvent(t *testing.T) {
 	}, wantNoGap)
 }
 
+// No claim is made during the pause, so the first leader selects its draining link, and is deposed again.
+func TestLeadershipThatReturnsInAPauseCostsNoEvent(t *testing.T) {
+	episodes := []Episode{{
+		{SwitchPause, 0, 300, 8000, 0}, {Transfer, 1, 1500, 100, 0}, {Transfer, 0, 3000, 100, 0}, {Transfer, 1, 4500, 100, 0},
+	}}
+	onEachSwitch(t, map[string]Options{
+		"hot":     {Episodes: episodes},
+		"warm":    {Episodes: episodes, Traits: []Trait{Warm}},
+		"servers": {Episodes: episodes, Traits: []Trait{Servers}},
+	}, wantNoGap)
+}
+
 // The figures are those of the manual's table.
 func TestLongestOutageOfEachLayoutCostsNoEvent(t *testing.T) {
 	short.Skip(t)
