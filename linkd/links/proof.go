@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
 // proofNode implements standbyproof.Node for one connection.
@@ -127,7 +128,8 @@ func (m *Manager) logProbe(r *placement.Round) {
 			continue
 		}
 		c.health.Probes.AskStatus(func(responded bool) {
-			if responded && !c.health.Examiner.HasDelayedFacts() { // the Raft log would lack events from before the probe
+			lacksEvents := c.health.Examiner.HasDelayedFacts() || work.IsClosed(t.reselected) // from before the probe
+			if responded && !lacksEvents {
 				t.sink.FactIfOpen(&fsmpb.Fact{Body: &fsmpb.Fact_Probe{Probe: &fsmpb.Probe{Round: r.Number}}})
 			}
 		})

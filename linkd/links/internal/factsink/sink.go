@@ -189,12 +189,12 @@ func (s *Sink) Open(e Epoch) (gaps int) {
 	s.mu.Unlock()
 
 	s.proposeOpening(e, opening)
-	s.commitBuffer(buffered)
+	s.commitBuffer(buffered, s.commit)
 	return opening.Gaps
 }
 
 // Continue replaces Open if the claim has failed. The sink goes on with the epoch of a draining one, which
-// must receive no more facts, and closes that at its own end.
+// must receive no more facts, and closes that at its own end. It does not wait, because there may be no quorum.
 func (s *Sink) Continue(earlier *Sink) {
 	context.AfterFunc(s.ctx, earlier.Close)
 	s.Drain()
@@ -202,15 +202,24 @@ func (s *Sink) Continue(earlier *Sink) {
 	s.epoch, s.stream = earlier.epoch, earlier.stream
 	buffered := s.buffered
 	s.mu.Unlock()
-	s.commitBuffer(buffered)
+	s.o.Tasks.Go(func() { s.commitBuffer(buffered, s.commitLate) })
+}
+
+// commitLate commits a buffered fact in the earlier epoch. It ends that epoch before the end of a monitor, which
+// the Examiner has had no chance to delay, and which would remove the anchors of standbys.
+func (s *Sink) commitLate(f *fsmpb.Fact) {
+	switch m := f.GetMonitor(); {
+	case m != nil && !m.Up:
+		s.Close()
+	case s.passes(f):
+		s.commit(f)
+	}
 }
 
 // commitBuffer proposes the facts from before the stream was set, and then lets the later ones through.
-func (s *Sink) commitBuffer(buffered []*fsmpb.Fact) {
+func (s *Sink) commitBuffer(buffered []*fsmpb.Fact, commit func(*fsmpb.Fact)) {
 	for i, f := range buffered {
-		if s.passes(f) {
-			s.commit(f)
-		}
+		commit(f)
 		s.numberWaiters(i + 1)
 	}
 	s.o.Examiner.BeginEpoch(s.commit)
