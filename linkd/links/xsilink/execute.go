@@ -27,7 +27,7 @@ func newRequests(l *link, s *services) *requests { return &requests{link: l, ser
 // Execute implements driver.Conn. A client's request becomes one or a few requests of Xsi-Actions (§3.5.4).
 //
 // While the server spreads events over several nodes, those of different users lose their order. So requests wait
-// until this link receives them all.
+// briefly until this link receives them all.
 func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
 	number := c.requests.resends.numbers.Add(1)
 	c.link.conn.Later(driver.Traffic, func(ctx context.Context) {

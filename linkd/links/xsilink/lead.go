@@ -31,7 +31,7 @@ func (c *Conn) claim() {
 	c.Go(c.takeOver)
 }
 
-// takeOver has the events sent here, learns the server's subscriptions, and starts the active link's periodic work.
+// takeOver has the events sent here, learns which subscriptions continue, and starts the active link's periodic work.
 func (c *Conn) takeOver() {
 	l := c.link
 	if !c.source.TakeOver() || !l.subs.Learn() {

@@ -22,9 +22,9 @@ type source interface {
 	// Claim follows the connection's first sink, and Reclaim each later one. Both are called in turn.
 	Claim()
 	Reclaim()
-	// TakeOver follows Claim, and waits until the server sends the events here. It is false if the connection has ended.
+	// TakeOver follows Claim, and has the server send the events here. It is false if the connection has ended.
 	TakeOver() bool
-	// Exclusive is closed once no other node receives a share of those events.
+	// Exclusive is closed once no other node receives a share of those events, or if that takes too long or fails.
 	Exclusive() <-chan struct{}
 	// Probe is driver.Conn.AskStatus, but waits.
 	Probe(passed func())

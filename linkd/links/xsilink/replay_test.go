@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/ownset"
 	"github.com/holdline/holdline/transport/xsi"
 )
@@ -56,4 +57,24 @@ func TestBacklogHasTheOrderOfALeader(t *testing.T) {
 			t.Errorf("%s: the backlog gives\n%s\nbut a leader\n%s", name, strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	}
+}
+
+// A snapshot must not clear a connection that another user has reported since the snapshot arrived.
+func TestEarlySnapshotOfTheOwnSetSpansNewerCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := subscribedRig(t)
+		item := func(device string, data xsi.EventData, mark *ownset.Mark) ownset.Item {
+			return ownset.Item{Device: device, User: device + "@pbx.example", Event: r.event(device, data), At: time.Now(), Mark: mark}
+		}
+		mark, arrival := new(ownset.Mark), r.Last()
+		r.feed(ownset.Item{Kind: ownset.Early, Device: "1000", Mark: mark})
+		r.feed(item("1001", told(xsi.CallReceived, call("b1", "t1", xsi.Terminator, xsi.CallAlerting, "1000")), nil))
+		time.Sleep(time.Second)
+		synctest.Wait()
+		r.feed(item("1000", &xsi.CallSnapshot{Type: xsi.CallSubscriptionResync}, mark))
+		i := slices.IndexFunc(r.Facts, func(f *fsmpb.Fact) bool { return f.GetDeviceSnapshot() != nil })
+		if i < 1 || r.Facts[i].GetDeviceSnapshot().Began != arrival {
+			t.Errorf("the facts are %v, want a call and then a snapshot that begins after fact %d", r.Facts, arrival)
+		}
+	})
 }

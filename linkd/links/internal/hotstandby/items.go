@@ -58,6 +58,8 @@ func (r *Items) enter(item ownset.Item) {
 		if !r.intake.HasWaiting(stream) { // otherwise the standby starts another round
 			r.conn.Tell(ownset.FenceFact(item.Round, item.Device))
 		}
+	case ownset.Early:
+		item.Mark.Ordinal = r.conn.Last()
 	case ownset.Start:
 		r.breakCover(stream)
 	case ownset.Gap:
@@ -96,9 +98,13 @@ func (r *Items) eventOf(s xsiviews.Stream, item ownset.Item) *xsiintake.Event {
 	}
 	p.Last = xsiviews.NumberAfter(p.Last)
 	r.positions[s] = p
+	ordinal := r.conn.Last()
+	if item.Mark != nil {
+		ordinal = item.Mark.Ordinal
+	}
 	return &xsiintake.Event{
 		Stream: s, ID: strings.Clone(item.Event.EventID), Subscription: p.Subscription, Number: p.Last, Data: item.Event.Data,
-		At: item.At, Ordinal: r.conn.Last(), Position: p,
+		At: item.At, Ordinal: ordinal, Position: p,
 		Undisturbed: r.intake.ClaimedAt().Sub(item.At) >= xsiintake.CauseWait, // its causes arrived before the claim too
 	}
 }

@@ -95,7 +95,8 @@ func (s *Source) readFeed() {
 }
 
 // Reclaim ends a re-elected leader's connection if another has been claimed meanwhile. Its feed would repeat that
-// one's events, whereas a new claim skips them. It must be called in turn.
+// one's events, whereas a new claim skips them. It must be called in turn, and before the new claim, while the
+// state still names the last active link.
 func (s *Source) Reclaim() {
 	v, name := s.o.State.Cluster()
 	sw, _ := v.Switch(name)
@@ -138,7 +139,7 @@ func (s *Source) Silent() time.Duration {
 	return silent
 }
 
-// Leave does nothing, because the node's channel outlives the connection.
+// Leave does nothing. The node's channel stays open after an orderly close, and Withdraw ends it if its path fails.
 func (*Source) Leave() {}
 
 // FollowSetting does nothing: the path stays on offer until ModeChanged has the connection replaced.

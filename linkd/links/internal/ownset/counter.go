@@ -26,6 +26,8 @@ type counter struct {
 	// last is the number of the last event that was taken; 0: any number may follow.
 	last  uint32
 	early map[uint32]*xsi.SubscriptionEvent
+	// mark is set from the arrival of an early snapshot until no event is early.
+	mark *Mark
 }
 
 func numberOf(e *xsi.SubscriptionEvent) uint32 { return uint32(max(e.SequenceNumber, 0)) }

@@ -26,7 +26,15 @@ const (
 	End
 	// Fence is the place of a FenceFact.
 	Fence
+	// Early is the place at which a snapshot has arrived that must wait for older events.
+	Early
 )
+
+// Mark is shared by an Early item and the snapshots that have waited since. Its content belongs to the reader.
+type Mark struct {
+	// Ordinal is that of the last fact before the Early item.
+	Ordinal uint64
+}
 
 // Item is an element of a Feed.
 type Item struct {
@@ -34,7 +42,8 @@ type Item struct {
 	Device, User string
 
 	Event  *xsi.SubscriptionEvent // of an Event; the reader must not change it
-	At     time.Time              // of its arrival
+	At     time.Time              // when the Event's turn came
+	Mark   *Mark                  // of an Early item, and of a snapshot that has waited
 	Reason string                 // of a Gap
 	Round  uint64                 // of a Fence
 }
@@ -50,8 +59,8 @@ type Feed struct {
 // Claim opens the Feed of a link whose claim has just been applied, and closes any earlier one.
 //
 // It begins with the backlog of each device whose position is known, and whose target the link accepts. The
-// other devices need Subscribe, and have a gap. unconfirmed lists those whose last events may have been lost
-// in an interruption; their next fence reveals that.
+// other devices need Subscribe, and have a gap. unconfirmed lists the devices in the Feed that may have lost
+// events in an interruption. Their next fence reveals any loss.
 func (s *Set) Claim(accepts func(device string, t Target) bool) (f *Feed, unconfirmed []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

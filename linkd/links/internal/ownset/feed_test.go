@@ -170,7 +170,7 @@ func TestRefreshThatRevealsAHoleStillBringsItsSnapshot(t *testing.T) {
 		r.next(held)
 		r.must(feed.Refresh(r.Context(), target.User))
 		feed.ServeRound(r.Context(), 1, []string{dn})
-		r.wantItems(feed, "gap Subscription fence fence")
+		r.wantItems(feed, "early gap Subscription fence fence")
 	})
 }
 
@@ -182,5 +182,23 @@ func TestEventOfAFormerCountDoesNotHideThePresentOne(t *testing.T) {
 		r.must(feed.Refresh(r.Context(), target.User))
 		r.receive(released)
 		r.wantItems(feed, "gap Held newcount Subscription Released")
+	})
+}
+
+func TestSnapshotBehindAMissingEventKeepsThePlaceOfItsArrival(t *testing.T) {
+	withCover(t, func(r *rig) {
+		feed := r.claim()
+		resync := &xsi.CallSnapshot{Type: xsi.CallSubscriptionResync}
+		late := r.next(held)
+		r.receive(resync)
+		r.set.Receive(late)
+		r.receive(resync)
+		items := feed.Take()
+		if len(items) != 4 || items[0].Kind != Early {
+			r.Fatalf("the feed has %+v, want an early item, an event and two snapshots", items)
+		}
+		if mark := items[0].Mark; mark == nil || items[2].Mark != mark || items[3].Mark != nil {
+			r.Errorf("the feed has %+v, want the early item's mark only on the first snapshot", items)
+		}
 	})
 }

@@ -78,6 +78,7 @@ func (s *Set) order(sub *subscription, e *xsi.SubscriptionEvent) {
 		s.take(sub, e)
 		s.takeEarly(sub)
 	case early:
+		s.markEarlySnapshot(sub, e)
 		if len(sub.counter.early) > maxEarly {
 			s.skipHole(sub)
 		}
@@ -92,9 +93,20 @@ func (s *Set) order(sub *subscription, e *xsi.SubscriptionEvent) {
 	}
 }
 
+// markEarlySnapshot shows the Feed where a snapshot has arrived. Other users' later events are newer than it.
+func (s *Set) markEarlySnapshot(sub *subscription, e *xsi.SubscriptionEvent) {
+	if e.Data.EventType().IsSnapshot() && sub.counter.mark == nil {
+		sub.counter.mark = new(Mark)
+		s.forward(sub.device, Item{Kind: Early, Mark: sub.counter.mark})
+	}
+}
+
 func (s *Set) takeEarly(sub *subscription) {
 	for e := sub.counter.next(); e != nil; e = sub.counter.next() {
 		s.take(sub, e)
+	}
+	if len(sub.counter.early) == 0 {
+		sub.counter.mark = nil
 	}
 }
 
@@ -183,7 +195,7 @@ func (s *Set) noteOutcome(d *device, outcome pairing.Outcome) {
 // than the Raft log.
 func (s *Set) takeSnapshot(sub *subscription, e *xsi.SubscriptionEvent) {
 	d := sub.device
-	item := Item{Kind: Event, Event: e, At: time.Now()}
+	item := Item{Kind: Event, Event: e, At: time.Now(), Mark: sub.counter.mark}
 	isResync := strings.HasSuffix(string(e.Data.EventType()), "ResyncEvent")
 	if request := sub.snapshots.oldest(); request != nil && !isResync {
 		if request.feed != nil && request.feed == s.feed {

@@ -135,7 +135,7 @@ func (r *rig) wantItems(f *Feed, want string) {
 	r.Helper()
 	var words []string
 	for _, item := range f.Take() {
-		word := map[Kind]string{Start: "start", Gap: "gap", NewCount: "newcount", End: "end", Fence: "fence"}[item.Kind]
+		word := map[Kind]string{Start: "start", Gap: "gap", NewCount: "newcount", End: "end", Fence: "fence", Early: "early"}[item.Kind]
 		if item.Kind == Event {
 			word = strings.TrimSuffix(strings.TrimPrefix(string(item.Event.Data.EventType()), "Call"), "Event")
 		}

@@ -80,7 +80,8 @@ func (s *Set) Claim() {
 	s.Reclaim()
 }
 
-// Reclaim passes on the events that came while the connection had no sink. It must be called in turn.
+// Reclaim passes on the events that came while the connection had no sink, which is only before its first claim.
+// It must be called in turn.
 func (s *Set) Reclaim() {
 	held := s.held
 	s.held = nil

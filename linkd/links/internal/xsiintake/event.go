@@ -23,14 +23,16 @@ const (
 type Event struct {
 	xsiviews.Stream
 	ID, Subscription string
-	// Number is the sequence number; 0: it has none.
+	// Number is its number in the Stream; 0: it has none. With hot standby, Holdline assigns it.
 	Number uint32
 	Data   xsi.EventData
 
-	// At is the time of its arrival, and Ordinal that of the last fact by then.
+	// At is the time of its arrival, or with hot standby that of its turn. A snapshot's Ordinal is that of the last
+	// fact before its arrival.
 	At      time.Time
 	Ordinal uint64
-	// Undisturbed is true if no failover can have changed its order among the other users' events.
+	// Undisturbed is true for an event of a backlog that arrived at least CauseWait before the claim, so that the
+	// failover has not changed its order among the other users' events.
 	Undisturbed bool
 
 	// Follows and Position are set once it is the event's turn. Position includes the event.

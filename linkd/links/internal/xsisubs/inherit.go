@@ -8,7 +8,8 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// Learn lists the subscriptions that earlier leaders have made. It returns false if the connection has ended.
+// Learn lists the subscriptions that the source can continue, and deletes those with wrong settings. It returns
+// false if the connection has ended.
 func (t *Table) Learn() bool {
 	for {
 		listed, err := t.source.Inherited("")

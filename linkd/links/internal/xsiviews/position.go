@@ -7,7 +7,7 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// Stream names the events of one subscription, which have a common count.
+// Stream names events with a common count: one subscription's, or with hot standby all of a device's.
 type Stream struct {
 	Device string
 	// Package is empty for the subscription that brings the device's calls. Any other subscription is an extra one.

@@ -40,7 +40,8 @@ type ack struct {
 	status  xsi.ResponseStatus
 }
 
-// ackReasons has the text that the interface requires with each status.
+// ackReasons has the text that the interface requires with each status. A hot standby sends
+// StatusDelivered on arrival, so its text does not show a commit.
 var ackReasons = map[xsi.ResponseStatus]string{
 	xsi.StatusDelivered: "committed",
 	xsi.StatusTryNext:   "not committed here",
