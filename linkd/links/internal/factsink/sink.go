@@ -202,14 +202,20 @@ func (s *Sink) Continue(earlier *Sink) {
 	s.epoch, s.stream = earlier.epoch, earlier.stream
 	buffered := s.buffered
 	s.mu.Unlock()
-	s.o.Tasks.Go(func() { s.commitBuffer(buffered, s.commitLate) })
+	s.o.Tasks.Go(func() {
+		select {
+		case <-earlier.opened: // it may still be committing its own buffer
+		case <-s.ctx.Done():
+		}
+		s.commitBuffer(buffered, s.commitLate)
+	})
 }
 
 // commitLate commits a buffered fact in the earlier epoch. It ends that epoch before the end of a monitor, which
 // the Examiner has had no chance to delay, and which would remove the anchors of standbys.
 func (s *Sink) commitLate(f *fsmpb.Fact) {
-	switch m := f.GetMonitor(); {
-	case m != nil && !m.Up:
+	switch {
+	case f.GetMonitor().GetEnded() && s.o.Proof.Traits().OwnMonitors:
 		s.Close()
 	case s.passes(f):
 		s.commit(f)

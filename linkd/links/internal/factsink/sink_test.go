@@ -18,6 +18,7 @@ type commitsAll struct{ standbyproof.Continuity }
 
 func (commitsAll) Judge(f *fsmpb.Fact) (before, fact *fsmpb.Fact) { return nil, f }
 func (commitsAll) Keep(*fsmpb.Fact) (kept, full bool)             { return false, false }
+func (commitsAll) Traits() standbyproof.Traits                    { return standbyproof.Traits{OwnMonitors: true} }
 func (commitsAll) Observe(*fsmpb.Fact) (taken bool)               { return false }
 func (commitsAll) Occupied(*fsmpb.UpstreamMonitor) bool           { return false }
 func (commitsAll) BeginEpoch(func(*fsmpb.Fact))                   {}
@@ -47,16 +48,21 @@ func TestNoFactIsProposedAfterTheContextHasEnded(t *testing.T) {
 	}
 }
 
-// continued returns a sink that has buffered some facts, and then continues an epoch that has room for two. Nothing
-// is committed, as without a quorum.
-func continued(t *testing.T, buffered ...*fsmpb.Fact) *Sink {
+// draining returns a sink whose epoch has room for some facts. Nothing is committed, as without a quorum.
+func draining(t *testing.T, room int) *Sink {
 	member := instant.New(clock.Monotonic()).Join(func(err error) { t.Error(err) })
-	o := Options{
-		Limit: len(buffered), Proof: commitsAll{}, Examiner: commitsAll{}, Replica: member, Tasks: new(work.Tasks),
+	s := New(t.Context(), Options{
+		Limit: 10, Proof: commitsAll{}, Examiner: commitsAll{}, Replica: member, Tasks: new(work.Tasks),
 		Proposed: func() {}, LastSilence: func() (began, ended time.Time) { return },
-	}
-	earlier, s := New(t.Context(), o), New(t.Context(), o)
-	earlier.stream = member.Stream("events", 2)
+	})
+	s.stream = member.Stream("events", room)
+	close(s.opened)
+	return s
+}
+
+// continued returns a sink that has buffered some facts, and then continues an earlier one.
+func continued(earlier *Sink, buffered ...*fsmpb.Fact) *Sink {
+	s := New(context.Background(), earlier.o)
 	for _, f := range buffered {
 		s.Fact(f)
 	}
@@ -67,7 +73,7 @@ func continued(t *testing.T, buffered ...*fsmpb.Fact) *Sink {
 
 func TestContinueDoesNotWaitForTheRaftLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := continued(t, event(), event(), event())
+		s := continued(draining(t, 2), event(), event(), event())
 		defer s.Close()
 		if last := s.Last(); last != 2 || s.Err() != nil {
 			t.Errorf("%d facts were proposed, with the error %v; want 2 in an open epoch", last, s.Err())
@@ -75,13 +81,30 @@ func TestContinueDoesNotWaitForTheRaftLog(t *testing.T) {
 	})
 }
 
-func TestContinueEndsTheEpochBeforeTheEndOfAMonitor(t *testing.T) {
+func TestContinueFollowsTheEarlierBuffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ended := &fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1000"}}}
-		s := continued(t, event(), ended)
+		earlier := draining(t, 2)
+		earlier.opened = make(chan struct{})
+		s := continued(earlier, event())
 		defer s.Close()
-		if ended.Ordinal != 0 || s.Err() == nil {
-			t.Errorf("the monitor's end has the ordinal %d, and the error is %v; want none, in a closed epoch", ended.Ordinal, s.Err())
+		before := s.Last()
+		close(earlier.opened)
+		synctest.Wait()
+		if after := s.Last(); before != 0 || after != 1 {
+			t.Errorf("%d facts were proposed during the earlier buffer and %d after it, want 0 and 1", before, after)
 		}
 	})
+}
+
+func TestContinueEndsTheEpochOnlyIfTheSwitchHasEndedAMonitor(t *testing.T) {
+	for _, ended := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			down := &fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1000", Ended: ended}}}
+			s := continued(draining(t, 2), event(), down)
+			defer s.Close()
+			if proposed, closed := down.Ordinal != 0, s.Err() != nil; proposed == ended || closed != ended {
+				t.Errorf("ended %t: the monitor's fact is proposed: %t, and the epoch is closed: %t", ended, proposed, closed)
+			}
+		})
+	}
 }
