@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,7 +28,7 @@ type oneNode struct {
 	replica *replica.Replica
 	latency time.Duration
 	broken  error
-	asked   int // entries with deadlines
+	asked   atomic.Int32 // entries with deadlines
 	// resumes is the end of a stall, during which proposals are queued and can be withdrawn.
 	resumes time.Time
 }
@@ -81,7 +82,7 @@ func (n *oneNode) fact(ordinal uint64, f *fsmpb.Fact) {
 func (n *oneNode) lives(id uint64) bool { _, ok := n.replica.View().Session(id); return ok }
 
 func (n *oneNode) ProposeAll(ctx context.Context, cs []*fsmpb.Command) ([]fsm.Result, error) {
-	n.asked++
+	n.asked.Add(1)
 	if n.broken != nil {
 		return nil, n.broken
 	}
@@ -114,7 +115,7 @@ func TestDeadlinesPassInOrderAndNotEarly(t *testing.T) {
 		began := time.Now()
 		time.Sleep(10*time.Second - time.Millisecond)
 		synctest.Wait()
-		if n.asked != 0 || !n.lives(short) {
+		if n.asked.Load() != 0 || !n.lives(short) {
 			t.Fatalf("a deadline passed after %s", time.Since(began))
 		}
 		time.Sleep(time.Second)
@@ -124,8 +125,8 @@ func TestDeadlinesPassInOrderAndNotEarly(t *testing.T) {
 		}
 		time.Sleep(20 * time.Second)
 		synctest.Wait()
-		if n.lives(long) || n.asked != 2 {
-			t.Errorf("after 31 s: long %t, %d proposals", n.lives(long), n.asked)
+		if n.lives(long) || n.asked.Load() != 2 {
+			t.Errorf("after 31 s: long %t, %d proposals", n.lives(long), n.asked.Load())
 		}
 	})
 }
@@ -143,8 +144,8 @@ func TestDeadlineThatMoves(t *testing.T) {
 		soon := n.session("soon", time.Second)
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
-		if !n.lives(id) || n.lives(soon) || n.asked != 1 {
-			t.Errorf("moved %t, soon %t, %d proposals", n.lives(id), n.lives(soon), n.asked)
+		if !n.lives(id) || n.lives(soon) || n.asked.Load() != 1 {
+			t.Errorf("moved %t, soon %t, %d proposals", n.lives(id), n.lives(soon), n.asked.Load())
 		}
 	})
 }
@@ -159,8 +160,8 @@ func TestBrokenLogIsTriedAgain(t *testing.T) {
 		stop := n.watch()
 		time.Sleep(3 * time.Second)
 		synctest.Wait()
-		if n.asked < 10 || n.asked > 2*int(2*time.Second/retry) {
-			t.Errorf("%d proposals in two seconds without a log", n.asked)
+		if n.asked.Load() < 10 || n.asked.Load() > 2*int32(2*time.Second/retry) {
+			t.Errorf("%d proposals in two seconds without a log", n.asked.Load())
 		}
 		stop()
 		n.broken = nil
@@ -198,8 +199,8 @@ func TestThousandsHoldUpNothing(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
-		if left := slices.Collect(n.replica.View().Sessions()); len(left) != 1 || left[0].Id != router || n.asked > 30 {
-			t.Errorf("%d sessions are left after %d entries", len(left), n.asked)
+		if left := slices.Collect(n.replica.View().Sessions()); len(left) != 1 || left[0].Id != router || n.asked.Load() > 30 {
+			t.Errorf("%d sessions are left after %d entries", len(left), n.asked.Load())
 		}
 	})
 }
