@@ -23,7 +23,7 @@ func (r *rig) operate(t *testing.T, status int, want string, args ...string) str
 	t.Helper()
 	var out strings.Builder
 	std := linkctl.Std{In: strings.NewReader(""), Out: &out, Err: &out}
-	got := linkctl.RunOn(t.Context(), r.Cluster.Platform.Dialer(""), std, append([]string{"linkctl", "--endpoints", r.followers()[0].Socket}, args...))
+	got := runLinkctl(t.Context(), r.Cluster.Platform.Dialer(""), std, append([]string{"linkctl", "--endpoints", r.followers()[0].Socket}, args...))
 	if got != status || !strings.Contains(out.String(), want) {
 		t.Fatalf("linkctl %s: status %d, want %d and %q in\n%s", args, got, status, want, &out)
 	}

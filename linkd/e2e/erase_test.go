@@ -14,7 +14,7 @@ func TestEraseReachesEveryNodeAndStaysOutOfTheAuditLog(t *testing.T) {
 		r := start(t, bed, drill.SceneOptions{Protocol: drill.CSTA})
 		ctl := func(socket string, args ...string) string {
 			var out strings.Builder
-			linkctl.RunOn(t.Context(), bed.Dialer(""), linkctl.Std{In: strings.NewReader(""), Out: &out, Err: &out}, append([]string{"linkctl", "--endpoints", socket}, args...))
+			runLinkctl(t.Context(), bed.Dialer(""), linkctl.Std{In: strings.NewReader(""), Out: &out, Err: &out}, append([]string{"linkctl", "--endpoints", socket}, args...))
 			return out.String()
 		}
 		follower := r.followers()[0].Socket

@@ -40,7 +40,7 @@ func TestWhatIsHidden(t *testing.T) {
 					t.Helper()
 					var out strings.Builder
 					std := linkctl.Std{In: strings.NewReader(""), Out: &out, Err: &out}
-					if status := linkctl.RunOn(t.Context(), bed.Dialer(""), std, append([]string{"linkctl", "--endpoints", r.followers()[0].Socket}, args...)); status != 0 {
+					if status := runLinkctl(t.Context(), bed.Dialer(""), std, append([]string{"linkctl", "--endpoints", r.followers()[0].Socket}, args...)); status != 0 {
 						t.Fatalf("linkctl %s: status %d\n%s", strings.Join(args, " "), status, &out)
 					}
 					return out.String()

@@ -81,7 +81,7 @@ func TestStateShowsNoOutageDuringAFailover(t *testing.T) {
 		during := r.stream("")
 		pass(2 * time.Second)
 		r.wantEvents(during, "reset:start switch.down:")
-		r.want(during.text, `"switch_up":true`)
+		r.want(during.raw(), `"switch_up":true`)
 		r.want(r.stream("").text, `"switch_up":false`)
 	})
 }

@@ -183,6 +183,13 @@ func (r *rig) stream(query string, headers ...string) *reader {
 	return rd
 }
 
+// raw returns the stream's text so far.
+func (rd *reader) raw() string {
+	rd.mu.Lock()
+	defer rd.mu.Unlock()
+	return rd.text
+}
+
 // brief lists the events so far, each with its call or reason.
 func (rd *reader) brief() string {
 	synctest.Wait()

@@ -44,7 +44,7 @@ func TestRestrictedStreamEndsACallThatHasLeftIt(t *testing.T) {
 		r.event(fsmpb.EventType_DIVERTED, "x", "1001")
 		r.call("x", "1002")
 		r.wantEvents(own, "reset:start started:1 ringing:1 diverted:1 ended:1")
-		r.want(own.text, `"outcome":"answered"`, `!"1002"`)
+		r.want(own.raw(), `"outcome":"answered"`, `!"1002"`)
 		r.wantEvents(other, "reset:start")
 
 		pass(2 * cursorEvery)
@@ -59,7 +59,7 @@ func TestIdleStreamHasAHeartbeatEverySecond(t *testing.T) {
 		for seconds := 1; seconds <= 5; seconds++ {
 			pass(time.Second)
 			r.wantEvents(idle, "reset:start")
-			if got := strings.Count(idle.text, ": heartbeat"); got != seconds {
+			if got := strings.Count(idle.raw(), ": heartbeat"); got != seconds {
 				t.Errorf("%d heartbeats after %d s", got, seconds)
 			}
 		}
@@ -97,7 +97,7 @@ func TestOldCursorGivesAReset(t *testing.T) {
 		}
 		late := r.stream("?after=" + first.events[0].ID)
 		r.wantEvents(late, "reset:cursor_too_old")
-		r.want(late.text, `"id":"1"`)
+		r.want(late.raw(), `"id":"1"`)
 	})
 }
 

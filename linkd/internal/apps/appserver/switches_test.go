@@ -120,7 +120,7 @@ func TestStreamOfSeveralSwitchesResumesAfterEveryEvent(t *testing.T) {
 		if got := sorted(all); got != "answered:1 ended:2 reset:start reset:start ringing:1 ringing:2 started:1 started:2" {
 			t.Fatalf("events %s", got)
 		}
-		for i, id := range regexp.MustCompile(`(?m)^id: (.*)$`).FindAllStringSubmatch(live.text, -1)[1:] {
+		for i, id := range regexp.MustCompile(`(?m)^id: (.*)$`).FindAllStringSubmatch(live.raw(), -1)[1:] {
 			if got, want := sorted(strings.Fields(s.stream("", s.all, "Last-Event-ID: "+id[1]).brief())), sorted(all[i+2:]); got != want {
 				t.Errorf("after %s: %q, want %q", id[1], got, want)
 			}
