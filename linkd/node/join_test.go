@@ -51,9 +51,11 @@ func (v *virtual) await(limit time.Duration, what string, ok func() bool) {
 // register has every node say what it is, as linkd does.
 func (v *virtual) register(ids ...string) {
 	v.t.Helper()
+	ctx, cancel := context.WithTimeout(v.t.Context(), 5*time.Minute)
+	defer cancel()
 	for _, id := range ids {
-		if err := v.nodes[id].Register(v.t.Context()); err != nil {
-			v.t.Fatal(err)
+		if err := v.nodes[id].Register(ctx); err != nil {
+			v.t.Fatalf("register %s: %v", id, err)
 		}
 	}
 }
