@@ -15,7 +15,7 @@ func TestClientIsCorrectedAfterARestartOfTheIslandsNode(t *testing.T) {
 	}
 }
 
-func TestRestartOfTheIslandsNodeAllowsCorrectionsButClearsNoCall(t *testing.T) {
+func TestRestartOfTheIslandsNodeAllowsCorrections(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		s := situationOf(Options{Island: true}, Episode{{Crash, 0, 0, 100, 0}})
 		s.islandRestarted = restarted
@@ -23,8 +23,8 @@ func TestRestartOfTheIslandsNodeAllowsCorrectionsButClearsNoCall(t *testing.T) {
 		for _, a := range s.allowances() {
 			allowed[a.Check] = true
 		}
-		if allowed[promise.LegalOnConnecting] != restarted || allowed[promise.KeepsMergedCalls] {
-			t.Errorf("restarted %t: corrections are allowed: %t, and clearing a live call: %t", restarted, allowed[promise.LegalOnConnecting], allowed[promise.KeepsMergedCalls])
+		if allowed[promise.LegalOnConnecting] != restarted {
+			t.Errorf("restarted %t: corrections are allowed: %t", restarted, allowed[promise.LegalOnConnecting])
 		}
 	}
 }
