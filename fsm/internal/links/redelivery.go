@@ -6,8 +6,8 @@ import (
 )
 
 // Some switches redeliver an event until it is acknowledged, also on another link after a failover.
-// The driver acknowledges an event only once it is committed, and the state remembers its ID, so
-// that it is neither lost nor applied twice.
+// Without hot standby, the driver acknowledges an event only once it is committed. The state
+// remembers its ID, so that it is neither lost nor applied twice.
 
 // MaxSeenEvents bounds the remembered event IDs of all switches. It far exceeds the number that can
 // be unacknowledged at once.
