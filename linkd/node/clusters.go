@@ -94,7 +94,7 @@ var errEarlierCluster = errors.New("only the cluster from before the recovery re
 // awaitsRecovered reports whether an edge in memory comes from a later generation than the latest that it
 // has found. That one may still exist, unless this one has all peers.
 func (n *Node) awaitsRecovered(latest ledCluster) bool {
-	if !n.o.Store.Lineage().Succeeds(store.Lineage{Cluster: latest.Cluster, Generation: latest.Generation}) {
+	if !n.o.DiskLineage.Succeeds(store.Lineage{Cluster: latest.Cluster, Generation: latest.Generation}) {
 		return false
 	}
 	isMissing := func(p Peer) bool {

@@ -44,6 +44,7 @@ type virtual struct {
 	level   uint32   // the highest that nodes support
 	rejoins sync.Map // the IDs of the nodes on which linkd rejoin has run
 	origin  Origin
+	lineage store.Lineage // on the disk of the edge in memory
 }
 
 func newVirtual(t *testing.T, size int) *virtual { return newVirtualTLS(t, size, nil) }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/cluster/edgedisk"
 	"github.com/holdline/holdline/linkd/store"
 )
 
@@ -17,6 +18,9 @@ func (v *virtual) openEdge(edge bool) *Node {
 	}
 	n := v.open("e1")
 	n.o.Self.Level = fsm.MaxLevel
+	if edgedisk.IsMemory(n.disk) {
+		n.o.DiskLineage = v.lineage
+	}
 	return n
 }
 

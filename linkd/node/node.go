@@ -48,6 +48,9 @@ type Options struct {
 	Clock  clock.Clock
 	Timing group.Timing
 	Logger hclog.Logger
+	// DiskLineage is that of the data which an edge in memory has on its disk. It helps to choose a cluster,
+	// and says nothing about the data in Store.
+	DiskLineage store.Lineage
 	// Self is the record that the node registers.
 	Self *fsmpb.Node
 	// Listeners returns the present value of Self.Listeners. It may be nil.

@@ -166,7 +166,8 @@ func (v *virtual) restartEdgeOn(s *store.Store) error {
 func (v *virtual) restartEdgeInMemory() error {
 	previous := v.stores["e1"]
 	v.t.Cleanup(func() { _ = previous.Close() })
-	return v.restartEdgeOn(edgedisk.Memory(store.Options{}, previous.Lineage()))
+	v.lineage = previous.Lineage()
+	return v.restartEdgeOn(edgedisk.Memory(store.Options{}))
 }
 
 func TestEdgeInMemoryKeepsItsSideOfASplit(t *testing.T) {
@@ -198,6 +199,8 @@ func TestEdgeInMemoryWaitsForItsRecoveredCluster(t *testing.T) {
 		v.register("n3")
 		v.requestRejoin("n3") // the operator keeps the original cluster
 		v.start(v.openEdge(true))
+		// With entries, its first confirmation must not claim the generation of its former data.
+		v.await(time.Second, "e1 has entries", func() bool { return !v.stores["e1"].Blank() })
 		v.register("e1")
 		v.wantGeneration("e1", 0)
 	})

@@ -24,6 +24,8 @@ type dataDirectory struct {
 	damage string
 	// fault is why an edge does not use its disk, or nil. If it is set, store is in memory.
 	fault error
+	// diskLineage is that of the data which such an edge has on the disk.
+	diskLineage store.Lineage
 	// vacated is set once such an edge has no old data on the disk.
 	vacated atomic.Bool
 }
@@ -42,7 +44,8 @@ func openDataDirectory(env *environment, metrics prometheus.Registerer) (_ *data
 	case env.Config.IsEdge() && edgedisk.IsFault(err):
 		env.Logger.Warn("data directory is unusable: this edge runs from memory", "error", err)
 		dir.fault = err
-		dir.store = edgedisk.Memory(options, edgedisk.Lineage(dir.path))
+		dir.store = edgedisk.Memory(options)
+		dir.diskLineage = edgedisk.Lineage(dir.path)
 	case errors.Is(err, store.ErrDamaged):
 		dir.damage = err.Error()
 		dir.store = store.Memory(options)

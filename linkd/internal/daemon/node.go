@@ -39,6 +39,7 @@ func newNode(ctx context.Context, env *environment, res *resources, deps nodeDep
 	o.Listeners = func() []string { return advertisedListeners(env.Config, res.listeners) }
 	o.Dial = deps.dial
 	o.Known, o.Origin = deps.history.members, deps.history.origin
+	o.DiskLineage = res.data.diskLineage
 	o.LastServed = deps.contacts.LastServed
 	o.Standing = deps.rank
 	o.HotStandby = func() bool { return deps.serving.links().AllHot() }

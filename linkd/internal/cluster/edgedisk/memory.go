@@ -23,11 +23,10 @@ const (
 	outdatedDir = "aside-outdated"
 )
 
-// Memory returns an empty store that stands in for an edge's data directory, whose lineage it keeps.
-func Memory(o store.Options, l store.Lineage) *store.Store {
+// Memory returns an empty store that stands in for an edge's data directory.
+func Memory(o store.Options) *store.Store {
 	s := store.Memory(o)
 	s.Joins, s.DiskPrefix = true, memoryPrefix
-	_ = s.SetLineage(l) // a write to memory does not fail
 	return s
 }
 
