@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/internal/testkit/short"
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -222,4 +223,39 @@ func TestDeposedLeaderGoesOnDraining(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A standby would anchor at such a probe, although events from before it still wait in the next tenure's buffer.
+func TestProbeIsNotLoggedOnceItsLinkIsReselected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const early, late, delay = 1001, 1002, 300 * time.Millisecond
+		r := linktest.New(t, nil, "a")
+		defer r.Close()
+		a := r.Nodes["a"]
+		r.Configure("standby", "warm")
+		r.Begin("a")
+		var logged atomic.Uint64
+		a.WatchFacts(func(f *fsmpb.Fact) {
+			if round := f.GetProbe().GetRound(); round != 0 {
+				logged.Store(round)
+			}
+		})
+		r.Fault(switchsim.Fault{Kind: "slow", Services: []string{"SystemStatus", "RequestSystemStatus"}, DelayMS: int(delay.Milliseconds())})
+		a.Resign()
+		a.Respond(placement.Survey{Round: &placement.Round{Switch: "sw", Number: early}})
+		time.Sleep(2 * delay)
+
+		a.Respond(placement.Survey{Round: &placement.Round{Switch: "sw", Number: late}})
+		a.Mute(true)
+		r.Do(switchsim.Move{Action: "dial", Device: "1900", To: "+15550000001"}) // which the flush waits for
+		time.Sleep(50 * time.Millisecond)
+		leadUntil(a, phase.Resuming)
+		time.Sleep(2 * delay)
+		a.Resign()
+		a.Mute(false)
+		time.Sleep(time.Second)
+		if got := logged.Load(); got != early {
+			t.Errorf("the last probe in the log is of round %d, want %d", got, early)
+		}
+	})
 }
