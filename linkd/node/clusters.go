@@ -66,6 +66,10 @@ func diskOf(m raft.Server) string {
 	return disk
 }
 
+func (c ledCluster) lineage() store.Lineage {
+	return store.Lineage{Cluster: c.Cluster, Generation: c.Generation}
+}
+
 // addresses lists the Raft ports at which its nodes have responded.
 func (c ledCluster) addresses() (all []string) {
 	for _, s := range c.nodes {
@@ -94,7 +98,7 @@ var errEarlierCluster = errors.New("only the cluster from before the recovery re
 // awaitsRecovered reports whether an edge in memory comes from a later generation than the latest that it
 // has found. That one may still exist, unless this one has all peers.
 func (n *Node) awaitsRecovered(latest ledCluster) bool {
-	if !n.o.DiskLineage.Succeeds(store.Lineage{Cluster: latest.Cluster, Generation: latest.Generation}) {
+	if !n.o.DiskLineage.Succeeds(latest.lineage()) {
 		return false
 	}
 	isMissing := func(p Peer) bool {

@@ -23,8 +23,8 @@ type formation struct {
 	// initial is the first membership of a cluster that this process forms, and otherwise nil. It is
 	// set before it is stored, so that peers learn of it before Raft runs.
 	initial atomic.Pointer[[]raft.Server]
-	// contacts are the addresses of the running cluster that the last survey has chosen, if it found one.
-	// Only the admitter's rounds use them.
+	// contacts are the addresses of the running cluster that was last chosen. If there are none, requests go
+	// to all nodes. Only the admitter's rounds use them.
 	contacts []string
 }
 
@@ -63,15 +63,17 @@ func (f *formation) survey(ctx context.Context) (admission.Observation, error) {
 // only if every peer has responded that it is empty.
 func (f *formation) findCluster(ctx context.Context) ([]raft.Server, error) {
 	all, err := f.node.standings(ctx)
-	f.contacts = nil
 	if clusters := ledClusters(all); len(clusters) > 0 {
 		chosen, err := f.node.destination(clusters)
-		f.contacts = chosen.addresses()
-		return chosen.Members, err
+		if err != nil {
+			return nil, err
+		}
+		return chosen.Members, f.choose(chosen)
 	}
 	if edgedisk.IsMemory(f.node.disk) { // a request to all peers could reach either cluster of a split brain
 		return nil, errors.Join(errors.New("no peer is in contact with a leader"), err)
 	}
+	f.contacts = nil
 	for id, s := range all {
 		switch {
 		case s.Blank:
@@ -82,6 +84,16 @@ func (f *formation) findCluster(ctx context.Context) ([]raft.Server, error) {
 		}
 	}
 	return nil, err
+}
+
+// choose directs the join requests to a cluster. An empty store in memory takes that cluster's lineage at once,
+// so that an earlier generation never rejects its entries: the edge could not set them aside.
+func (f *formation) choose(c ledCluster) error {
+	f.contacts = c.addresses()
+	if s := f.node.o.Store; edgedisk.IsMemory(f.node.disk) && s.Blank() {
+		return s.SetLineage(c.lineage())
+	}
+	return nil
 }
 
 // join carries out admission.Join. Only the chosen cluster receives the request, because two would both

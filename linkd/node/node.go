@@ -48,8 +48,8 @@ type Options struct {
 	Clock  clock.Clock
 	Timing group.Timing
 	Logger hclog.Logger
-	// DiskLineage is that of the data which an edge in memory has on its disk. It helps to choose a cluster,
-	// and says nothing about the data in Store.
+	// DiskLineage is the lineage on the disk of an edge that runs from memory. It only selects a cluster,
+	// and does not describe Store.
 	DiskLineage store.Lineage
 	// Self is the record that the node registers.
 	Self *fsmpb.Node

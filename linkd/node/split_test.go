@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -203,6 +204,48 @@ func TestEdgeInMemoryWaitsForItsRecoveredCluster(t *testing.T) {
 		v.await(time.Second, "e1 has entries", func() bool { return !v.stores["e1"].Blank() })
 		v.register("e1")
 		v.wantGeneration("e1", 0)
+	})
+}
+
+func TestUnconfirmedEdgeInMemoryStaysWithItsRecoveredCluster(t *testing.T) {
+	withEdge(t, func(t *testing.T, v *virtual, _ *Node) {
+		v.splitBrain()
+		v.requestRejoin("e1")
+		time.Sleep(2 * inspectEvery)
+		if err := v.restartEdgeInMemory(); err != nil {
+			t.Fatal(err)
+		}
+		v.await(time.Second, "e1 has entries", func() bool { return !v.stores["e1"].Blank() })
+		v.kill("n3")
+		time.Sleep(5 * inspectEvery)
+		if e1 := v.nodes["e1"]; e1.DataRejected() {
+			t.Fatalf("the original cluster has rejected it: %s", e1.Outside())
+		}
+
+		v.restart("n3")
+		v.register("n3", "e1")
+		v.wantGeneration("e1", 1)
+	})
+}
+
+// Both clusters would admit an empty store, and the original one would then refuse its lineage for ever.
+func TestEmptyEdgeInMemoryAsksOnlyItsChosenCluster(t *testing.T) {
+	withEdge(t, func(t *testing.T, v *virtual, _ *Node) {
+		v.splitBrain()
+		v.requestRejoin("e1")
+		time.Sleep(2 * inspectEvery)
+		v.mu.Lock()
+		v.refuses["n3 e1"] = true // which delays its entries
+		v.mu.Unlock()
+		if err := v.restartEdgeInMemory(); err != nil {
+			t.Fatal(err)
+		}
+		v.kill("n3")
+		time.Sleep(5 * inspectEvery)
+		e1 := v.nodes["e1"]
+		if slices.ContainsFunc(v.settle().KnownMembers(), e1.isThisDisk) {
+			t.Error("the original cluster has admitted it too")
+		}
 	})
 }
 

@@ -24,7 +24,7 @@ type dataDirectory struct {
 	damage string
 	// fault is why an edge does not use its disk, or nil. If it is set, store is in memory.
 	fault error
-	// diskLineage is that of the data which such an edge has on the disk.
+	// diskLineage is the lineage of the edge's data on the disk. It is zero unless fault is set.
 	diskLineage store.Lineage
 	// vacated is set once such an edge has no old data on the disk.
 	vacated atomic.Bool
