@@ -51,6 +51,16 @@ func lacksLinkage(s *situation) bool {
 
 func lagAndTransit(s *situation) time.Duration { return s.lag + inFlight }
 
+// overtakenFor bounds how long after a snapshot a client receives an event that it has overtaken. The event can
+// wait for the switch's path, and then for a quorum.
+func (s *situation) overtakenFor() time.Duration {
+	delay := lagAndTransit(s) + s.e.heldFor()
+	if !s.keepsQuorum() {
+		delay += s.e.length()
+	}
+	return delay
+}
+
 func (s *situation) modelsLateCopies() bool { return s.lag > 0 && !s.o.has(Relayed) }
 
 func (c conduct) mayMissEvents() bool { return c.expired || c.noReplay || c.namesake }

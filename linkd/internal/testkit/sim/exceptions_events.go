@@ -45,7 +45,7 @@ var streamsAndCalls = []exception{
 	},
 	{
 		name: "repair-overtakes-events", check: promise.LegalNearRepair,
-		when: hasLateMonitors, by: func(s *situation) time.Duration { return lagAndTransit(s) + s.e.heldFor() },
+		when: hasLateMonitors, by: (*situation).overtakenFor,
 		reason: knownFault("Events can repeat or contradict reconstructed ones"),
 	},
 	{

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/linkd/internal/testkit/promise"
 )
@@ -116,5 +117,16 @@ func TestSeedsDrawEveryLayoutAndMostlyTestThePromise(t *testing.T) {
 	}
 	if 3*promised < 2*faults {
 		t.Errorf("%d of %d faults are under the promise, want two thirds", promised, faults)
+	}
+}
+
+func TestOvertakenEventWaitsOnlyForALostQuorum(t *testing.T) {
+	first, second := Fault{Pause, 1, 0, 3000, 0}, Fault{Pause, 2, 1000, 3000, 0}
+	for wait, e := range map[time.Duration]Episode{0: {first}, 4 * time.Second: {first, second}} {
+		s := situationOf(Options{}, e)
+		s.lag = time.Second
+		if got, want := s.overtakenFor(), s.lag+inFlight+wait; got != want {
+			t.Errorf("%s: an event may be %s late, want %s", e, got, want)
+		}
 	}
 }
