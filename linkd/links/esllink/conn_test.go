@@ -57,9 +57,11 @@ func TestTenantsShareOneConnectionAndNoCall(t *testing.T) {
 func TestHeartbeatsWriteNothingToTheRaftLog(t *testing.T) {
 	atMark(t, "inbound-hold", "talking", func(d *desk) {
 		time.Sleep(2 * listLag)
-		before := len(d.k.facts)
-		if time.Sleep(2 * membersEvery); len(d.k.facts) != before {
-			t.Errorf("committed %v", d.k.facts[before:])
+		facts := func() []*fsmpb.Fact { return d.k.facts }
+		before := locked(d.k, facts)
+		time.Sleep(2 * membersEvery)
+		if after := locked(d.k, facts); len(after) != len(before) {
+			t.Errorf("committed %v", after[len(before):])
 		}
 	})
 }

@@ -36,6 +36,7 @@ func atLevelAndMark(t *testing.T, level uint32, name, mark string, test func(d *
 		d.c = d.connect(d.k)
 		d.k.lead(d.c)
 		d.rest = d.playUntil(r, mark)
+		synctest.Wait() // so that the test may change the answers
 		test(d)
 	})
 }

@@ -229,9 +229,9 @@ func (r *Rig) LeadWithSurveys(adjust func(*Node, *links.Options)) {
 }
 
 // Reaching makes the rig's nodes reach the switch through each other, and hand
-// leadership over: the hand-overs are noted.
-func (r *Rig) Reaching(relays bool) (moves *[]string) {
-	moves = new([]string)
+// leadership over. Its result lists the hand-overs so far.
+func (r *Rig) Reaching(relays bool) func() []string {
+	var moves []string
 	for _, n := range r.Nodes {
 		n.Adjust = func(o *links.Options) {
 			if relays {
@@ -245,7 +245,7 @@ func (r *Rig) Reaching(relays bool) (moves *[]string) {
 			}
 			o.HandOver = func(_ context.Context, node string) error {
 				r.mu.Lock()
-				*moves = append(*moves, n.ID+">"+node)
+				moves = append(moves, n.ID+">"+node)
 				r.mu.Unlock()
 				go func() { // as Raft does: the leader's work ends, then the other's begins
 					n.Resign()
@@ -256,5 +256,9 @@ func (r *Rig) Reaching(relays bool) (moves *[]string) {
 		}
 		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: n.ID}}}})
 	}
-	return moves
+	return func() []string {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		return moves
+	}
 }

@@ -48,8 +48,8 @@ func TestRelay(t *testing.T) {
 		if calls, _ := r.Compare(); calls < 5 {
 			t.Errorf("%d calls compared", calls)
 		}
-		if len(*moves) > 0 {
-			t.Errorf("leadership moved: %v", *moves)
+		if len(moves()) > 0 {
+			t.Errorf("leadership moved: %v", moves())
 		}
 		r.Violations()
 	})
@@ -82,12 +82,12 @@ func TestLeadershipMovesToTheLinks(t *testing.T) {
 				r.Nodes["a"].Lead()
 				time.Sleep(2 * time.Second)
 				synctest.Wait()
-				if len(*moves) > 0 {
-					t.Errorf("moved too early: %v", *moves)
+				if len(moves()) > 0 {
+					t.Errorf("moved too early: %v", moves())
 				}
 				time.Sleep(10 * time.Minute)
 				synctest.Wait()
-				if got := *moves; !slices.Equal(got, c.want) {
+				if got := moves(); !slices.Equal(got, c.want) {
 					t.Errorf("moved %v, want %v", got, c.want)
 				}
 			})
@@ -148,8 +148,8 @@ func TestThreeSwitchesOneLeader(t *testing.T) {
 				t.Errorf("switch %s: up %v, driven by %q", sw.Name, sw.LinkUp, l.Node)
 			}
 		}
-		if len(*moves) > 0 {
-			t.Errorf("leadership moved: %v", *moves)
+		if len(moves()) > 0 {
+			t.Errorf("leadership moved: %v", moves())
 		}
 	})
 }
