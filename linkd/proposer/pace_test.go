@@ -34,7 +34,7 @@ func TestPace(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *fakeRaft, *Proposer, Stream){
 		"events without a break share entries": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
 			flow(t, s, 6000, time.Second/6000)
-			if n := len(r.entries); n < 195 || n > 215 {
+			if n := r.entryCount(); n < 195 || n > 215 {
 				t.Errorf("6,000 events within a second took %d entries, want one in five commit times", n)
 			}
 		},
@@ -43,7 +43,9 @@ func TestPace(t *testing.T) {
 				{time.Millisecond, 5 * time.Millisecond}, {3 * time.Millisecond, 15 * time.Millisecond}, {10 * time.Millisecond, slowPace},
 			} {
 				time.Sleep(time.Second)
+				r.mu.Lock()
 				r.slower = c.commit - time.Millisecond
+				r.mu.Unlock()
 				// One event per commit time would look like a sender that awaits each commit.
 				const every = 500 * time.Microsecond
 				flow(t, s, 2000, every) // for the average
@@ -52,9 +54,7 @@ func TestPace(t *testing.T) {
 				r.entries = nil
 				r.mu.Unlock()
 				flow(t, s, 2000, every)
-				r.mu.Lock()
-				n, want := len(r.entries), int(time.Second/c.gap)
-				r.mu.Unlock()
+				n, want := r.entryCount(), int(time.Second/c.gap)
 				if events := s.Applied() - before; n < want-2 || n > want+2 || events < 1950 {
 					t.Errorf("with commits of %v, a second had %d entries of %d events; want %d of 2,000", c.commit, n, events, want)
 				}
@@ -100,9 +100,7 @@ func TestPace(t *testing.T) {
 				flow(t, s, 1+random.IntN(5), 20*time.Microsecond)
 				time.Sleep(time.Duration(random.ExpFloat64() * float64(2500*time.Microsecond)))
 			}
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			if n := len(r.entries); n > 460 {
+			if n := r.entryCount(); n > 460 {
 				t.Errorf("1,200 events/s took %d entries in 6 s, want about one in five commit times, which is 400", n)
 			}
 		},
@@ -114,7 +112,7 @@ func TestPace(t *testing.T) {
 				}
 				time.Sleep(time.Second / 6000)
 			}
-			if n := len(r.entries); n > 260 {
+			if n := r.entryCount(); n > 260 {
 				t.Errorf("6,000 facts within a second took %d entries, want one in %v", n, pace)
 			}
 		},
@@ -141,7 +139,7 @@ func TestPace(t *testing.T) {
 				flow(t, s, 6, 100*time.Microsecond)
 				time.Sleep(4400 * time.Microsecond)
 			}
-			if n := len(r.entries); n > 220 {
+			if n := r.entryCount(); n > 220 {
 				t.Errorf("200 bursts within a second took %d entries, want one each at most", n)
 			}
 		},

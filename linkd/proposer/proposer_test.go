@@ -49,6 +49,18 @@ func (r *fakeRaft) LeaderWithID() (raft.ServerAddress, raft.ServerID) {
 	return r.leader, ""
 }
 
+func (r *fakeRaft) commitTime() time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return time.Millisecond + r.slower
+}
+
+func (r *fakeRaft) entryCount() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.entries)
+}
+
 func (r *fakeRaft) Apply(data []byte, _ time.Duration) raft.ApplyFuture {
 	f := &fakeFuture{done: make(chan struct{})}
 	r.mu.Lock()
@@ -60,7 +72,7 @@ func (r *fakeRaft) Apply(data []byte, _ time.Duration) raft.ApplyFuture {
 		if before != nil {
 			<-before
 		}
-		time.Sleep(time.Millisecond + r.slower) // the disk, in virtual time
+		time.Sleep(r.commitTime()) // the disk, in virtual time
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		defer close(f.done)

@@ -68,6 +68,7 @@ func TestSignOnsGoWhereTheNodeServes(t *testing.T) {
 			d.On(phone("1001", "b"), 2*time.Minute)
 			time.Sleep(time.Minute)
 		}
+		synctest.Wait()
 		if len(island.entries) == 0 {
 			t.Error("in an hour the island heard of no phone that registered there")
 		}
