@@ -34,6 +34,7 @@ RACE := ./fsm/... ./linkd/... ./ctl/... \
 # The timers of a synctest bubble share one race context in Go 1.26, so the detector crashes if two
 # threads run them at once (golang/go#78156). It finds races by their order, on one thread too.
 RACE_FLAGS := -race -cpu 1
+race simulate-race: export GORACE = suppressions='$(CURDIR)/linkd/internal/cluster/consensus/testdata/race-suppressions.txt'
 
 # What a node under load does most: the compiler makes that faster, a tenth in all. It
 # costs a minute at the first build, which go run and the tests do without.
