@@ -36,7 +36,7 @@ func (src *Source) LearnSpelling(f *fsmpb.Fact) {
 	via := cmp.Or(f.GetAgent().GetVia(), f.GetFeature().GetVia())
 	name := cmp.Or(f.GetAgent().GetDevice(), f.GetFeature().GetDevice())
 	// A group's monitor carries the agent events of its members, but feature events are a device's own.
-	if d := src.learner(via); d != nil && (strings.EqualFold(name, d.Id) || f.GetFeature() != nil && isStation(d)) {
+	if d := src.learner(via); d != nil && (equalFold(name, d.Id) || f.GetFeature() != nil && isStation(d)) {
 		src.learn(d, name)
 	}
 }
@@ -59,9 +59,9 @@ func (src *Source) learnFromCallEvent(e *fsmpb.CallEvent) {
 	d := src.learner(e.Via)
 	switch {
 	case d == nil:
-	case strings.EqualFold(written, d.Id):
+	case equalFold(written, d.Id):
 		src.learn(d, written)
-	case strings.EqualFold(party, d.Id):
+	case equalFold(party, d.Id):
 		src.learn(d, party)
 	case src.conferencesIn(d, e):
 		src.learn(d, e.Other.Id)
@@ -122,7 +122,7 @@ func (r *resync) learnFromSnapshot(calls []*fsmpb.SnapshotCall) {
 			if party := s.Parties[i].Device; r.DeviceID(r.Switch, party) != d.Id {
 				r.learn(d, party)
 			}
-		} else if strings.EqualFold(name, d.Id) || len(d.Calls) == 0 && len(r.CallsWith(r.Switch, name)) > 0 {
+		} else if equalFold(name, d.Id) || len(d.Calls) == 0 && len(r.CallsWith(r.Switch, name)) > 0 {
 			r.learn(d, name)
 		}
 	}
@@ -135,7 +135,7 @@ func (r *resync) ownConnection(s *fsmpb.SnapshotCall) string {
 	if r.Level < state.LevelSpellings || !state.ValidName(name) || !r.External(r.Switch, r.Txn.DeviceID(r.Switch, name)) {
 		return ""
 	}
-	if isStation(r.current()) || strings.EqualFold(name, r.device) {
+	if isStation(r.current()) || equalFold(name, r.device) {
 		return name
 	}
 	return ""
