@@ -1,9 +1,9 @@
 # A target needs only Go and make, unless its description names more.
 
-BUF         := go run github.com/bufbuild/buf/cmd/buf@v1.75.0
+BUF         := go run github.com/bufbuild/buf/cmd/buf@v1.76.0
 STATICCHECK := go run honnef.co/go/tools/cmd/staticcheck@v0.8.2
-APIDIFF     := go run golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
-NFPM        := go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.0
+APIDIFF     := go run golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
+NFPM        := go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
 GO_LICENSES := github.com/google/go-licenses/v2@v2.0.1
 
 VERSION := $(shell sed -n 's/^const Version = "\(.*\)"/\1/p' transport/api/release/release.go)
@@ -145,6 +145,8 @@ lint: ## formatting, vet, staticcheck
 fmt: ## format all Go files
 	gofmt -w $(CODE)
 
+# vtproto's generator stays at v0.6.0. v0.6.1 encodes a nil member of a oneof differently, and the bytes of
+# the state must not change within a feature level.
 generate: ## make the committed generated code again
 	@for dir in fsm/fsmpb transport/api/apipb; do \
 	  $(BUF) generate $$dir --template '{"version":"v2","plugins":[{"local":["go","run","google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12"],"out":"'$$dir'","opt":["paths=source_relative"]},{"local":["go","run","connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1"],"out":"'$$dir'","opt":["paths=source_relative"]}]}' || exit 1; \

@@ -1,4 +1,4 @@
-// The screen pop in Node.js 20 or later. The token, if the listener needs one, is in HOLDLINE_TOKEN.
+// The screen pop in Node.js 26 or later. The token, if the listener needs one, is in HOLDLINE_TOKEN.
 //
 //   curl -O http://10.0.0.1:8480/v1/client.mjs
 //   node screenpop.mjs 1001 http://10.0.0.1:8480 http://10.0.0.2:8480 http://10.0.0.3:8480

@@ -1,4 +1,4 @@
-// A client of Holdline's JSON API that fails over between the nodes, for browsers and Node.js 20 or later.
+// A client of Holdline's JSON API that fails over between the nodes, for browsers and Node.js 26 or later.
 // Each node serves this module as /v1/client.mjs, and describes the paths and events in /v1/openapi.json.
 // Its TypeScript declarations are /v1/client.d.mts.
 //

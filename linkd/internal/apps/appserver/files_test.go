@@ -33,7 +33,7 @@ func TestAnyPageMayImportTheClientModule(t *testing.T) {
 
 func TestClientModule(t *testing.T) {
 	if _, err := exec.LookPath("node"); err != nil {
-		t.Skip("needs Node.js 20")
+		t.Skip("needs Node.js 26")
 	}
 	if out, err := exec.CommandContext(t.Context(), "node", "testdata/client_test.mjs").CombinedOutput(); err != nil {
 		t.Errorf("%v:\n%s", err, out)
