@@ -31,8 +31,7 @@ func cutOffIsland(t *testing.T) (f *features, crossed func() bool) {
 	var x Crossings
 	go x.Watch(t.Context(), polled{machine: f.machine})
 	crossed = func() bool {
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Second)
 		_, _, _, ok := x.of("pbx", "1000")
 		return ok
 	}

@@ -3,7 +3,6 @@ package clients
 import (
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -83,8 +82,7 @@ func TestGapsAreShared(t *testing.T) {
 				t.Fatalf("client %d: %d positions of %d records are kept", i, x.held(), x.records)
 			}
 		}
-		time.Sleep(gapsKept)
-		synctest.Wait()
+		synctest.Sleep(gapsKept)
 		if held := x.held(); held != 0 {
 			t.Errorf("%d positions are still kept", held)
 		}

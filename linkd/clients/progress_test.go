@@ -134,8 +134,7 @@ func TestProgress(t *testing.T) {
 
 		// A sign of life of all at least every ten seconds.
 		r2.Leave()
-		time.Sleep(10 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(10 * time.Second)
 		got := b.take()
 		if len(got) != 1 || got[0].Session != 1 || got[0].At > 11250*ms {
 			t.Fatalf("%v", got)
@@ -144,8 +143,7 @@ func TestProgress(t *testing.T) {
 		// One whose life is short gives them in time.
 		r1.Leave()
 		p.Join(3, 13, 5*time.Second, fsm.Position{}, one)
-		time.Sleep(5 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(5 * time.Second)
 		if got := b.take(); len(got) < 2 || got[0].Session != 3 {
 			t.Fatalf("%v", got)
 		}

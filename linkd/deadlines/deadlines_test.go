@@ -113,18 +113,15 @@ func TestDeadlinesPassInOrderAndNotEarly(t *testing.T) {
 		long, short := n.session("long", 30*time.Second), n.session("short", 10*time.Second)
 		defer n.watch()()
 		began := time.Now()
-		time.Sleep(10*time.Second - time.Millisecond)
-		synctest.Wait()
+		synctest.Sleep(10*time.Second - time.Millisecond)
 		if n.asked.Load() != 0 || !n.lives(short) {
 			t.Fatalf("a deadline passed after %s", time.Since(began))
 		}
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if n.lives(short) || !n.lives(long) {
 			t.Errorf("after 11 s: short %t, long %t", n.lives(short), n.lives(long))
 		}
-		time.Sleep(20 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(20 * time.Second)
 		if n.lives(long) || n.asked.Load() != 2 {
 			t.Errorf("after 31 s: long %t, %d proposals", n.lives(long), n.asked.Load())
 		}
@@ -138,12 +135,10 @@ func TestDeadlineThatMoves(t *testing.T) {
 		n := newNode(t)
 		id := n.session("s", 10*time.Second)
 		defer n.watch()()
-		time.Sleep(9 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(9 * time.Second)
 		n.must(&fsmpb.Command{Kind: &fsmpb.Command_AttachSession{AttachSession: &fsmpb.AttachSession{Session: id, Node: "n1", Nonce: "x"}}})
 		soon := n.session("soon", time.Second)
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Second)
 		if !n.lives(id) || n.lives(soon) || n.asked.Load() != 1 {
 			t.Errorf("moved %t, soon %t, %d proposals", n.lives(id), n.lives(soon), n.asked.Load())
 		}
@@ -158,16 +153,14 @@ func TestBrokenLogIsTriedAgain(t *testing.T) {
 		id := n.session("s", time.Second)
 		n.broken = errors.New("no leader")
 		stop := n.watch()
-		time.Sleep(3 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(3 * time.Second)
 		if n.asked.Load() < 10 || n.asked.Load() > 2*int32(2*time.Second/retry) {
 			t.Errorf("%d proposals in two seconds without a log", n.asked.Load())
 		}
 		stop()
 		n.broken = nil
 		defer n.watch()()
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if n.lives(id) {
 			t.Error("the session outlived its deadline")
 		}
@@ -189,16 +182,14 @@ func TestThousandsHoldUpNothing(t *testing.T) {
 		defer n.watch()()
 		time.Sleep(7 * time.Second)
 		n.fact(2, &fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: &fsmpb.RouteRequested{Device: "9000", SwitchRoute: "r", ReplyTimeoutMs: 6100}}})
-		time.Sleep(3*time.Second + 50*time.Millisecond + 4*n.latency) // half of it is the router's
-		synctest.Wait()
+		synctest.Sleep(3*time.Second + 50*time.Millisecond + 4*n.latency) // half of it is the router's
 		if r, ok := n.replica.View().Route(1); !ok || !r.Selected {
 			t.Errorf("the silent router's time is over, and no default was selected: %v", r)
 		}
 		if left := slices.Collect(n.replica.View().Sessions()); len(left) < many/2 {
 			t.Errorf("%d sessions are left: the route had nothing to wait for", len(left))
 		}
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Second)
 		if left := slices.Collect(n.replica.View().Sessions()); len(left) != 1 || left[0].Id != router || n.asked.Load() > 30 {
 			t.Errorf("%d sessions are left after %d entries", len(left), n.asked.Load())
 		}

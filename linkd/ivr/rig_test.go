@@ -180,6 +180,5 @@ func (r *rig) want(who, method, path, body string, status int, want string) {
 
 // after lets time pass, and everything settle.
 func (r *rig) after(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 }

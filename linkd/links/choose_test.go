@@ -152,16 +152,14 @@ func TestSelection(t *testing.T) {
 					if at == "0s" {
 						continue
 					}
-					time.Sleep(time.Until(d.Began.Add(linktest.Duration(t, at))))
-					synctest.Wait()
+					synctest.Sleep(time.Until(d.Began.Add(linktest.Duration(t, at))))
 					d.Act(what)
 				}
 				end := c.end
 				if end == "" {
 					end = "5s"
 				}
-				time.Sleep(time.Until(d.Began.Add(linktest.Duration(t, end))))
-				synctest.Wait()
+				synctest.Sleep(time.Until(d.Began.Add(linktest.Duration(t, end))))
 				got, timed := d.Selected(false), d.Selected(true)
 				want := slices.Clone(c.want)
 				for i, w := range want {

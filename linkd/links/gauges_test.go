@@ -20,8 +20,7 @@ func TestGauges(t *testing.T) {
 		n.Adjust = func(o *links.Options) { o.Metrics = r }
 		n.Restart()
 		n.Lead()
-		time.Sleep(20 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(20 * time.Second)
 		all, err := r.Gather()
 		if err != nil {
 			t.Fatal(err)

@@ -112,8 +112,7 @@ func TestALeaderWaitsForItsLinks(t *testing.T) {
 		r.Revive("a")
 		early, cancel := context.WithCancel(r.Context)
 		r.Work.Go(func() { _ = links.New(options).Lead(early, r.Log.NextTerm()) })
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		cancel()
 		if sw, _ := r.State().Switch("sw"); !sw.LinkUp {
 			t.Errorf("nobody looked for a link, and the log has that there is none: %s", sw.DownReason)

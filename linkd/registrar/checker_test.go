@@ -98,8 +98,7 @@ func TestNobodyIsAskedMoreThanNeedsBe(t *testing.T) {
 				answers <- why
 			}()
 		}
-		time.Sleep(4 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(4 * time.Second)
 		if got := asked.Load() - 2; got != 2*checksAtOnce || most.Load() != checksAtOnce || len(answers) != 4*checksAtOnce {
 			t.Errorf("%d were asked, up to %d at a time; %d have an answer", got, most.Load(), len(answers))
 		}

@@ -48,8 +48,7 @@ func TestManyGoTogether(t *testing.T) {
 		}
 		d.On(phone("1000", "a"), time.Hour) // the last word counts
 		d.Off(phone("1001", "a"))
-		time.Sleep(2 * gather)
-		synctest.Wait()
+		synctest.Sleep(2 * gather)
 		if len(j.entries) != 2 || len(j.entries[0].Items) != atOnce || len(j.entries[1].Items) != 1 {
 			t.Fatalf("%d entries", len(j.entries))
 		}
@@ -72,19 +71,16 @@ func TestNothingIsForgottenWithoutALeader(t *testing.T) {
 		d.On(phone("1001", "a"), time.Minute)
 		heard := 0
 		d.Heard(phone("1002", "a"), 0, func() { heard++ })
-		time.Sleep(2*retry + retry/2)
-		synctest.Wait()
+		synctest.Sleep(2*retry + retry/2)
 		d.Off(phone("1001", "a"))
 		j.old.Store(true)
 		j.away.Store(false)
-		time.Sleep(2 * retry)
-		synctest.Wait()
+		synctest.Sleep(2 * retry)
 		if heard != 0 {
 			t.Error("heard before the log had it")
 		}
 		j.old.Store(false)
-		time.Sleep(2 * retry)
-		synctest.Wait()
+		synctest.Sleep(2 * retry)
 		life := make(map[string]int64)
 		for _, e := range j.entries {
 			for _, i := range e.Items {

@@ -73,8 +73,7 @@ func TestSignOnsGoWhereTheNodeServes(t *testing.T) {
 			t.Error("in an hour the island heard of no phone that registered there")
 		}
 		net.heard.Store(true)
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		for _, e := range atCluster.entries {
 			for _, i := range e.Items {
 				if i.Device == "1000" && i.LifeMs > 0 {

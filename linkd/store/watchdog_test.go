@@ -139,8 +139,7 @@ func TestFrozenProcessIsNoHangingDisk(t *testing.T) {
 		go func() { done <- s.Logs.StoreLogs([]*raft.Log{{Index: 1, Term: 1}}) }()
 		synctest.Wait()
 		c.Advance(time.Hour)
-		time.Sleep(time.Second) // the watchdog looks again
-		synctest.Wait()
+		synctest.Sleep(time.Second) // the watchdog looks again
 		if len(reports) != 0 {
 			t.Errorf("reported %+v after a freeze", <-reports)
 		}

@@ -154,8 +154,7 @@ func TestPeerThatStopsReadingIsDisconnected(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-		time.Sleep(writeLimit + 1)
-		synctest.Wait()
+		synctest.Sleep(writeLimit + 1)
 		if err := p.Send(s.peer, sip.NewResponse(200, "OK")); !errors.Is(err, ErrGone) || lost != 2 || len(*bad) != 1 {
 			t.Errorf("%v, %d lost, complaints %v", err, lost, *bad)
 		}
@@ -175,8 +174,7 @@ func TestPingsBetweenMessages(t *testing.T) {
 			}()
 			_, _ = peer.Write([]byte(sent[:at]))
 			_, _ = peer.Write([]byte(sent[at:]))
-			time.Sleep(2 * messageLimit)
-			synctest.Wait()
+			synctest.Sleep(2 * messageLimit)
 			open := s.ctx.Err() == nil
 			s.end()
 			if all := <-got; string(all) != pong+pong || *received != 3 || len(*bad) != 0 || !open {

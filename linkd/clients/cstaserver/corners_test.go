@@ -28,8 +28,7 @@ func TestDialledOnceWithoutALeader(t *testing.T) {
 		d := n.client(4)
 		n.monitored(d, "1000")
 		d.send("0002", aCall)
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if got := len(slices.Collect(cl.View().Intents())); got != 1 {
 			t.Errorf("the switch is asked for %d calls", got)
 		}

@@ -534,8 +534,7 @@ func TestRequestsOfACutOffNode(t *testing.T) {
 		time.Sleep(50 * time.Second)
 		n.role.set(false, true, true)
 		cl.Mute(false)
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		for i := range cl.View().Intents() {
 			t.Errorf("%s from %s is to be carried out a minute late", i.Request.Service, i.Request.Device)
 		}

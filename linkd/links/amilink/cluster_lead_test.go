@@ -49,8 +49,7 @@ func TestAsteriskCallsWithoutALeader(t *testing.T) {
 			r.Nodes["n2"].Lag(50 * time.Millisecond)
 			r.Nodes["n2"].Lead()
 			for r.Epoch() == before {
-				time.Sleep(time.Millisecond)
-				synctest.Wait()
+				synctest.Sleep(time.Millisecond)
 			}
 			r.Nodes["n2"].Kill()
 		}, 1},

@@ -179,8 +179,7 @@ func TestAsteriskCallIsMadeOnce(t *testing.T) {
 		before := r.Epoch()
 		intent := r.Request(linktest.MakeCall("1900", "1901"))
 		for n, _ := r.Asked("Originate"); n == 0; n, _ = r.Asked("Originate") {
-			time.Sleep(time.Millisecond)
-			synctest.Wait()
+			synctest.Sleep(time.Millisecond)
 		}
 		r.Nodes["n1"].Kill()
 		r.Nodes["n2"].Lead()

@@ -42,8 +42,7 @@ func (s *shift) join(k *cluster) *Conn { return s.open(s.link(k, "t1.test")) }
 func (s *shift) step() (mark string) {
 	item := s.rest.Stream[0]
 	at, _ := strconv.ParseInt(header(item, "Event-Date-Timestamp"), 10, 64)
-	time.Sleep(time.Until(time.UnixMicro(at)))
-	synctest.Wait()
+	synctest.Sleep(time.Until(time.UnixMicro(at)))
 	next := slices.IndexFunc(s.rest.Stream, func(item string) bool { return header(item, "Mark") != "" })
 	s.mu.Lock()
 	maps.DeleteFunc(s.answers, func(command, _ string) bool { return strings.HasPrefix(command, "uuid_dump") })

@@ -177,8 +177,7 @@ func TestBusyDeviceDelaysAnEffectOnlyUntilTheLimit(t *testing.T) {
 		for time.Since(began) < 2*xsiintake.CauseLimit && !slices.Contains(r.mapped(), "delivered x/1001 calling=+555 called=1001") {
 			r.commitAll()
 			receive(userEvent{"1000", told(xsi.CallUpdated, ringing)})
-			time.Sleep(time.Second)
-			synctest.Wait()
+			synctest.Sleep(time.Second)
 		}
 		if waited := time.Since(began); waited != xsiintake.CauseLimit {
 			t.Errorf("the effect waited %s, want %s", waited, xsiintake.CauseLimit)

@@ -42,8 +42,7 @@ func TestBroadWorksFollowersAnswerWhatIsKnown(t *testing.T) {
 		before := r.Sim.Xsi().Counters
 		r.Fault(switchsim.Fault{Kind: "answer", Link: 1, Services: []string{"eventresponse"}, HTTPStatus: 503, Seconds: 60})
 		r.Do(switchsim.Move{Action: "inbound", Device: "+19005550100", To: "1900"})
-		time.Sleep(45 * time.Second) // it tries one channel after the other
-		synctest.Wait()
+		synctest.Sleep(45 * time.Second) // it tries one channel after the other
 		x := r.Sim.Xsi().Counters
 		if x.Unanswered == before.Unanswered {
 			t.Fatal("no event came again")

@@ -151,8 +151,7 @@ func TestBroadWorksAdoptedReplacementIsAGap(t *testing.T) {
 			r.Nodes["n2"].Lag(20 * time.Millisecond)
 			r.Nodes["n2"].Lead()
 			for r.Sim.Xsi().Counters.Subscribed == made {
-				time.Sleep(time.Millisecond)
-				synctest.Wait()
+				synctest.Sleep(time.Millisecond)
 			}
 			r.Nodes["n2"].Kill()
 			if lateList {

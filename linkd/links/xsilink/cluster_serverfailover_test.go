@@ -127,8 +127,7 @@ func fill(r *linktest.Rig, stations []string, calls int) {
 			r.Do(switchsim.Move{Action: "inbound", Device: fmt.Sprintf("+1900555%04d", n), To: to})
 		}
 	}
-	time.Sleep(time.Minute)
-	synctest.Wait()
+	synctest.Sleep(time.Minute)
 }
 
 // lostAt lists the stations at which the state has calls and the switch has none.

@@ -98,8 +98,7 @@ func replay(t *testing.T, events []timedEvent, level uint32, hotStandby bool) (f
 			r.commitAll()
 		}
 		for range events {
-			time.Sleep(2 * xsiintake.CauseWait)
-			synctest.Wait()
+			synctest.Sleep(2 * xsiintake.CauseWait)
 			r.commitAll()
 		}
 		r.c.InTurn(func() { facts = r.Facts })

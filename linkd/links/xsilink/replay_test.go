@@ -69,8 +69,7 @@ func TestEarlySnapshotOfTheOwnSetSpansNewerCalls(t *testing.T) {
 		mark, arrival := new(ownset.Mark), r.Last()
 		r.feed(ownset.Item{Kind: ownset.Early, Device: "1000", Mark: mark})
 		r.feed(item("1001", told(xsi.CallReceived, call("b1", "t1", xsi.Terminator, xsi.CallAlerting, "1000")), nil))
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		r.feed(item("1000", &xsi.CallSnapshot{Type: xsi.CallSubscriptionResync}, mark))
 		i := slices.IndexFunc(r.Facts, func(f *fsmpb.Fact) bool { return f.GetDeviceSnapshot() != nil })
 		if i < 1 || r.Facts[i].GetDeviceSnapshot().Began != arrival {

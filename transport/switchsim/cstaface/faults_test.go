@@ -62,8 +62,7 @@ func TestFault_RefuseListensAgain(t *testing.T) {
 			t.Errorf("the refused link still listens: %v", err)
 		}
 		r.connect(2)
-		time.Sleep(5 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(5 * time.Second)
 		r.connect(1)
 		if alive.isClosed() {
 			t.Error("refusing new connections closed an old one")
@@ -164,8 +163,7 @@ func TestFault_LatePath(t *testing.T) {
 			if n := len(r.s.Requests()); n != 0 {
 				t.Errorf("%d requests arrived on a path that loses everything", n)
 			}
-			time.Sleep(time.Second)
-			synctest.Wait()
+			synctest.Sleep(time.Second)
 			if n := len(r.s.Requests()); (n == 0) != reset {
 				t.Errorf("reset %v: %d requests arrived afterwards", reset, n)
 			}

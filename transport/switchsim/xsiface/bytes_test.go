@@ -246,8 +246,7 @@ func TestXsi_Violations(t *testing.T) {
 		}) {
 			t.Errorf("%+v", requests)
 		}
-		time.Sleep(time.Minute) // without heartbeats of the raw client nothing else happens to the other one's channel
-		synctest.Wait()
+		synctest.Sleep(time.Minute) // without heartbeats of the raw client nothing else happens to the other one's channel
 		if l.ended() != nil {
 			t.Errorf("%v", l.ended())
 		}

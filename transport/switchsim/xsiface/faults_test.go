@@ -418,8 +418,7 @@ func TestXsi_FaultsOfXSPs(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		sameTexts(t, "after it hung", types(one.take()), "CallReceivedEvent")
 		r.cause(switchsim.Fault{Kind: "blackhole", Link: 1})
-		time.Sleep(time.Minute)
-		synctest.Wait()
+		synctest.Sleep(time.Minute)
 		if one.ended() == nil || two.ended() != nil {
 			t.Errorf("blackhole: %v, %v", one.ended(), two.ended())
 		}

@@ -222,8 +222,7 @@ func (l *listener) subscribe(device string, packages ...xsi.Package) []string {
 
 // take returns the events since the last time, once nothing is under way.
 func (l *listener) take() []*xsi.SubscriptionEvent {
-	time.Sleep(20 * time.Millisecond) // virtual; snapshots take 2
-	synctest.Wait()
+	synctest.Sleep(20 * time.Millisecond) // virtual; snapshots take 2
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := l.events

@@ -213,6 +213,5 @@ func (r *rig) wantEvents(rd *reader, want string) {
 
 // pass lets time pass, and everything settle.
 func pass(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
@@ -28,8 +27,7 @@ func TestWebhookOfAllSwitchesKeepsItsQueueAndGainsOthers(t *testing.T) {
 		f := ringing()
 		f.Link, f.Epoch, f.Ordinal = "w", epoch, 1
 		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}})
-		time.Sleep(2 * switchPoll)
-		synctest.Wait()
+		synctest.Sleep(2 * switchPoll)
 		count := make(map[string]int)
 		for _, body := range r.bodies {
 			var e struct{ Switch, Type string }

@@ -123,8 +123,7 @@ func (r *rig) call(name string, data ...byte) {
 
 // after lets time pass, and returns the accepted sequence numbers by call, and the resets' reasons.
 func (r *rig) after(d time.Duration) map[string]string {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	got := make(map[string]string)

@@ -35,8 +35,7 @@ func TestHeardBesideAComparison(t *testing.T) {
 		r.Do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
 		r.Do(switchsim.Move{Action: "retrieve", Device: "1900", Call: call})
 		inbound := r.Do(switchsim.Move{Action: "inbound", Device: "+19005550199", To: "1902"})
-		time.Sleep(6 * time.Millisecond)
-		synctest.Wait()
+		synctest.Sleep(6 * time.Millisecond)
 		if v := r.State(); v.UnverifiedCount() != 0 || len(r.Told(start.Feed)) != 0 {
 			t.Fatal("the comparison is not in the log, or the events are")
 		}

@@ -62,8 +62,7 @@ func TestAudit(t *testing.T) {
 				if len(gone) != 3 || stuck(r) != 3 {
 					t.Fatalf("the switch forgot %v, and %d calls are stuck", gone, stuck(r))
 				}
-				time.Sleep(55 * time.Second)
-				synctest.Wait()
+				synctest.Sleep(55 * time.Second)
 				if n := stuck(r); n != 3 {
 					t.Errorf("%d are stuck before the first limit", n)
 				}
@@ -73,18 +72,15 @@ func TestAudit(t *testing.T) {
 					r.Await(10*time.Second, "all is compared", linktest.Ready)
 				}
 				before := r.State().Counters()
-				time.Sleep(20 * time.Second)
-				synctest.Wait()
+				synctest.Sleep(20 * time.Second)
 				if n := stuck(r); next == "a" && n != 2 {
 					t.Errorf("%d are stuck after the limit for ringing", n)
 				}
-				time.Sleep(65 * time.Second)
-				synctest.Wait()
+				synctest.Sleep(65 * time.Second)
 				if n := stuck(r); next == "a" && n != 1 {
 					t.Errorf("%d are stuck after the limit for held", n)
 				}
-				time.Sleep(500 * time.Second)
-				synctest.Wait()
+				synctest.Sleep(500 * time.Second)
 				if calls, _ := r.Compare(); calls != 3 {
 					t.Errorf("%d calls are left", calls)
 				}
@@ -119,8 +115,7 @@ func TestAudit_LearnsWhatIsUsual(t *testing.T) {
 		}
 		call := r.Do(switchsim.Move{Action: "inbound", Device: "+19005550001", To: "1900"})
 		r.Fault(switchsim.Fault{Kind: "forget", Calls: []string{call}})
-		time.Sleep(25 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(25 * time.Second)
 		if n := stuck(r); n != 0 {
 			t.Errorf("%d calls are stuck", n)
 		}
@@ -131,8 +126,7 @@ func TestAudit_Off(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := forgetting(t, nil, "stuck_calls", "ignore")
 		defer r.Close()
-		time.Sleep(short.Or(10*time.Minute, 3*time.Hour))
-		synctest.Wait()
+		synctest.Sleep(short.Or(10*time.Minute, 3*time.Hour))
 		if n := stuck(r); n != 3 {
 			t.Errorf("%d calls are stuck", n)
 		}
@@ -149,8 +143,7 @@ func TestAudit_SwitchedOnTheActiveLink(t *testing.T) {
 			stuck   int
 		}{{"ignore", 3}, {"ask", 0}} {
 			r.Configure("stuck_calls", step.setting)
-			time.Sleep(2 * time.Minute)
-			synctest.Wait()
+			synctest.Sleep(2 * time.Minute)
 			if n := stuck(r); n != step.stuck || r.Epoch() != 1 {
 				t.Errorf("stuck_calls = %s: %d stuck calls in epoch %d, want %d in epoch 1", step.setting, n, r.Epoch(), step.stuck)
 			}

@@ -217,16 +217,14 @@ func (r *Rig) Await(limit time.Duration, what string, ok func(*fsm.State) bool) 
 		if ok(r.State()) {
 			return
 		}
-		time.Sleep(10 * time.Millisecond)
-		synctest.Wait()
+		synctest.Sleep(10 * time.Millisecond)
 	}
 	r.T.Fatalf("not within %v: %s", limit, what)
 }
 
 // Settle waits until the state has what the switch said: log entries begin a few milliseconds apart.
 func (r *Rig) Settle() {
-	time.Sleep(10 * time.Millisecond)
-	synctest.Wait()
+	synctest.Sleep(10 * time.Millisecond)
 }
 
 // Ready tells whether the switch is ready and everything verified.
@@ -251,8 +249,7 @@ func (r *Rig) Configure(name, value string) {
 	settings := slices.DeleteFunc(slices.Clone(sw.Settings), func(o *fsmpb.Option) bool { return o.Name == name })
 	settings = append(settings, &fsmpb.Option{Name: name, Value: value})
 	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "sw", Protocol: sw.Protocol, Settings: settings}}}})
-	time.Sleep(10 * time.Millisecond)
-	synctest.Wait()
+	synctest.Sleep(10 * time.Millisecond)
 }
 
 // Epoch returns the switch's epoch.

@@ -80,13 +80,11 @@ func TestLeadershipMovesToTheLinks(t *testing.T) {
 					n.Start()
 				}
 				r.Nodes["a"].Lead()
-				time.Sleep(2 * time.Second)
-				synctest.Wait()
+				synctest.Sleep(2 * time.Second)
 				if len(moves()) > 0 {
 					t.Errorf("moved too early: %v", moves())
 				}
-				time.Sleep(10 * time.Minute)
-				synctest.Wait()
+				synctest.Sleep(10 * time.Minute)
 				if got := moves(); !slices.Equal(got, c.want) {
 					t.Errorf("moved %v, want %v", got, c.want)
 				}
@@ -138,8 +136,7 @@ func TestThreeSwitchesOneLeader(t *testing.T) {
 			n.Restart()
 		}
 		d.Nodes["n2"].Lead()
-		time.Sleep(5 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(5 * time.Minute)
 		v := d.State()
 		for _, name := range []string{"a", "b", "c"} {
 			sw, _ := v.Switch("sw" + name)

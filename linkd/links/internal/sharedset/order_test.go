@@ -70,8 +70,7 @@ func TestGap(t *testing.T) {
 		time.Sleep(gapWait / 2)
 		r.take(r.numbered(6, "e6"))
 		r.wantNumbers(1)
-		time.Sleep(2 * gapWait) // no snapshot follows the probe
-		synctest.Wait()
+		synctest.Sleep(2 * gapWait) // no snapshot follows the probe
 		doubted := 0
 		r.conn.InTurn(func() {
 			for _, f := range r.Facts {
@@ -119,8 +118,7 @@ func TestRestartOutOfOrder(t *testing.T) {
 		r.take(r.numbered(1, "a"))
 		r.wantNumbers(1, 2, 3)
 		r.take(r.numbered(2, "of long ago"))
-		time.Sleep(2 * gapWait)
-		synctest.Wait()
+		synctest.Sleep(2 * gapWait)
 		r.wantNumbers()
 		r.take(r.numbered(4, "d"))
 		r.wantNumbers(4)
@@ -136,8 +134,7 @@ func (r *rig) numberedSnapshot(n int, id string) *xsi.SubscriptionEvent {
 
 // outwaitGap lets the waiting events time out, and reports whether a loss was reported.
 func (r *rig) outwaitGap() (missed bool) {
-	time.Sleep(2 * gapWait)
-	synctest.Wait()
+	synctest.Sleep(2 * gapWait)
 	r.conn.InTurn(func() {
 		missed = slices.ContainsFunc(r.Facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() })
 	})
@@ -352,8 +349,7 @@ func (r *rig) refreshes() int { return r.conn.Info().Waiting }
 
 // outwaitOnce lets the events time out that have just arrived.
 func outwaitOnce() {
-	time.Sleep(gapWait)
-	synctest.Wait()
+	synctest.Sleep(gapWait)
 }
 
 // A new leader does not know that the count restarted, and number 9 is from before.

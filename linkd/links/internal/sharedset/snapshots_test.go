@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/xsitest"
@@ -68,8 +67,7 @@ func TestMissingSequenceNumberIsReportedAsALoss(t *testing.T) {
 		r := newRig(t)
 		r.snapshotOf1000(1)
 		r.snapshotOf1000(5)
-		time.Sleep(2 * gapWait)
-		synctest.Wait()
+		synctest.Sleep(2 * gapWait)
 		r.conn.InTurn(func() {
 			if !slices.ContainsFunc(r.Facts, func(f *fsmpb.Fact) bool { return f.Sequence == 5 && f.Restarted }) {
 				t.Errorf("the facts are %v, want a gap before number 5", r.Facts)
