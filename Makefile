@@ -31,9 +31,6 @@ PROGRAMS := HOLDLINE_BIN=$(CURDIR)/bin/test
 # Where goroutines share things; the race detector makes them several times slower.
 RACE := ./fsm/... ./linkd/... ./ctl/... \
 	$(addprefix ./transport/,ami/... api/... crowd esl/... iolock raftnet/... sipnet switchsim/... syslog tlsfiles xsi)
-# The timers of a synctest bubble share one race context in Go 1.26, so the detector crashes if two
-# threads run them at once (golang/go#78156). It finds races by their order, on one thread too.
-RACE_FLAGS := -race -cpu 1
 race simulate-race: export GORACE = suppressions='$(CURDIR)/linkd/internal/cluster/consensus/testdata/race-suppressions.txt'
 
 # What a node under load does most: the compiler makes that faster, a tenth in all. It
@@ -124,7 +121,7 @@ test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
 
 # All of the simulator's tests would take hours under the race detector.
 race: simulate-race ## the tests of what runs concurrently, under the race detector
-	go test $(RACE_FLAGS) -timeout 30m $$(go list $(RACE) | grep -v /testkit/sim$$)
+	go test -race -timeout 30m $$(go list $(RACE) | grep -v /testkit/sim$$)
 
 # The programs are discarded, so optimisation and debug information would only cost time.
 CROSS := CGO_ENABLED=0 go build -gcflags='all=-N -l -dwarf=false' ./cmd/...
@@ -191,7 +188,7 @@ simulate-cuts: ## every combination of cuts in six layouts, with and without wit
 	$(SIMULATE) -test TestEveryCut -seeds $(or $(SEEDS),1920)
 
 simulate-race: ## a short simulation under the race detector
-	SIM_PROTOCOL=xml SIM_SEEDS=2 SIM_CONTROL=0 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
+	SIM_PROTOCOL=xml SIM_SEEDS=2 SIM_CONTROL=0 go test -race -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
 
 # The source of the last release.
 OLD := bin/release-$(RELEASE)
