@@ -13,6 +13,7 @@ func TestEveryNodeReportsVotersThatAreAllRejectedCopies(t *testing.T) {
 		defer c.end()
 		c.takeImages("n1", "n3")
 		c.virtual.say(c.nodes["n2"], "only in the image of n2")
+		synctest.Sleep(time.Second) // the other two voters may have committed it first
 		c.takeImages("n2")
 		c.commitSome("lost")
 		c.restoreImages(voterIDs...)
