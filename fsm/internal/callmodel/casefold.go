@@ -12,6 +12,9 @@ var laterLetters = []struct{ first, last rune }{
 // equalFold is [strings.EqualFold] with the letters of Unicode 15. Go's own tables grow with its releases,
 // and a log must give the same state in every build.
 func equalFold(a, b string) bool {
+	if a == b { // the usual case, which must not allocate
+		return true
+	}
 	return strings.EqualFold(a, b) && strings.Map(keepLaterLetter, a) == strings.Map(keepLaterLetter, b)
 }
 
