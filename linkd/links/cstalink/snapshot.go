@@ -161,7 +161,7 @@ func (s *snapshot) answered() {
 		return
 	}
 	s.Tell(driver.SnapshotFact(s.fact))
-	s.done(s.fact.Error == "" || s.fact.UnknownDevice)
+	s.done(s.fact.Error == "" || s.fact.UnknownDevice) // the sink resets UnknownDevice if it doubts the link
 }
 
 // calls takes the answer to SnapshotDevice.

@@ -88,9 +88,21 @@ func (e *Examiner) Observe(f *fsmpb.Fact) (taken bool) {
 	case status == fsm.StatusEnabled || status == fsm.StatusDisabled:
 		e.update(e.record.Restarted)
 	case f.GetDeviceSnapshot() != nil:
+		e.doubtUnknownDevice(f.GetDeviceSnapshot())
 		return e.takeSnapshot(f.GetDeviceSnapshot())
 	}
 	return false
+}
+
+// doubtUnknownDevice turns the report of an unknown device, which would clear its calls, into an ordinary refusal
+// while the link is in doubt. A server without its PBX can call every device unknown.
+func (e *Examiner) doubtUnknownDevice(s *fsmpb.DeviceSnapshot) {
+	if !s.UnknownDevice || !e.wasAccepted(s.Device) {
+		return
+	}
+	if c := e.Condition(); c.NeedsExam() || !c.Usable() || e.HasDelayedFacts() {
+		s.UnknownDevice = false
+	}
 }
 
 func (e *Examiner) note(m *fsmpb.UpstreamMonitor) {

@@ -3,6 +3,7 @@ package health_test
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -125,6 +126,36 @@ func TestCoveringStandbyLosesNothingToARefusingLink(t *testing.T) {
 				}
 				if gaps := r.ReportedGaps(start.Feed); len(gaps) > 0 {
 					r.T.Errorf("gaps were reported: %v", gaps)
+				}
+			})
+		})
+	}
+}
+
+// A server without its PBX can call every device unknown. The resync comes before the verdict on its link.
+func TestRefusingLinkClearsNoCallOfAnUnknownDevice(t *testing.T) {
+	for _, standby := range []string{"hot", "warm"} {
+		t.Run(standby, func(t *testing.T) {
+			refusalCase{settings: []string{"standby", standby}}.run(t, func(r *linktest.Rig) {
+				r.Do(switchsim.Move{Action: "inbound", Device: "+19005551900", To: "1900"})
+				time.Sleep(10 * time.Second)
+				calls := func() []uint64 {
+					d, _ := r.State().Device("sw", "1900")
+					return d.Calls
+				}
+				before := calls()
+				earlier, _ := r.Asked("SnapshotDevice")
+
+				detach(r, 1, time.Minute, "operation/invalidDeviceID")
+				r.Must(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "sw", Device: "1900"}}})
+				time.Sleep(50 * time.Millisecond)
+				if asked, _ := r.Asked("SnapshotDevice"); asked != earlier+1 {
+					r.T.Errorf("the refusing link received %d snapshot requests, want 1", asked-earlier)
+				}
+				r.Await(20*time.Second, "the other link", monitoredOn("l2"))
+				time.Sleep(5 * time.Second)
+				if after := calls(); len(before) != 1 || !slices.Equal(after, before) {
+					r.T.Errorf("device 1900 has the calls %v, want %v", after, before)
 				}
 			})
 		})
