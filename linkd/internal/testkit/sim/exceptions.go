@@ -118,6 +118,11 @@ var lossExceptions = []exception{
 		reason: withheld("links.md", "These are the longest outages that cost no event"),
 	},
 	{
+		name: "switch-ends-a-silent-link", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when:   func(s *situation) bool { return s.o.endsLinkSilentFor(s.e.silentFor(s.o.Delay)) },
+		reason: withheld("links.md", "A switch can end a silent connection sooner"),
+	},
+	{
 		name: "failover-outlasts-a-short-linger", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when: func(s *situation) bool {
 			hasShortLinger := s.o.Protocol == FreeSWITCH && s.o.has(Restarts)

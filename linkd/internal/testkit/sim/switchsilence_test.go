@@ -81,6 +81,16 @@ func TestLongestOutageOfEachLayoutCostsNoEvent(t *testing.T) {
 	}, wantNoGap)
 }
 
+func TestSwitchThatEndsASilentLinkCausesAListedGap(t *testing.T) {
+	for ms, gaps := range map[int]int{12000: 0, 20000: 1} {
+		outage := Episode{{SwitchUnreachable, 0, 300, ms, 0}}
+		r := mustHold(t, Options{Seed: 1, Traits: []Trait{"hipath-3000"}, Episodes: []Episode{outage}, Brief: true})
+		if r.Gaps != gaps {
+			t.Errorf("an outage of %d ms caused %d gaps, want %d", ms, r.Gaps, gaps)
+		}
+	}
+}
+
 func wantNoGap(t *testing.T, _ Options, r Result) {
 	if r.Gaps+r.Resynced+r.Needless > 0 {
 		t.Errorf("%d gaps, %d losses, %d needless reports", r.Gaps, r.Resynced, r.Needless)

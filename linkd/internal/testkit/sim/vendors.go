@@ -49,6 +49,17 @@ func (o *Options) implies(t Trait) bool {
 	return name != "" && (t == Relayed || t == NoLinkage || p.OneLink && (t == Cold || t == OneAssociation))
 }
 
+// productKeepalive is that of a product with a login. The retries of a rejected login last a minute, so the
+// switch must notice a dead host sooner.
+const productKeepalive = 5 * time.Second
+
+// endsLinkSilentFor reports whether the run's product can end a link that is silent for so long. It does so at its
+// third check without a message, and the last message can precede the silence by a second.
+func (o *Options) endsLinkSilentFor(silence time.Duration) bool {
+	_, p := o.product()
+	return p.FreeAfter > 0 && silence+time.Second >= 3*productKeepalive
+}
+
 // setUpProduct gives the switch its product's habits, and the cluster the profile.
 func (d *domain) setUpProduct(o *cstaface.Options, j *streams.Judge) error {
 	name, p := d.o.product()
@@ -60,8 +71,7 @@ func (d *domain) setUpProduct(o *cstaface.Options, j *streams.Judge) error {
 	}
 	var login cstaber.Login
 	if p.FreeAfter > 0 {
-		// The retries of a rejected login last a minute, so the switch must notice a dead host sooner.
-		login, o.Keepalive = cstaber.Login{User: "holdline", Password: "secret"}, 5*time.Second
+		login, o.Keepalive = cstaber.Login{User: "holdline", Password: "secret"}, productKeepalive
 		file := filepath.Join(d.o.Dir, "login")
 		if err := os.WriteFile(file, []byte(login.User+":"+login.Password), 0o600); err != nil {
 			return err
