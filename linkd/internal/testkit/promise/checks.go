@@ -85,10 +85,8 @@ const (
 	SameBlindTransfers Check = "same blind transfers" // the Delivered and Transferred of a single-step transfer
 	SameAgentHistory   Check = "same agent history"   // with separate servers, an agent's states before its last
 	SameUnobservedEnds Check = "same unobserved ends" // the end of a call that has left all DNs
-	SameCallCleared    Check = "same CALL_CLEARED"    // that Cisco event
 	SameCiscoNames     Check = "same Cisco names"     // the fields by which a Cisco event names its call
 	SameCiscoOpening   Check = "same Cisco opening"   // call data and agent states on a new connection
-	SameSecrets        Check = "same secrets"         // passwords and dialled digits
 )
 
 // The service that clients and operators receive.

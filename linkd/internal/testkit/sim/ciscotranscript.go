@@ -81,11 +81,8 @@ func (t *ciscoTranscriber) endsUnobserved(m ciscoapp.Message) bool {
 
 // checkOf returns the check whose exception would exempt m from the comparison, if there is one.
 func (t *ciscoTranscriber) checkOf(m ciscoapp.Message) promise.Check {
-	switch {
-	case t.endsUnobserved(m):
+	if t.endsUnobserved(m) {
 		return promise.SameUnobservedEnds
-	case m.Name == "CALL_CLEARED_EVENT":
-		return promise.SameCallCleared
 	}
 	return ""
 }

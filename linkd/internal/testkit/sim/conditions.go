@@ -91,13 +91,6 @@ func (s *situation) losesLinkAfterAFailover() bool {
 	return s.o.hot() && s.keepsQuorum() && first >= 0 && slices.ContainsFunc(faults[first+1:], s.strikesAnyLink)
 }
 
-// losesCoverUnnoticed reports whether a loss leaves no quorum or no keeper, so soon after an impairment that
-// status still promises to survive it.
-func (s *situation) losesCoverUnnoticed() bool {
-	isSoon := s.e.impaired() && milliseconds(s.e[1].At-s.e[0].At) < noticedImpairment
-	return isSoon && (s.keepers() == 0 || !s.keepsQuorum())
-}
-
 // disturbsIsland reports whether a fault takes the island's node, or needs a standby on another node. So does a
 // switchover while the link is silent, because no new connection can overlap the old one.
 func (s *situation) disturbsIsland() bool {
@@ -176,11 +169,6 @@ func (s *situation) mayMissWrapUpWait() bool {
 // stallsChannel reports whether a node may receive a channel's events late.
 func (s *situation) stallsChannel() bool {
 	return s.cutsPathToSwitch() || s.e.has(Pause, HostPause, PacketLoss, Latency, SiteSilent, LinkStopsEvents, SwitchUnreachable)
-}
-
-// leavesDeadChannel reports whether a channel stays until the server's timeout or the heartbeat ends it.
-func (s *situation) leavesDeadChannel() bool {
-	return s.o.sharesChannels() && s.e.has(SiteSilent, ServerSilent) || s.o.Protocol == BroadWorks && s.e.has(CutLine)
 }
 
 // refusalGrace is how much longer than refusalGap a leader without a spare keeps an XSP that refuses work.

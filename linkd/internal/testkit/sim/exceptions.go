@@ -82,11 +82,6 @@ var lossExceptions = []exception{
 		reason: knownFault("After a failover, standbys can change links"),
 	},
 	{
-		name: "unnoticed-impairment", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
-		when:   (*situation).losesCoverUnnoticed,
-		reason: knownFault("needs a few seconds to notice"),
-	},
-	{
 		name: "resync-without-events", check: promise.NoLoss, reach: fromFirstFault,
 		when: func(s *situation) bool {
 			return s.o.speaksCSTA() && slices.Contains(s.o.With, Router) && s.e.has(LinkStopsEvents) && (s.harms(s.leader) || s.moves() > 0)
@@ -99,11 +94,6 @@ var lossExceptions = []exception{
 			return s.o.spacesProbes() && (s.e.has(Reconnect, Drain) || len(s.harmed()) > 0)
 		},
 		reason: withheld("configuration.md", "Such a client cannot [confirm events]"),
-	},
-	{
-		name: "forced-switchover", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
-		when:   func(s *situation) bool { return s.e.has(Comeback) && s.o.limited() },
-		reason: limit("The fault forces leadership on a node whose standby the switch may refuse."),
 	},
 	{
 		name: "switch-restart", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,

@@ -124,11 +124,6 @@ var comparisons = []exception{
 		reason: knownFault("If slow disks delay an election, the old leader can date its last events"),
 	},
 	{
-		name: "wrong-clock", check: promise.SameTimes,
-		when: hasFault(ClockStep), by: fixed(clockError),
-		reason: knownFault("Times are wrong by up to 10 s"),
-	},
-	{
 		name: "switch-reported-down", check: promise.SameSwitchStates,
 		when:   (*situation).mayLackLinkForASecond,
 		reason: withheld("links.md", "if no link takes over within 1 s"),
@@ -161,11 +156,6 @@ var comparisons = []exception{
 		reason: limit("A call that has left all DNs ends by a timer, or when the switch reuses its ID."),
 	},
 	{
-		name: "desktop-outside-the-gap", check: promise.SameCallCleared,
-		when:   func(s *situation) bool { return s.client.isDesktop && !s.client.reported && s.gap },
-		reason: knownFault("A Cisco desktop receives no report of a gap that does not include its station"),
-	},
-	{
 		name: "cisco-names", check: promise.SameCiscoNames,
 		when:   always,
 		reason: limit("An opening state may choose another device, and the control node sends no requests."),
@@ -174,10 +164,5 @@ var comparisons = []exception{
 		name: "cisco-opening-state", check: promise.SameCiscoOpening,
 		when:   always,
 		reason: withheld("guarantees.md", "the current state, as after any OPEN_REQ"),
-	},
-	{
-		name: "secrets-of-a-dead-node", check: promise.SameSecrets,
-		when:   func(s *situation) bool { return len(s.harmed()) > 0 },
-		reason: knownFault("Passwords and digits that only the dead node held are gone"),
 	},
 }

@@ -76,11 +76,6 @@ var pauses = []exception{
 		reason: withheld("links.md", "Holdline leaves a silent link sooner"),
 	},
 	{
-		name: "broadworks-dead-channel", check: promise.ShortPause,
-		when: (*situation).leavesDeadChannel, by: fixed(timedOut),
-		reason: knownFault("Events that were sent to a silent XSP wait for the server's timeout"),
-	},
-	{
 		name: "freeswitch-slow-command", check: promise.ShortPause,
 		when: func(s *situation) bool { return s.o.Protocol == FreeSWITCH }, by: func(s *situation) time.Duration { return s.e.slowResponses() },
 		reason: knownFault("FreeSWITCH sends a connection no events while it runs one of its commands"),
