@@ -454,6 +454,9 @@ const (
 
 	// LevelUnreadSnapshots: a CSTA device is resynced again if its gap was reported without reading its last snapshot.
 	LevelUnreadSnapshots = 18
+
+	// LevelConferenceSentOn: a relayed call keeps its ID if it is transferred after a monitored party has hung up.
+	LevelConferenceSentOn = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -85,3 +85,30 @@ func TestCallReturnsWithItsTransferrerAsTheCaller(t *testing.T) {
 	r.want("200: delivered 1/200")
 	r.WantCalls("2 200=alerting")
 }
+
+// A party's hang-up ends no conference, so the call can still be transferred.
+func TestTransferAfterAPartyHasLeftTheConferenceKeepsTheCall(t *testing.T) {
+	for name, c := range map[string]struct {
+		caller, called, next, want string
+	}{
+		"the transferrer is the caller": {"100", "200", "300: Delivered x/300 calling=100 called=900 last=900 local=alerting", "300: delivered 1/300"},
+		"the caller has left":           {"200", "100", "300: Delivered x/300 calling=200 called=900 last=900 local=alerting", "300: delivered 1/300"},
+		"the party returns":             {"200", "100", "200: Delivered x/200 calling=200 called=900 last=900 local=alerting", "200: delivered 1/200"},
+		"the party dials again":         {"100", "200", "200: ServiceInitiated x/200 local=initiated", "200: serviceinitiated 2/200"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, "")
+			r.Raise(state.MaxLevel)
+			r.Copies(fmt.Sprintf(`%[1]s: Originated x/%[1]s calling=%[1]s called=%[2]s local=connected
+				%[1]s: Established x/%[2]s calling=%[1]s called=%[2]s local=connected
+				%[2]s: Delivered x/%[2]s calling=%[1]s called=%[2]s local=alerting
+				%[2]s: Established x/%[2]s calling=%[1]s called=%[2]s local=connected
+				100: Conferenced x/100 other=+1 list=x/100<x/100,x/200<x/200,x/+1 local=connected
+				200: Conferenced x/100 other=+1 list=x/100<x/100,x/200<x/200,x/+1 local=connected`, c.caller, c.called)).Pass(5 * state.Second)
+			r.Copies("100: ConnectionCleared x/200 local=connected\n200: ConnectionCleared x/200 local=null").Pass(2 * state.Second)
+			r.Copies("100: Transferred x/100 other=900 list=x/+1<x/+1 local=null").Seen()
+			r.Copies(c.next)
+			r.want(c.want)
+		})
+	}
+}
