@@ -236,6 +236,23 @@ func (s *situation) unconfirmedFor() time.Duration {
 	return delay + min(s.e.lengthOf(Silence, OneWay, Partial, Bandwidth), isolationTime)
 }
 
+// caughtUpFor is the length of a partition whose events a node can deliver at once, just before it fails.
+func (s *situation) caughtUpFor() (longest time.Duration) {
+	for _, cut := range s.e {
+		if cut.Kind != Blip && cut.Kind != Partition && cut.Kind != Isolation {
+			continue
+		}
+		failsSoonAfter := func(f Fault) bool {
+			after := milliseconds(f.At - cut.At - cut.For)
+			return f.Node == cut.Node && !kinds[f.Kind].harmless && after >= 0 && after < promise.ReplayTime
+		}
+		if slices.ContainsFunc(s.e, failsSoonAfter) {
+			longest = max(longest, milliseconds(cut.For))
+		}
+	}
+	return min(longest, isolationTime)
+}
+
 // commitDelay is how much later than promise.CommitTime a position may be committed.
 func (s *situation) commitDelay() time.Duration {
 	if !s.keepsQuorum() {

@@ -39,6 +39,11 @@ var streamsAndCalls = []exception{
 		reason: knownFault("A node that can receive from the leader but not send to it"),
 	},
 	{
+		name: "replay-after-a-catch-up", check: promise.ShortReplay,
+		when: always, by: (*situation).caughtUpFor,
+		reason: knownFault("fails just after it has caught up"),
+	},
+	{
 		name: "replay-for-a-slow-client", check: promise.ShortReplay,
 		when: always, by: func(s *situation) time.Duration { return s.client.behind },
 		reason: withheld("guarantees.md", "every event that it had not confirmed"),
