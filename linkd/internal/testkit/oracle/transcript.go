@@ -45,7 +45,7 @@ func CSTAMessage(device string, body []byte) Message {
 		e.text = strings.ReplaceAll(e.text, "<"+name+"></>", "")
 	}
 	kind := e.text[:strings.IndexByte(e.text, '>')+1]
-	return Message{Stream: Stream{Name: device}, Kind: kind, Text: e.text + e.secrets, Calls: e.calls}
+	return Message{Stream: Stream{Name: device}, Kind: kind, Text: e.text, Calls: e.calls, Detail: Detail{promise.SameSecrets, e.secrets}}
 }
 
 // Transcript holds what one client has received. Its zero value is empty.

@@ -87,6 +87,7 @@ const (
 	SameUnobservedEnds Check = "same unobserved ends" // the end of a call that has left all DNs
 	SameCiscoNames     Check = "same Cisco names"     // the fields by which a Cisco event names its call
 	SameCiscoOpening   Check = "same Cisco opening"   // call data and agent states on a new connection
+	SameSecrets        Check = "same secrets"         // passwords and dialled digits
 )
 
 // The service that clients and operators receive.
