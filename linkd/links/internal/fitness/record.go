@@ -159,6 +159,9 @@ func (r *Record) Conclude(o Outcome, began, now time.Time) {
 	}
 }
 
+// ForgetRefusals discards the refusals so far, because their cause has ended.
+func (r *Record) ForgetRefusals() { r.troubles = nil }
+
 // Suspects returns the first devices that the switch has ended or refused since a monitor last ran.
 func (r *Record) Suspects() (devices []Device) {
 	for _, t := range r.troubles {

@@ -25,7 +25,12 @@ const (
 
 // BeginEpoch allows facts to be delayed. commit receives those that are released, in the connection's turn.
 func (e *Examiner) BeginEpoch(commit func(*fsmpb.Fact)) {
-	e.update(func() { e.occupancy.claimedAt, e.occupancy.last = time.Now(), "" })
+	e.update(func() {
+		e.occupancy.claimedAt, e.occupancy.last = time.Now(), ""
+		if e.occupancy.confirmed != "" { // the previous link's monitors caused them
+			e.record.ForgetRefusals()
+		}
+	})
 	e.delayed.setEpoch(commit)
 }
 

@@ -3,10 +3,28 @@ package health
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/fitness"
 )
+
+// Otherwise the leader would at once change back to the link whose monitors have caused the refusals.
+func TestClaimForgetsRefusalsThatThePreviousLinkExplains(t *testing.T) {
+	for confirmed, want := range map[string]int{"operation/generic": 0, "": 1} {
+		h, _ := working()
+		e, now := h.Examiner, time.Now()
+		for _, ago := range []time.Duration{10 * time.Second, 0} {
+			e.record.Note(fitness.Device{ID: "1", Response: fitness.Refused}, now.Add(-ago))
+		}
+		e.occupancy.confirmed = confirmed
+		e.BeginEpoch(func(*fsmpb.Fact) {})
+		if got := e.record.Unmonitorable(now); len(got) != want {
+			t.Errorf("with the confirmed error %q, the unmonitorable devices are %v, want %d", confirmed, got, want)
+		}
+	}
+}
 
 func TestDelayedFactsKeepTheOrderOfTheirDevice(t *testing.T) {
 	for name, tc := range map[string]struct{ arrive, want string }{
