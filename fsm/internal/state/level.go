@@ -457,6 +457,9 @@ const (
 
 	// LevelConferenceSentOn: a relayed call keeps its ID if it is transferred after a monitored party has hung up.
 	LevelConferenceSentOn = 18
+
+	// LevelReuseShowsGap: if a gap's snapshot lists another call under a known ID, the known call's monitors have a gap too.
+	LevelReuseShowsGap = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -53,7 +53,7 @@ func (t *Relay) separateResponse(i *fsmpb.Intent, o *fsmpb.Outcome) {
 		case service == fsmpb.Service_MAKE_CALL, service == fsmpb.Service_CONSULTATION_CALL:
 			return c.Id > i.LastCall && t.mayBeMadeBy(c, i.Request)
 		}
-		return t.wasSentOn(c) || slices.ContainsFunc(c.Parts, sinceRequest)
+		return t.goesOnElsewhere(c) || slices.ContainsFunc(c.Parts, sinceRequest)
 	})
 }
 
@@ -99,14 +99,14 @@ func (t *Relay) eventContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
 		return linked == 0 || !t.src.InGap(t.via)
 	case linked < 0, callmodel.Originates(e.Type):
 		return false
-	case state.PartIn(c, t.via) != nil && (t.wasSentOn(c) || unconnected) && t.src.PlainSubjectOf(e) != t.via && t.src.HasNoGap(t.via):
+	case state.PartIn(c, t.via) != nil && (t.goesOnElsewhere(c) || unconnected) && t.src.PlainSubjectOf(e) != t.via && t.src.HasNoGap(t.via):
 		return true // the monitor follows a call that has left its device
 	case t.isPending(c) && (redirected || t.hasCaller(c, e.Calling)):
 		return true
 	case c.Merger != nil, c.CallerLeft && !redirected:
 		return false
 	case state.PartIn(c, t.partyID(e.Calling)) != nil: // it has left, but some switches name a transferrer as the caller
-		return redirected && t.wasSentOn(c)
+		return redirected && t.goesOnElsewhere(c)
 	case t.isInTransit(c):
 		return !t.src.ReusesCallID(e)
 	case !redirected && (e.Cause == callmodel.CauseNewCall || e.Cause == callmodel.CauseConsultation || e.Type == fsmpb.EventType_FAILED):
@@ -123,7 +123,7 @@ func (t *Relay) eventContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
 // returnsWith reports whether a call that was sent on can come back with a calling party. After a transfer,
 // that can be any of its parties.
 func (t *Relay) returnsWith(c *fsmpb.RelayedCall, calling *fsmpb.Party) bool {
-	return t.wasSentOn(c) && (t.hasCaller(c, calling) || t.wasParty(c, t.partyID(calling)))
+	return t.goesOnElsewhere(c) && (t.hasCaller(c, calling) || t.wasParty(c, t.partyID(calling)))
 }
 
 // wasParty reports whether the model has had a device in a call.
@@ -166,7 +166,7 @@ func (t *Relay) mergerContinues(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, name s
 	wasParty := func(device string) bool { return t.isCaller(c, device) || t.wasParty(c, device) }
 	isNumber := func(device string) bool { return strings.Trim(device, "+0123456789") == "" } // a list may name a trunk instead
 	fits := t.callerOf(c) == "" || wasParty(controller) || slices.ContainsFunc(parties, wasParty) || !slices.ContainsFunc(parties, isNumber)
-	return fits && t.wasSentOn(c) && state.PartIn(c, controller) == nil
+	return fits && t.goesOnElsewhere(c) && state.PartIn(c, controller) == nil
 }
 
 // separateListed is SeparateLives for the snapshot of a monitored device. stale says that the snapshot
@@ -179,7 +179,7 @@ func (t *Relay) separateListed(s *fsmpb.DeviceSnapshot, stale func(c *fsmpb.Rela
 	for _, listed := range s.Calls {
 		t.forgetUnless(listed.GetCall(), func(c *fsmpb.RelayedCall) bool {
 			p := state.PartIn(c, device)
-			awaited := func(h *fsmpb.Hearer) bool { return (h.Device == device || t.wasSentOn(c)) && t.awaits(c, h.Device) }
+			awaited := func(h *fsmpb.Hearer) bool { return (h.Device == device || t.goesOnElsewhere(c)) && t.awaits(c, h.Device) }
 			switch {
 			case listed.State == fsmpb.ConnectionState_NULL, stale(c, device), t.isDecided(listed.Call, device):
 				return true
@@ -228,8 +228,8 @@ func WasSentOn(c *fsmpb.RelayedCall) bool {
 	return c.Merger == nil && !c.CallerLeft && !slices.ContainsFunc(c.Parts, hasEnded)
 }
 
-// wasSentOn is WasSentOn, and also holds for a conference that went on after a party had hung up.
-func (t *Relay) wasSentOn(c *fsmpb.RelayedCall) bool {
+// goesOnElsewhere is WasSentOn, and also holds for a conference that went on after a party had hung up.
+func (t *Relay) goesOnElsewhere(c *fsmpb.RelayedCall) bool {
 	if WasSentOn(c) {
 		return true
 	}

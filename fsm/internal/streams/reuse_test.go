@@ -1,6 +1,9 @@
 package streams_test
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -121,4 +124,59 @@ func TestExitInAGapWithAnotherLinkageIDIsNotOfTheEndedCall(t *testing.T) {
 	r.Copies("100: ServiceInitiated x/100 linkage=newer local=initiated\n100: ConnectionCleared x/100 linkage=newer local=null").Seen()
 	r.Copies("100: ConnectionCleared x/+1 linkage=older local=connected")
 	r.want("100: connectioncleared 1/+1")
+}
+
+// The link has stopped its events unnoticed, and only 200 is known to have a gap so far.
+func TestReusedIDInASnapshotShowsAGapAtTheEarlierCallsMonitors(t *testing.T) {
+	const (
+		incoming = "100: Delivered x/100 calling=+1 called=100 local=alerting linkage=%[1]s"
+		outgoing = "100: Originated x/100 calling=100 called=+1 local=connected linkage=%[1]s\n" +
+			"100: Established x/+1 calling=100 called=+1 local=connected linkage=%[1]s"
+		stranger = "x:connected calling=+2 parties=+2:connected,200:connected"
+	)
+	for name, c := range map[string]struct {
+		earlier, linkage, listed string
+		level                    uint32
+		overlapped, reused       bool
+	}{
+		"other parties":           {earlier: incoming, listed: stranger, reused: true},
+		"a call to the same DN":   {earlier: incoming, listed: "x:connected calling=200 parties=100:alerting,200:connected", reused: true},
+		"another linkage ID":      {earlier: incoming, linkage: "L1", listed: "x:connected linkage=L2", reused: true},
+		"the same linkage ID":     {earlier: incoming, linkage: "L1", listed: stranger + " linkage=L1"},
+		"a diverted call":         {earlier: incoming, listed: "x:connected calling=+1 parties=+1:connected,200:connected"},
+		"a transferred callee":    {earlier: outgoing, listed: "x:connected calling=+1 parties=+1:connected,200:connected"},
+		"a transferrer as caller": {earlier: outgoing, listed: "x:connected calling=100 called=200"},
+		"no far end":              {earlier: incoming, listed: "x:connected"},
+		"an event in the span":    {earlier: incoming, listed: stranger, overlapped: true},
+		"a closed level":          {earlier: incoming, listed: stranger, level: state.LevelReuseShowsGap - 1},
+	} {
+		for _, relay := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, relay %t", name, relay), func(t *testing.T) {
+				fsmtest.SingleRun(t, "the test sets its level")
+				r := newGapRig(t, "")
+				r.Raise(cmp.Or(c.level, state.LevelReuseShowsGap))
+				r.SetRelay(relay)
+				r.Copies(fmt.Sprintf(c.earlier, c.linkage))
+				r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "200"}}})
+				began := r.Ordinal
+				if c.overlapped {
+					r.Copies("100: Established x/100 calling=+1 called=100 local=connected")
+				}
+				r.Snapshot("200", began, c.listed)
+				if d, _ := r.M.View().Device("pbx", "100"); d.EventsLost != c.reused {
+					t.Fatalf("100 has a gap: %t, want %t", d.EventsLost, c.reused)
+				}
+				if !c.reused {
+					return
+				}
+				r.Snapshot("100", r.Ordinal)
+				if d, _ := r.M.View().Device("pbx", "200"); len(d.Calls) != 1 || d.Calls[0] == 1 {
+					t.Errorf("200 is in the calls %v, want a new one", d.Calls)
+				}
+				if d, _ := r.M.View().Device("pbx", "100"); slices.Contains(d.Calls, 1) || d.EventsLost {
+					t.Errorf("100 is in the calls %v, gap %t; want the earlier call cleared and the gap reported", d.Calls, d.EventsLost)
+				}
+			})
+		}
+	}
 }
