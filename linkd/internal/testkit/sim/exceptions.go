@@ -103,7 +103,8 @@ var lossExceptions = []exception{
 	{
 		name: "long-silence", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when: func(s *situation) bool {
-			return s.e.silentFor(s.o.Delay) > longestSilence(s.o.Delay) && !s.isReadAtItsSite()
+			delay := s.delayToSwitch()
+			return s.e.silentFor(delay) > longestSilence(delay) && !s.isReadAtItsSite()
 		},
 		reason: withheld("links.md", "These are the longest outages that cost no event"),
 	},

@@ -110,6 +110,15 @@ func (p plan) keepers() (n int) {
 	return n
 }
 
+// delayToSwitch is the delay of the connections that outlast a silence of the switch, which sets the times of TCP's
+// retransmissions. The first voter is at the switch's site, and an island's links all pass through it.
+func (p plan) delayToSwitch() time.Duration {
+	if p.o.Island || !p.o.hot() && p.leader == 0 {
+		return 0
+	}
+	return p.o.Delay
+}
+
 // isReadAtItsSite reports whether the only fault partitions the switch together with a standby that has
 // all of its events.
 func (p plan) isReadAtItsSite() bool {

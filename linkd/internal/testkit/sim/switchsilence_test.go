@@ -81,6 +81,17 @@ func TestLongestOutageOfEachLayoutCostsNoEvent(t *testing.T) {
 	}, wantNoGap)
 }
 
+// The island's node is next to the switch, so its seventh retransmission comes after 25.4 s whatever the sites' delay.
+func TestIslandOutlastsOnlyTheOutageOfAShortPath(t *testing.T) {
+	for ms, gaps := range map[int]int{25000: 0, 26300: 1} {
+		outage := Episode{{SwitchUnreachable, 0, 300, ms, 0}}
+		r := mustHold(t, Options{Seed: 1, Island: true, Delay: 5 * time.Millisecond, Episodes: []Episode{outage}, Brief: true})
+		if r.Gaps != gaps {
+			t.Errorf("an outage of %d ms caused %d gaps, want %d", ms, r.Gaps, gaps)
+		}
+	}
+}
+
 func TestSwitchThatEndsASilentLinkCausesAListedGap(t *testing.T) {
 	for ms, gaps := range map[int]int{12000: 0, 20000: 1} {
 		outage := Episode{{SwitchUnreachable, 0, 300, ms, 0}}
