@@ -56,7 +56,7 @@ func (c *Conn) startSession(ctx context.Context) error {
 	case *csta.StartApplicationSessionPosResponse:
 		c.session = m.SessionID
 		if e, ok := csta.NearestEdition(m.ActualProtocolVersion); ok && c.o.Edition == 0 {
-			c.speak(e, true)
+			c.edition.agree(e)
 		}
 		if m.ActualSessionDuration != nil && *m.ActualSessionDuration > 0 {
 			c.o.Session = time.Duration(*m.ActualSessionDuration) * time.Second
@@ -74,19 +74,35 @@ func (c *Conn) startSession(ctx context.Context) error {
 	}
 }
 
+// awaitStatus waits for the switch's first status, and asks for it if the switch does not speak first.
 func (c *Conn) awaitStatus(ctx context.Context) error {
 	ask := time.After(statusWait)
+	var editionDecided <-chan struct{}
 	for {
 		select {
 		case <-c.spoke:
+			if editionDecided != nil {
+				c.awaitEdition(ctx, editionDecided)
+			}
 			return nil
 		case <-ask:
+			editionDecided = c.edition.leaveToResponse()
 			c.AskStatus(nil)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-c.Done():
 			return c.Err()
 		}
+	}
+}
+
+// awaitEdition briefly waits for the response that decides the edition. Some switches ignore RequestSystemStatus.
+func (c *Conn) awaitEdition(ctx context.Context, decided <-chan struct{}) {
+	select {
+	case <-decided:
+	case <-time.After(statusWait):
+	case <-ctx.Done():
+	case <-c.Done():
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/csta"
 )
 
 func TestAssociateSwitchSpeaksFirst(t *testing.T) {
@@ -42,6 +43,45 @@ func TestAssociateTakesTheSwitchsEdition(t *testing.T) {
 		}
 		r.c.Close()
 	})
+}
+
+// The switch's first status crosses Holdline's request, from which the switch may take another edition.
+func TestAssociateWithALateFirstStatus(t *testing.T) {
+	const ed6 = `xmlns="http://www.ecma-international.org/standards/ecma-323/csta/ed6"`
+	for name, c := range map[string]struct {
+		response string
+		want     csta.Edition
+	}{
+		"takes the request's edition": {`<RequestSystemStatusResponse NS><systemStatus>normal</systemStatus></RequestSystemStatusResponse>`, csta.Ed4},
+		"keeps its own":               {`<RequestSystemStatusResponse ` + ed6 + `><systemStatus>normal</systemStatus></RequestSystemStatusResponse>`, csta.Ed6},
+		"refuses the request":         {`<CSTAErrorCode ` + ed6 + `><operation>generic</operation></CSTAErrorCode>`, csta.Ed6},
+		"names no edition":            {`<CSTAErrorCode><operation>generic</operation></CSTAErrorCode>`, csta.Ed6},
+		"ignores the request":         {"", csta.Ed6},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, opened := dial(t, options())
+				id := f.expect(`<RequestSystemStatus NS/>`)
+				f.say("0000", `<SystemStatus `+ed6+`><systemStatus>normal</systemStatus></SystemStatus>`)
+				f.expect(`<SystemStatusResponse ` + ed6 + `/>`)
+				synctest.Wait()
+				if len(opened) > 0 {
+					t.Error("the association was ready before the switch could respond")
+				}
+				if c.response != "" {
+					f.say(id, c.response)
+				}
+				r := <-opened
+				if r.err != nil {
+					t.Fatal(r.err)
+				}
+				defer r.c.Close()
+				if got := r.c.edition.get(); got != c.want {
+					t.Errorf("edition %v, want %v", got, c.want)
+				}
+			})
+		})
+	}
 }
 
 func TestAssociateAsksASilentSwitch(t *testing.T) {

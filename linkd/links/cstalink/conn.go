@@ -101,7 +101,7 @@ func (c *Conn) farewell() {
 // Info implements driver.Conn.
 func (c *Conn) Info() driver.Info {
 	n := c.Line.Info()
-	n.Status, n.Edition, n.Monitors, n.Unknown, n.Silent = c.Status(), c.spoken().String(), c.monitors.Count(), c.unknown.Load(), c.silence.State().Silent
+	n.Status, n.Edition, n.Monitors, n.Unknown, n.Silent = c.Status(), c.edition.get().String(), c.monitors.Count(), c.unknown.Load(), c.silence.State().Silent
 	if c.ber != nil {
 		n.Edition = "BER"
 	}

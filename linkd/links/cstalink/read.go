@@ -133,7 +133,7 @@ func (c *Conn) bad(reason string) {
 // dispatch deals with one message. The kind of the message decides, not its
 // invoke ID: the two directions count for themselves, and some peers mix them up.
 func (c *Conn) dispatch(invoke uint16, m csta.Message, info csta.Info, sum uint32) {
-	c.speak(info.Edition, false)
+	c.edition.observe(info.Edition, m)
 	if e, ok := m.(csta.Event); ok {
 		c.lively.Store(true)
 		c.event(*e.Monitor(), m, sum)

@@ -35,6 +35,7 @@ type wire struct {
 	reader  tickedReader      // of nc
 	ber     *cstaber.Endpoint // nil: the link speaks XML
 	window  window
+	edition edition
 	silence *silence.Watch
 	unknown atomic.Uint64 // messages that nobody asked for
 
@@ -46,7 +47,6 @@ type wire struct {
 	cutter *relay.Cutter
 
 	mu      sync.Mutex
-	edition csta.Edition // 0: none is known yet
 	pending map[uint16]*request
 	invoke  uint16 // of the last request
 }
@@ -58,7 +58,8 @@ func newWire(nc net.Conn, o Options) *wire {
 		silence:        silence.New(o.tolerance()),
 		cutter:         o.newCutter(),
 		sessionDevices: newSessionDevices(&o.Settings),
-		edition:        o.Edition, pending: make(map[uint16]*request),
+		edition:        edition{value: o.Edition},
+		pending:        make(map[uint16]*request),
 	}
 	w.answered, _ = lru.New[string, struct{}](recentAnswers) // fails only for a size below 1
 	w.reader = tickedReader{from: nc, expectsResponse: w.expectsResponse, closed: w.Done(), wake: make(chan struct{}, 1)}
@@ -202,7 +203,7 @@ func (w *wire) expect(r *request) (id uint16) {
 // write encodes and writes one frame. A message that can't be encoded is the
 // only error; if the network fails, the connection is over.
 func (w *wire) write(invoke uint16, m csta.Message) error {
-	frame, err := w.frameOf(invoke, m, cmp.Or(w.spoken(), sendEdition))
+	frame, err := w.frameOf(invoke, m, cmp.Or(w.edition.get(), sendEdition))
 	if err != nil {
 		w.log.Warn("cannot send a message", "message", m.Name(), "error", err)
 		return err
@@ -253,22 +254,6 @@ func (w *wire) expire(id uint16, r *request) {
 		w.log.Warn("the switch did not respond in time", "service", r.service, "limit", w.o.RequestTimeout)
 	}
 	w.InTurn(func() { r.answered(nil, driver.ErrTimeout) })
-}
-
-// spoken is the edition of the association; 0: it isn't known yet.
-func (w *wire) spoken() csta.Edition {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.edition
-}
-
-// speak fixes the edition; one that is known already stays, unless it is agreed on.
-func (w *wire) speak(e csta.Edition, agreed bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.edition == 0 || agreed {
-		w.edition = e
-	}
 }
 
 // strange counts what nobody asked for.
