@@ -31,7 +31,7 @@ jobs:
 
   races:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 120 # make race alone can take an hour on two cores
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
