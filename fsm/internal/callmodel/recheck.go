@@ -109,6 +109,7 @@ func (r *resync) postpone(s *fsmpb.DeviceSnapshot) bool {
 	switch {
 	case diff.own && !r.calls.notify.Streams.Agrees(r.Source, r.device, s.Calls):
 		r.BeginGap(r.device)
+		r.beginGapsAtMonitorsOf(diff.lackingParties)
 		fallthrough
 	case diff.inKnownCall:
 		r.devices.Edit(r.current(), MarkForResync)
@@ -118,6 +119,21 @@ func (r *resync) postpone(s *fsmpb.DeviceSnapshot) bool {
 		r.conclude()
 	}
 	return true
+}
+
+// beginGapsAtMonitorsOf begins a gap at each monitored party of some calls. A link that has lost one device's events
+// unnoticed may have lost theirs too. The calls' IDs would otherwise stay valid, although the switch may have reused them.
+func (r *resync) beginGapsAtMonitorsOf(calls []*fsmpb.Call) {
+	if r.Level < state.LevelSharedGaps {
+		return
+	}
+	for _, c := range calls {
+		for _, x := range c.Connections {
+			if r.HasNoGap(x.Device) {
+				r.BeginGap(x.Device)
+			}
+		}
+	}
 }
 
 // clearStuckCalls clears the device's connections in calls, also on its relayed stream.
@@ -133,6 +149,8 @@ type differences struct {
 	own         bool          // in the device's connection in a listed call
 	inKnownCall bool          // in any connection of a listed call that the model has
 	absent      []*fsmpb.Call // the device's calls that are not listed
+	// lackingParties are the listed calls that a party has left without an event. That need not have lasted.
+	lackingParties []*fsmpb.Call
 }
 
 // lastingDifferences compares a snapshot with the model. Events inside the span explain a difference.
@@ -177,6 +195,9 @@ func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (diff difference
 				compare(c, x.Device, fsmpb.ConnectionState_NULL)
 			}
 		}
+		if s.Detailed && r.lacksParty(c, listed, len(listed) < len(s.Parties)) {
+			diff.lackingParties = append(diff.lackingParties, c)
+		}
 	}
 	for _, id := range absent {
 		if c := r.Calls.At(id); differs(c, r.device, fsmpb.ConnectionState_NULL) {
@@ -184,6 +205,15 @@ func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (diff difference
 		}
 	}
 	return diff
+}
+
+// lacksParty reports whether a call has another party that is not listed, and has had no event inside the span.
+// If the list has an unnamed party, that can be any but a watched one.
+func (r *resync) lacksParty(c *fsmpb.Call, listed map[string]bool, hasUnnamed bool) bool {
+	return slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool {
+		mayBeListed := listed[x.Device] || x.Device == r.device || hasUnnamed && !r.Watched(c.Switch, x.Device)
+		return !mayBeListed && !touchedSince(r.Source, x, r.began)
+	})
 }
 
 // believesAbsence reports whether a call that a snapshot lacks has ended for the device. Without a

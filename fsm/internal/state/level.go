@@ -458,8 +458,8 @@ const (
 	// LevelConferenceSentOn: a relayed call keeps its ID if it is transferred after a monitored party has hung up.
 	LevelConferenceSentOn = 18
 
-	// LevelReuseShowsGap: if a gap's snapshot lists another call under a known ID, the known call's monitors have a gap too.
-	LevelReuseShowsGap = 18
+	// LevelSharedGaps: the snapshot that finds a device's gap also begins one at the monitors of calls that it contradicts.
+	LevelSharedGaps = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

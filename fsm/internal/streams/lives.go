@@ -179,7 +179,9 @@ func (t *Relay) separateListed(s *fsmpb.DeviceSnapshot, stale func(c *fsmpb.Rela
 	for _, listed := range s.Calls {
 		t.forgetUnless(listed.GetCall(), func(c *fsmpb.RelayedCall) bool {
 			p := state.PartIn(c, device)
-			awaited := func(h *fsmpb.Hearer) bool { return (h.Device == device || t.goesOnElsewhere(c)) && t.awaits(c, h.Device) }
+			awaited := func(h *fsmpb.Hearer) bool {
+				return (h.Device == device || t.goesOnElsewhere(c)) && t.awaits(c, h.Device)
+			}
 			switch {
 			case listed.State == fsmpb.ConnectionState_NULL, stale(c, device), t.isDecided(listed.Call, device):
 				return true

@@ -126,55 +126,60 @@ func TestExitInAGapWithAnotherLinkageIDIsNotOfTheEndedCall(t *testing.T) {
 	r.want("100: connectioncleared 1/+1")
 }
 
-// The link has stopped its events unnoticed, and only 200 is known to have a gap so far.
-func TestReusedIDInASnapshotShowsAGapAtTheEarlierCallsMonitors(t *testing.T) {
-	const (
-		incoming = "100: Delivered x/100 calling=+1 called=100 local=alerting linkage=%[1]s"
-		outgoing = "100: Originated x/100 calling=100 called=+1 local=connected linkage=%[1]s\n" +
-			"100: Established x/+1 calling=100 called=+1 local=connected linkage=%[1]s"
-		stranger = "x:connected calling=+2 parties=+2:connected,200:connected"
-	)
+// The link has stopped its events unnoticed. The snapshot that confirms 200's loss of call y also lists x, which 100 has.
+func TestSnapshotThatFindsAGapBeginsOneAtTheMonitorsThatItContradicts(t *testing.T) {
+	const otherParties = "x:connected calling=+2 parties=+2:connected,200:connected"
 	for name, c := range map[string]struct {
-		earlier, linkage, listed string
-		level                    uint32
-		overlapped, reused       bool
+		listed, inSpan     string
+		level              uint32
+		recent, gap, isNew bool
 	}{
-		"other parties":           {earlier: incoming, listed: stranger, reused: true},
-		"a call to the same DN":   {earlier: incoming, listed: "x:connected calling=200 parties=100:alerting,200:connected", reused: true},
-		"another linkage ID":      {earlier: incoming, linkage: "L1", listed: "x:connected linkage=L2", reused: true},
-		"the same linkage ID":     {earlier: incoming, linkage: "L1", listed: stranger + " linkage=L1"},
-		"a diverted call":         {earlier: incoming, listed: "x:connected calling=+1 parties=+1:connected,200:connected"},
-		"a transferred callee":    {earlier: outgoing, listed: "x:connected calling=+1 parties=+1:connected,200:connected"},
-		"a transferrer as caller": {earlier: outgoing, listed: "x:connected calling=100 called=200"},
-		"no far end":              {earlier: incoming, listed: "x:connected"},
-		"an event in the span":    {earlier: incoming, listed: stranger, overlapped: true},
-		"a closed level":          {earlier: incoming, listed: stranger, level: state.LevelReuseShowsGap - 1},
+		"other parties":            {listed: otherParties, gap: true, isNew: true},
+		"a call to the same DN":    {listed: "x:connected calling=200 parties=100:alerting,200:connected", gap: true, isNew: true},
+		"a pickup":                 {listed: "x:connected calling=+1 parties=+1:connected,200:connected", gap: true},
+		"all parties":              {listed: "x:alerting calling=+1 parties=+1:connected,100:alerting,200:alerting"},
+		"no list of parties":       {listed: "x:alerting far=T7"},
+		"an event inside the span": {listed: "x:alerting calling=+1 parties=+1:connected,200:alerting", inSpan: "100: Established x/100 local=connected"},
+		"a recent difference":      {listed: otherParties, recent: true},
+		"a closed level":           {listed: otherParties, level: state.LevelSharedGaps - 1},
 	} {
 		for _, relay := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, relay %t", name, relay), func(t *testing.T) {
 				fsmtest.SingleRun(t, "the test sets its level")
 				r := newGapRig(t, "")
-				r.Raise(cmp.Or(c.level, state.LevelReuseShowsGap))
+				r.Raise(cmp.Or(c.level, state.LevelSharedGaps))
 				r.SetRelay(relay)
-				r.Copies(fmt.Sprintf(c.earlier, c.linkage))
-				r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "200"}}})
-				began := r.Ordinal
-				if c.overlapped {
-					r.Copies("100: Established x/100 calling=+1 called=100 local=connected")
+				device := func(id string) *fsmpb.Device {
+					d, _ := r.M.View().Device("pbx", id)
+					return d
 				}
-				r.Snapshot("200", began, c.listed)
-				if d, _ := r.M.View().Device("pbx", "100"); d.EventsLost != c.reused {
-					t.Fatalf("100 has a gap: %t, want %t", d.EventsLost, c.reused)
+				recheck := func(calls ...string) {
+					r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "200", ForClient: true}}})
+					began := r.Ordinal
+					if len(calls) > 0 && c.inSpan != "" {
+						r.Copies(c.inSpan)
+					}
+					r.Snapshot("200", began, calls...)
 				}
-				if !c.reused {
+				r.Snapshot("100", r.Ordinal).Snapshot("200", r.Ordinal)
+				r.Copies("100: Delivered x/100 calling=+1 called=100 local=alerting\n200: Delivered y/200 calling=+3 called=200 local=alerting")
+				recheck()
+				if !c.recent {
+					r.Pass(5 * state.Second)
+				}
+				recheck(c.listed)
+				if own, other := device("200").EventsLost, device("100").EventsLost; own == c.recent || other != c.gap {
+					t.Fatalf("gap at 200: %t, at 100: %t; want %t and %t", own, other, !c.recent, c.gap)
+				}
+				if !c.gap {
 					return
 				}
-				r.Snapshot("100", r.Ordinal)
-				if d, _ := r.M.View().Device("pbx", "200"); len(d.Calls) != 1 || d.Calls[0] == 1 {
-					t.Errorf("200 is in the calls %v, want a new one", d.Calls)
+				r.Snapshot("200", r.Ordinal, c.listed).Snapshot("100", r.Ordinal)
+				if calls := device("200").Calls; len(calls) != 1 || (calls[0] != 1) != c.isNew {
+					t.Errorf("200 is in the calls %v; want one, new: %t", calls, c.isNew)
 				}
-				if d, _ := r.M.View().Device("pbx", "100"); slices.Contains(d.Calls, 1) || d.EventsLost {
-					t.Errorf("100 is in the calls %v, gap %t; want the earlier call cleared and the gap reported", d.Calls, d.EventsLost)
+				if d := device("100"); slices.Contains(d.Calls, 1) || d.EventsLost {
+					t.Errorf("100 is in the calls %v, gap %t; want call 1 cleared and the gap reported", d.Calls, d.EventsLost)
 				}
 			})
 		}

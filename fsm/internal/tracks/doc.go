@@ -3,7 +3,6 @@
 //
 //	tracks.go       the entry points
 //	known.go        the call IDs that need no decision
-//	reused.go       the gaps that a reused call ID shows
 //	pass.go         the facts that wait, and their release
 //	order.go        the facts that must keep their order
 //	sighting.go     the evidence in facts

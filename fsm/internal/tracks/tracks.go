@@ -163,7 +163,6 @@ func (t *Tracks) admit(src *callmodel.Source, r *row) {
 	follows := t.WaitsAt(src.Switch, r.Device) || slices.ContainsFunc(r.Calls, func(id string) bool { return t.WaitsUnder(src.Switch, id) })
 	t.endReplaced(src, r)
 	t.voidAnnounced(src, r)
-	t.voidReusedIDs(src, r)
 	if !follows { // a forgotten ID may be an orphan's on this link
 		t.relay.SeparateLives(r.Fact)
 	}
