@@ -76,6 +76,23 @@ func (t *Links) StartLinger(s *fsmpb.Switch) {
 	}
 }
 
+// PostponeEnd renews the deadline of a call without a watched party while its switch lingers, and reports whether
+// it did. The next link's backlog may still bring that call to a device.
+func (t *Links) PostponeEnd(id uint64) bool {
+	c, live := t.Calls.Get(id)
+	if !live || t.Level < state.LevelEndsAwaitLink || t.calls.HasWatchedParty(c) || !t.lingers(c.Switch) {
+		return false
+	}
+	t.calls.ExpireIn(id, max(t.Settings.TombstoneMs, state.Second))
+	return true
+}
+
+// lingers reports whether a switch has no link, and keeps its calls for the next one.
+func (t *Links) lingers(sw string) bool {
+	s, ok := t.Switches.Get(sw)
+	return ok && !s.LinkUp && (t.HasDeadline(fsmpb.DeadlineKind_LINGER, sw) || Linger(s) == LingerForever)
+}
+
 // LingerExpired clears a batch of the calls of a switch whose link has not returned.
 func (t *Links) LingerExpired(sw string) {
 	s, ok := t.Switches.Get(sw)

@@ -30,6 +30,9 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 	case fsmpb.DeadlineKind_ROUTE:
 		t.Routes.Expire(id)
 	case fsmpb.DeadlineKind_TOMBSTONE:
+		if t.Links.PostponeEnd(id) {
+			break
+		}
 		t.Calls.Expire(id)
 		t.Relay.Expire(id)
 	case fsmpb.DeadlineKind_DEFERRED_RECORDS:

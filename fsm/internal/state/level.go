@@ -460,6 +460,9 @@ const (
 
 	// LevelSharedGaps: the snapshot that finds a device's gap also begins one at the monitors of calls that it contradicts.
 	LevelSharedGaps = 18
+
+	// LevelEndsAwaitLink: a call that has left all watched devices does not expire while its switch lingers.
+	LevelEndsAwaitLink = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

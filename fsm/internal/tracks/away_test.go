@@ -128,3 +128,25 @@ func TestCallWhoseIDIsTakenStopsWaitingAtItsQueue(t *testing.T) {
 func TestTransferToAnUnmonitoredColleagueEndsTheCall(t *testing.T) {
 	newRig(t, state.MaxLevel, answered+"A: Transferred x/A other=900 list=x/+1<x/+1 local=null").WantCalls("")
 }
+
+// Only linger may clear a call while there is no link. Its record is then suspended, which costs applications a reset.
+func TestWaitAtAnUnmonitoredQueueEndsDuringAChangeOfLink(t *testing.T) {
+	const queueWait = 15 * state.Minute
+	for name, returns := range map[string]bool{"it has returned": true, "it never returns": false} {
+		withAndWithoutRelay(t, name, func(r rig) {
+			r.Lingering("forever").Copies(diverted).Pass(queueWait - state.Second)
+			r.Down().Pass(2 * state.Second).WantCalls("1 +1=connected")
+			r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch, NameEpoch: r.Epoch}, func() {})
+			if returns {
+				r.Copies(returned)
+			}
+			r.Pass(5 * state.Minute)
+			if record := r.record(1); record.Ended == returns || record.Gap {
+				r.Errorf("the record is %v", record)
+			}
+			if last := fsmtest.Data(r.M).Journals.At("pbx").LastGap; last != 0 {
+				r.Errorf("journal event %d is a reset", last)
+			}
+		})
+	}
+}
