@@ -1,6 +1,7 @@
 package active
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -30,7 +31,7 @@ func (l *Link) postponesRecheck(v *fsm.State, d *fsm.Device) bool {
 		return false
 	case !l.lacksEvents():
 		return false
-	case fsm.Awaited(v, d), hasRequestedCall(v, d):
+	case fsm.Awaited(v, d), l.requestAwaitsSnapshot(v, d):
 		return false
 	}
 	nowMS := l.offset + l.node.Clock.Boottime().Milliseconds()
@@ -44,12 +45,27 @@ func (l *Link) postponesRecheck(v *fsm.State, d *fsm.Device) bool {
 	return left > 0
 }
 
-// hasRequestedCall reports whether a pending request names one of a device's calls.
-func hasRequestedCall(v *fsm.State, d *fsm.Device) bool {
+// requestAwaitsSnapshot reports whether a request on one of a device's calls needs a snapshot.
+func (l *Link) requestAwaitsSnapshot(v *fsm.State, d *fsm.Device) bool {
 	for i := range v.Intents() {
-		if slices.Contains(d.Calls, i.Request.GetFirst().GetCall()) || slices.Contains(d.Calls, i.Request.GetSecond().GetCall()) {
+		namesCall := slices.Contains(d.Calls, i.Request.GetFirst().GetCall()) || slices.Contains(d.Calls, i.Request.GetSecond().GetCall())
+		if namesCall && l.needsSnapshot(v, i) {
 			return true
 		}
 	}
 	return false
+}
+
+// needsSnapshot reports whether a request lacks one of the switch's IDs, or names a call and may get no response.
+// Any other is sent without a snapshot, and the switch's response is its outcome.
+func (l *Link) needsSnapshot(v *fsm.State, i *fsm.Intent) bool {
+	q := i.Request
+	if _, err := l.requests.order(v, i); errors.Is(err, errNotVerified) {
+		return true
+	}
+	if awaitsNames(v, i) || l.requests.awaitsName(v, q.First) {
+		return true
+	}
+	namesCall := q.First.GetCall() != 0 || len(q.Relay.GetCalls()) > 0
+	return namesCall && (i.Overdue || i.Epoch < l.epoch)
 }

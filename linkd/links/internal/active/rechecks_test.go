@@ -59,3 +59,34 @@ func TestRequestsOnAStoppedLinkCauseNoGap(t *testing.T) {
 		})
 	}
 }
+
+// The caller has hung up unnoticed, and a client sends a request on that call while its recheck is postponed.
+func TestRequestOnADoubtedCallDoesNotHastenItsRecheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := linktest.NewUnstarted(t, nil, "a", "b", "c")
+		defer r.Close()
+		r.Configure("resync_rate", "100")
+		r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
+		call := r.Do(switchsim.Move{Action: "inbound", Device: "+19005550001", To: "1900"})
+		time.Sleep(10 * time.Second)
+		station, _ := r.State().Device("sw", "1900")
+		start := r.Now()
+
+		r.Fault(switchsim.Fault{Kind: "deafen", Link: 1})
+		time.Sleep(2 * time.Second)
+		r.Do(switchsim.Move{Action: "clearcall", Call: call})
+		for n, device := range []string{"1901", "1902", "1903"} {
+			r.Do(switchsim.Move{Action: "inbound", Device: fmt.Sprint("+1900555100", n), To: device})
+		}
+		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "sw", Device: "1900", Audit: true}}})
+		time.Sleep(13 * time.Second) // The standby takes over 2 s later, before the request is overdue.
+		r.Fault(switchsim.Fault{Kind: "mute", Services: []string{"AnswerCall"}, Count: 1})
+		r.Request(&fsmpb.Request{Service: fsmpb.Service_ANSWER_CALL, First: &fsmpb.Conn{Call: station.Calls[0], Device: "1900"}})
+
+		r.Await(20*time.Second, "the other link", linktest.LinkUp("l2"))
+		r.Settle()
+		if gaps := r.ReportedGaps(start.Feed); len(gaps) > 0 {
+			t.Errorf("gaps were reported: %v", gaps)
+		}
+	})
+}

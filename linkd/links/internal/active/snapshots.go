@@ -149,15 +149,10 @@ func (s *snapshots) ofRequests(v *fsm.State) (w worklist) {
 	return w
 }
 
-// canWait reports whether a request leaves its device's recheck postponed. One that names no call is sent
-// without a snapshot, and the switch's response is its outcome.
+// canWait reports whether a request leaves its device's recheck postponed.
 func (s *snapshots) canWait(v *fsm.State, i *fsm.Intent, device string) bool {
-	q := i.Request
-	if q.First.GetCall() != 0 || len(q.Relay.GetCalls()) > 0 || awaitsNames(v, i) {
-		return false
-	}
 	d, ok := v.Device(s.link.sw, device)
-	return ok && s.link.postponesRecheck(v, d)
+	return ok && s.link.postponesRecheck(v, d) && !s.link.needsSnapshot(v, i)
 }
 
 // ofMonitors lists up to n devices whose snapshots MonitorStarts await.
