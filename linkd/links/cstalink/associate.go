@@ -74,19 +74,16 @@ func (c *Conn) startSession(ctx context.Context) error {
 	}
 }
 
-// awaitStatus waits for the switch's first status, and asks for it if the switch does not speak first.
+// awaitStatus waits for the switch's first status, and requests it if the switch sends none.
 func (c *Conn) awaitStatus(ctx context.Context) error {
 	ask := time.After(statusWait)
-	var editionDecided <-chan struct{}
+	var response <-chan struct{}
 	for {
 		select {
 		case <-c.spoke:
-			if editionDecided != nil {
-				c.awaitEdition(ctx, editionDecided)
-			}
-			return nil
+			return c.awaitEdition(ctx, response)
 		case <-ask:
-			editionDecided = c.edition.leaveToResponse()
+			response = c.edition.expectResponse()
 			c.AskStatus(nil)
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -96,14 +93,21 @@ func (c *Conn) awaitStatus(ctx context.Context) error {
 	}
 }
 
-// awaitEdition briefly waits for the response that decides the edition. Some switches ignore RequestSystemStatus.
-func (c *Conn) awaitEdition(ctx context.Context, decided <-chan struct{}) {
+// awaitEdition waits for the response that decides the edition, unless that is nil. The wait is short, because some
+// switches ignore RequestSystemStatus.
+func (c *Conn) awaitEdition(ctx context.Context, response <-chan struct{}) error {
+	if response == nil {
+		return nil
+	}
+	defer c.edition.keep()
 	select {
-	case <-decided:
+	case <-response:
 	case <-time.After(statusWait):
 	case <-ctx.Done():
 	case <-c.Done():
+		return c.Err()
 	}
+	return nil
 }
 
 // register asks to be told of status changes. Switches that don't know the

@@ -54,8 +54,8 @@ func TestAssociateWithALateFirstStatus(t *testing.T) {
 	}{
 		"takes the request's edition": {`<RequestSystemStatusResponse NS><systemStatus>normal</systemStatus></RequestSystemStatusResponse>`, csta.Ed4},
 		"keeps its own":               {`<RequestSystemStatusResponse ` + ed6 + `><systemStatus>normal</systemStatus></RequestSystemStatusResponse>`, csta.Ed6},
-		"refuses the request":         {`<CSTAErrorCode ` + ed6 + `><operation>generic</operation></CSTAErrorCode>`, csta.Ed6},
-		"names no edition":            {`<CSTAErrorCode><operation>generic</operation></CSTAErrorCode>`, csta.Ed6},
+		"refuses the request":         {`<CSTAErrorCode NS><operation>generic</operation></CSTAErrorCode>`, csta.Ed6},
+		"names no edition":            {`<RequestSystemStatusResponse><systemStatus>normal</systemStatus></RequestSystemStatusResponse>`, csta.Ed6},
 		"ignores the request":         {"", csta.Ed6},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -76,6 +76,8 @@ func TestAssociateWithALateFirstStatus(t *testing.T) {
 					t.Fatal(r.err)
 				}
 				defer r.c.Close()
+				f.say("0077", `<MonitorStopResponse xmlns="http://www.ecma-international.org/standards/ecma-323/csta/ed3"/>`)
+				synctest.Wait()
 				if got := r.c.edition.get(); got != c.want {
 					t.Errorf("edition %v, want %v", got, c.want)
 				}

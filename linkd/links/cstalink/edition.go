@@ -6,13 +6,13 @@ import (
 	"github.com/holdline/holdline/transport/csta"
 )
 
-// edition is an association's edition of ECMA-323. The settings or the application session fix it, and otherwise
-// the switch's first message does. If Holdline speaks first, that message may cross its request, from which the
-// switch can take another edition. The switch's first response then decides.
+// edition is an association's edition of ECMA-323. The settings or the application session fix it. Only the probe
+// of a switch leaves it to the switch's first message. That message may cross Holdline's first request, from which
+// the switch can take another edition. The response to that request then decides.
 type edition struct {
-	mu      sync.Mutex
-	value   csta.Edition  // 0 while it is unknown
-	decided chan struct{} // not nil while the next response decides
+	mu       sync.Mutex
+	value    csta.Edition  // 0 while it is unknown
+	response chan struct{} // closed at the next response; nil if none is awaited
 }
 
 // get returns the edition, or 0 if it is not known yet.
@@ -29,29 +29,35 @@ func (e *edition) agree(value csta.Edition) {
 	e.value = value
 }
 
-// leaveToResponse lets the next response decide an unknown edition. The channel is closed once it is decided.
-func (e *edition) leaveToResponse() <-chan struct{} {
+// expectResponse lets the next response decide an unknown edition, and returns a channel that is then closed.
+// It returns nil if the edition is known.
+func (e *edition) expectResponse() <-chan struct{} {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	decided := make(chan struct{})
 	if e.value == 0 {
-		e.decided = decided
-	} else {
-		close(decided)
+		e.response = make(chan struct{})
 	}
-	return decided
+	return e.response
+}
+
+// keep undoes expectResponse.
+func (e *edition) keep() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.response = nil
 }
 
 // observe takes the edition of a message from the switch, which is 0 if its namespace names none.
 func (e *edition) observe(value csta.Edition, m csta.Message) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	decides := e.decided != nil && isResponse(m.Name())
-	if value != 0 && (e.value == 0 || decides) {
+	isExpected := e.response != nil && isResponse(m.Name())
+	_, isRefusal := m.(*csta.CSTAErrorCode)
+	if value != 0 && (e.value == 0 || isExpected && !isRefusal) {
 		e.value = value
 	}
-	if decides {
-		close(e.decided)
-		e.decided = nil
+	if isExpected {
+		close(e.response)
+		e.response = nil
 	}
 }
