@@ -463,6 +463,9 @@ const (
 
 	// LevelEndsAwaitLink: a call that has left all watched devices does not expire while its switch lingers.
 	LevelEndsAwaitLink = 18
+
+	// LevelCopyOrder: without the relay, an event does not overtake the waiting facts of any party of its call.
+	LevelCopyOrder = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -10,13 +10,14 @@ import (
 
 // Facts keep their order within each device and within each call ID. So do a device's snapshot and the facts
 // that name the device as a party: its own monitor may have started too late to report the end of that call,
-// and only the snapshot then clears the connection. Facts are otherwise independent.
+// and only the snapshot then clears the connection. Without the relay, all parties of a call receive the first copy
+// of its event, which therefore keeps its order with their own facts too. Facts are otherwise independent.
 
 // keys are the devices, call IDs and parties of some rows. They are only looked up.
 type keys map[key]bool
 
 // key has one of its fields.
-type key struct{ device, callID, party, resynced string }
+type key struct{ device, callID, party, resynced, recipient string }
 
 func (k keys) add(r *row) {
 	k[key{device: r.Device}] = r.Device != ""
@@ -25,6 +26,9 @@ func (k keys) add(r *row) {
 	}
 	for _, device := range r.parties {
 		k[key{party: device}] = true
+	}
+	for _, device := range r.recipients {
+		k[key{recipient: device}] = true
 	}
 	if r.resyncs {
 		k[key{resynced: r.Device}] = true
@@ -35,7 +39,9 @@ func (k keys) add(r *row) {
 func (k keys) meet(r *row) bool {
 	sharesCall := slices.ContainsFunc(r.Calls, func(id string) bool { return k[key{callID: id}] })
 	resyncsParty := r.resyncs && k[key{party: r.Device}]
-	return k[key{device: r.Device}] || sharesCall || resyncsParty || k.resyncAny(r.parties)
+	reachesDevice := slices.ContainsFunc(r.recipients, func(device string) bool { return k[key{device: device}] })
+	isReached := r.Device != "" && k[key{recipient: r.Device}]
+	return k[key{device: r.Device}] || sharesCall || resyncsParty || k.resyncAny(r.parties) || reachesDevice || isReached
 }
 
 // resyncAny reports whether the rows have the snapshot of one of some devices.
@@ -45,6 +51,27 @@ func (k keys) resyncAny(devices []string) bool {
 
 // hasAllCalls reports whether a snapshot, which may be nil, shows that its device has no other calls.
 func hasAllCalls(s *fsmpb.DeviceSnapshot) bool { return s.GetCallsKnown() || s.GetUnknownDevice() }
+
+// recipientsOf returns the devices whose clients may receive a row's event from the call model.
+func recipientsOf(src *callmodel.Source, r *row) (devices []string) {
+	e := r.Fact.GetCall()
+	if e == nil || src.Level < state.LevelCopyOrder || src.Relayed(src.Switch) {
+		return nil
+	}
+	if subject := src.PlainSubjectOf(e); subject != "" {
+		devices = append(devices, subject)
+	}
+	for _, id := range r.Calls {
+		c := src.Calls.At(src.CallFor(src.Link.Name, id))
+		if !src.IsCurrentID(c, id) {
+			continue
+		}
+		for _, x := range c.Connections {
+			devices = withName(devices, x.Device)
+		}
+	}
+	return devices
+}
 
 // findParties sets a row's parties and resyncs.
 func (r *row) findParties(src *callmodel.Source) {

@@ -1,6 +1,7 @@
 package tracks_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
@@ -57,4 +58,32 @@ func TestSnapshotOvertakesWaitingEventsOfOtherParties(t *testing.T) {
 func TestSnapshotOvertakesAnyOtherDevicesEventsAtEarlierLevels(t *testing.T) {
 	r := afterLateMonitor(t, state.LevelPartyOrder-1, "A: Delivered z/A calling=B called=A local=alerting")
 	r.snapshot("B").WantVerified("B", true)
+}
+
+// Without the relay, A's clients receive the first copy of an event, from whichever monitor it comes.
+func TestOtherMonitorsCopyDoesNotOvertakeADevicesWaitingEvents(t *testing.T) {
+	for level, want := range map[uint32]string{
+		state.LevelCopyOrder:     "HELD A, HELD B",
+		state.LevelCopyOrder - 1: "HELD B, HELD A",
+	} {
+		r := newRig(t, level, talking)
+		r.SetRelay(false).Failover(devices...)
+		r.snapshot("B").snapshot("Q")
+		r.Copies(`B: Originated z/B calling=B called=A local=connected
+			A: Delivered z/A calling=B called=A local=alerting cause=newCall
+			A: Established z/A calling=B called=A local=connected`)
+		r.wantWaiting(false)
+		r.Seen()
+		r.Copies("A: Held y/A local=hold\nB: Held z/B local=hold")
+		r.snapshot("A", heldCustomer, "z:connected calling=B parties=A:connected,B:hold").wantWaiting(false)
+		var got []string
+		for _, record := range r.Seen() {
+			if c := record.GetCall(); c != nil {
+				got = append(got, c.Type.String()+" "+c.Device)
+			}
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("level %d: events %q, want %s", level, got, want)
+		}
+	}
 }

@@ -22,6 +22,8 @@ type row struct {
 	parties []string // the devices that it can add to a call
 	resyncs bool     // it is a snapshot that replaces its device's calls
 
+	recipients []string // see recipientsOf
+
 	leavesUnknown bool // it is an exit from a track that has had no other events
 
 	primary        uint64   // the call from which it consults, if only later rows show that
@@ -59,6 +61,7 @@ func (t *Tracks) run(src *callmodel.Source, present *row, force func(*row) bool)
 	}
 	for _, r := range rows {
 		r.findParties(src)
+		r.recipients = recipientsOf(src, r)
 	}
 	if present != nil || force != nil {
 		rows = affected(rows, present)

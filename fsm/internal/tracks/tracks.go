@@ -160,7 +160,7 @@ func voidsCallIDs(src *callmodel.Source, f *fsmpb.Fact) (device string, voids bo
 
 // admit applies a fact that depends on nothing undecided, and adds any other to those that wait.
 func (t *Tracks) admit(src *callmodel.Source, r *row) {
-	follows := t.WaitsAt(src.Switch, r.Device) || slices.ContainsFunc(r.Calls, func(id string) bool { return t.WaitsUnder(src.Switch, id) })
+	follows := t.followsWaitingFact(src, r)
 	t.endReplaced(src, r)
 	t.voidAnnounced(src, r)
 	if !follows { // a forgotten ID may be an orphan's on this link
@@ -180,6 +180,16 @@ func (t *Tracks) admit(src *callmodel.Source, r *row) {
 	default:
 		t.apply(src, r.Fact)
 	}
+}
+
+// followsWaitingFact reports whether a fact shares a device, a call ID or a recipient with one that waits.
+func (t *Tracks) followsWaitingFact(src *callmodel.Source, r *row) bool {
+	if t.WaitingFacts.Len() == 0 {
+		return false
+	}
+	waitsAt := func(device string) bool { return t.WaitsAt(src.Switch, device) }
+	waitsUnder := func(id string) bool { return t.WaitsUnder(src.Switch, id) }
+	return waitsAt(r.Device) || slices.ContainsFunc(r.Calls, waitsUnder) || slices.ContainsFunc(recipientsOf(src, r), waitsAt)
 }
 
 // canWait reports whether a fact may wait for snapshots. Routing requests and other messages without a
