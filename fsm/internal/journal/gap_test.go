@@ -37,13 +37,14 @@ func TestGapIsNotReportedWhileTheSwitchHasNoLink(t *testing.T) {
 	}
 }
 
-// The model ends such a call by its own timer, before linger.
+// Below LevelEndsAwaitLink, the model ends such a call by its own timer, before linger.
 func TestRecordOfAPassedOnCallStaysOpenWithoutALink(t *testing.T) {
 	r := subscribed(t)
 	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "n1"}}}})
 	putSwitch(r, &fsmpb.Switch{Name: "pbx", Island: "n1", Settings: []*fsmpb.Option{{Name: "linger", Value: "10m"}}})
 	say(r, "A: Delivered x/A calling=55 called=A\nA: Diverted x/A")
-	if r.Down().Pass(2 * state.Minute).WantCalls(""); records(r) != "1 from 55" {
+	r.Down().Pass(2 * state.Minute).WantCalls(strings.TrimSpace(r.SinceLevel(state.LevelEndsAwaitLink, "1 55=connected")))
+	if records(r) != "1 from 55" {
 		t.Errorf("records: %s", records(r))
 	}
 }

@@ -466,6 +466,9 @@ const (
 
 	// LevelCopyOrder: without the relay, an event does not overtake the waiting facts of any party of its call.
 	LevelCopyOrder = 18
+
+	// LevelQuerySpans: a client's snapshot can be older than only those events that followed its sending.
+	LevelQuerySpans = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -2,6 +2,7 @@ package streams_test
 
 import (
 	"cmp"
+	"slices"
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -70,6 +71,43 @@ func TestSnapshotOfAnotherCallAddsNoPartyToTheCallWithItsID(t *testing.T) {
 			r.Copies("100: ConnectionCleared x/100 local=null").Seen()
 			r.Copies("200: Delivered x/200 called=200 local=alerting cause=newCall calling=" + cmp.Or(c.far, "+2") + " linkage=" + c.second)
 			r.want("200: delivered " + c.id + "/200")
+		})
+	}
+}
+
+// The request has waited for a link, while the same caller's earlier call under x has come and gone.
+func TestSnapshotThatWasSentAfterACallsEndListsAnotherCall(t *testing.T) {
+	for name, c := range map[string]struct {
+		level      uint32
+		sentBefore bool
+		want       uint64
+	}{
+		"sent after its end":  {level: state.LevelQuerySpans, want: 2},
+		"sent before its end": {level: state.LevelQuerySpans, sentBefore: true, want: 1},
+		"a closed level":      {level: state.LevelQuerySpans - 1, want: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, "")
+			r.Raise(c.level)
+			intent := r.Client()(&fsmpb.Request{Service: fsmpb.Service_RELAYED, Device: "100", Relay: &fsmpb.Relay{Name: "SnapshotDevice", Query: true}})
+			r.Pass(100).Copies("100: Delivered x/100 calling=+1 called=100 local=alerting")
+			began := r.Ordinal
+			r.Copies("100: ConnectionCleared x/+1 local=alerting\n100: ConnectionCleared x/100 local=null").Seen()
+			if !c.sentBefore {
+				began = r.Ordinal
+			}
+			listed := &fsmpb.SnapshotCall{Call: "x", State: fsmpb.ConnectionState_ALERTING, Far: fsmtest.Party("+1")}
+			r.Fact(&fsmpb.Fact{Verbatim: &fsmpb.Verbatim{Calls: []string{"x"}}, Body: &fsmpb.Fact_Outcome{Outcome: &fsmpb.Outcome{
+				Intent: intent, Result: fsmpb.OutcomeResult_DONE,
+				Reported: &fsmpb.DeviceSnapshot{Device: "100", Began: began, CallsKnown: true, Calls: []*fsmpb.SnapshotCall{listed}},
+			}}})
+			var got []uint64
+			for _, record := range r.Seen() {
+				got = append(got, record.GetReply().GetDone().GetVerbatim().GetIds()...)
+			}
+			if !slices.Equal(got, []uint64{c.want}) {
+				t.Errorf("the response lists the calls %v, want %d", got, c.want)
+			}
 		})
 	}
 }

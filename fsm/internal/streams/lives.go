@@ -35,17 +35,28 @@ func (t *Relay) SeparateLives(f *fsmpb.Fact) {
 		})
 	case f.GetDeviceSnapshot() != nil:
 		s := f.GetDeviceSnapshot()
-		inSpan := func(p *fsmpb.RelayedPart) bool { return p.Epoch == f.Epoch && p.Ordinal > s.Began }
+		inSpan := func(p *fsmpb.RelayedPart) bool { return changedSince(p, f.Epoch, s.Began) }
 		t.separateListed(s, func(c *fsmpb.RelayedCall, _ string) bool { return slices.ContainsFunc(c.Parts, inSpan) })
 	case o != nil && t.Intents.At(o.Intent) != nil:
-		t.separateResponse(t.Intents.At(o.Intent), o)
+		t.separateResponse(t.Intents.At(o.Intent), f)
 	}
 }
 
+// changedSince reports whether a stream has carried a call's event after an ordinal. The part may be nil.
+func changedSince(p *fsmpb.RelayedPart, epoch, ordinal uint64) bool {
+	return p.GetEpoch() == epoch && p.GetOrdinal() > ordinal
+}
+
 // separateResponse is SeparateLives for a response, which may precede or follow the events of its request.
-func (t *Relay) separateResponse(i *fsmpb.Intent, o *fsmpb.Outcome) {
+func (t *Relay) separateResponse(i *fsmpb.Intent, f *fsmpb.Fact) {
+	o := f.GetOutcome()
 	sinceRequest := func(p *fsmpb.RelayedPart) bool { return p.GetTimeMs() > i.DueMs-t.Settings.IntentMs }
-	t.separateListed(o.Reported, func(c *fsmpb.RelayedCall, device string) bool { return sinceRequest(state.PartIn(c, device)) })
+	t.separateListed(o.Reported, func(c *fsmpb.RelayedCall, device string) bool {
+		if t.Level < state.LevelQuerySpans {
+			return sinceRequest(state.PartIn(c, device))
+		}
+		return changedSince(state.PartIn(c, device), f.Epoch, o.Reported.Began) // the request may have waited for the link
+	})
 	t.forgetUnless(o.Connection.GetCall(), func(c *fsmpb.RelayedCall) bool {
 		switch service := i.Request.GetService(); {
 		case slices.Contains(i.Request.GetRelay().GetCalls(), c.Id):
