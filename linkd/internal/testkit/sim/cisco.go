@@ -46,7 +46,7 @@ func newApplication(w *world, name, station string, number int) *ciscoClient {
 		o.Desktop, o.Devices = station, []string{station}
 	}
 	c.observed.name = name
-	c.observed.conduct = func() conduct { return conduct{noReplay: c.away.Load()} }
+	c.observed.conduct = func() conduct { return conduct{noReplay: c.away.Load(), isDesktop: station != ""} }
 	if w.control != nil && w.lag == 0 { // its events are the model's
 		counterpart := o
 		o.Tap = newCiscoTranscriber(&c.observed.Transcript, station == "").add

@@ -86,10 +86,15 @@ func (d *domain) linksOfVoters(age time.Duration) [][]int {
 }
 
 // tunnellingVoters is plan.tunnels. After an outage, a cold link can stay in its tunnel for good.
-func (d *domain) tunnellingVoters() (voters []int) {
+func (d *domain) tunnellingVoters() []int {
 	if d.o.hot() {
 		return nil
 	}
+	return d.activeTunnels()
+}
+
+// activeTunnels returns the voters through which an active link runs.
+func (d *domain) activeTunnels() (voters []int) {
 	status, _ := d.w.status() // without one, no node counts
 	for _, l := range status.GetLinks() {
 		via := slices.IndexFunc(d.w.machines, func(m *machine) bool { return m.id == l.Via })

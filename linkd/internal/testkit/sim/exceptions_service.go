@@ -24,6 +24,12 @@ var pauses = []exception{
 		reason: withheld("links.md", "Holdline reports it and reads on"),
 	},
 	{
+		name: "mute-link-after-a-pause", check: promise.ShortPause,
+		when:   func(s *situation) bool { return s.e.has(LinkMute) && s.e.has(SwitchPause) },
+		by:     func(s *situation) time.Duration { return s.e.lengthOf(SwitchPause) + inFlight },
+		reason: withheld("links.md", "Holdline first waits for as long again"),
+	},
+	{
 		name: "successive-faults", check: promise.ShortPause,
 		when: always, by: func(s *situation) time.Duration { return s.e.laterPauses() },
 		reason: limit("A fault can strike before the pause of an earlier one has ended."),

@@ -92,6 +92,11 @@ func (o *Options) links() int {
 // limited reports whether the switch refuses some associations or monitors of a cluster with hot standby.
 func (o *Options) limited() bool { return o.has(OneAssociation, OneMonitor, TwoMonitors, FewMonitors) }
 
+// movesOffTunnelsWithAGap reports whether a leader that tunnels will hand over to a standby that lacks monitors.
+func (o *Options) movesOffTunnelsWithAGap() bool {
+	return o.has(OneMonitor, TwoMonitors, FewMonitors) && !o.has(Cold) && !o.Island
+}
+
 // hot reports whether every standby can have all monitors.
 func (o *Options) hot() bool { return !o.Gaps && !o.has(Warm, Cold) && !o.limited() }
 

@@ -88,6 +88,8 @@ func (d *domain) unserved(leader *machine) string {
 		return "the island has not healed"
 	case !sw.GetLinkUp() || sw.Status != "normal" || active.GetTerm() != n.Raft().CurrentTerm():
 		return "the switch has no active link with the status normal"
+	case d.o.movesOffTunnelsWithAGap() && len(d.activeTunnels()) > 0:
+		return "the active link is still tunnelled"
 	case slices.ContainsFunc(d.monitored, unreported):
 		return "the active link lacks monitors"
 	case !hasMonitors(d.client):
