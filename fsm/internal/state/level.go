@@ -469,6 +469,9 @@ const (
 
 	// LevelQuerySpans: a client's snapshot can be older than only those events that followed its sending.
 	LevelQuerySpans = 18
+
+	// LevelCarriedExits: in a gap, an event that has its device in a call is not about one that its stream has left.
+	LevelCarriedExits = 18
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

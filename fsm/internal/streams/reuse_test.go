@@ -185,3 +185,24 @@ func TestSnapshotThatFindsAGapBeginsOneAtTheMonitorsThatItContradicts(t *testing
 		}
 	}
 }
+
+// The gap follows the earlier call's end so closely that its late copies could still arrive, but not on this stream.
+func TestDeviceIsNotConnectedInACallWhoseEndItsStreamHasCarried(t *testing.T) {
+	for level, want := range map[uint32][]string{
+		state.LevelCarriedExits: {"100: messagesLost"},
+		state.LevelCarriedExits - 1: {
+			"100: delivered* 1/100", "100: established* 1/100", "100: connectioncleared 1/+2", "100: connectioncleared 1/100", "100: messagesLost",
+		},
+	} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			fsmtest.SingleRun(t, "the test sets its level")
+			r := newGapRig(t, "")
+			r.Raise(level)
+			r.Copies(inbound + "\n100: ConnectionCleared x/+1 local=connected\n100: ConnectionCleared x/100 local=null").Seen()
+			r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "100"}}})
+			r.Copies("100: ConnectionCleared x/+2 local=connected\n100: ConnectionCleared x/100 local=null")
+			r.Snapshot("100", r.Ordinal)
+			r.want(want...)
+		})
+	}
+}

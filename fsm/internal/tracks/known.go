@@ -17,7 +17,22 @@ func (t *Tracks) isKnown(src *callmodel.Source, r *row, id string) bool {
 	if !src.InGap(r.Device) {
 		return t.share(src, id, valid, stream)
 	}
+	if t.contradictsCarriedExit(r, stream) {
+		return false
+	}
 	return t.share(src, id, valid && t.modelFollows(src, r, call), t.followedStream(src, r, stream))
+}
+
+// contradictsCarriedExit reports whether an event has its device in an ended call, although that device's stream has
+// carried its hang-up. It is no late copy then, because a stream keeps its order. The call may be nil.
+func (t *Tracks) contradictsCarriedExit(r *row, c *fsmpb.RelayedCall) bool {
+	e, p := r.Fact.GetCall(), state.PartIn(c, r.Device)
+	if t.Level < state.LevelCarriedExits || p == nil || state.Ongoing(c) || t.Calls.At(c.Model) != nil {
+		return false
+	}
+	hasHungUp := p.Type == fsmpb.EventType_CONNECTION_CLEARED && p.Subject == r.Device && p.Epoch == r.Fact.Epoch
+	isInCall := e.GetHasLocal() && e.Local != fsmpb.ConnectionState_NULL
+	return hasHungUp && isInCall && isAbout(e, c.Name.GetCall())
 }
 
 // share reports whether the model or the streams have a valid ID, and gives the streams' to the model.
