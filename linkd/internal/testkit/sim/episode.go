@@ -55,7 +55,7 @@ func (w *world) open(e Episode) *episodeRun {
 	for _, d := range w.domains {
 		ep.plans[d] = plan{
 			o: d.o, e: e, leader: leader, lag: d.lag, tunnels: d.tunnellingVoters(),
-			links: d.linksOfVoters(0), matureLinks: d.linksOfVoters(provisionalFor),
+			links: d.linksOfVoters(standbyTime), matureLinks: d.linksOfVoters(provisionalFor),
 		}
 	}
 	ep.course.statusPromised = w.promisesToSurvive(ep)

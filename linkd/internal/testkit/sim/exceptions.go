@@ -82,6 +82,13 @@ var lossExceptions = []exception{
 		reason: knownFault("After a failover, standbys can change links"),
 	},
 	{
+		name: "failover-to-a-stopped-xsp", check: promise.NoLoss, reach: fromFirstFault,
+		when: func(s *situation) bool {
+			return s.o.has(OwnSubscriptions) && s.e.has(LinkStopsEvents) && (s.harms(s.leader) || s.moves() > 0)
+		},
+		reason: knownFault("If a failover takes an XSP that has just stopped its events"),
+	},
+	{
 		name: "resync-without-events", check: promise.NoLoss, reach: fromFirstFault,
 		when: func(s *situation) bool {
 			return s.o.speaksCSTA() && slices.Contains(s.o.With, Router) && s.e.has(LinkStopsEvents) && (s.harms(s.leader) || s.moves() > 0)
