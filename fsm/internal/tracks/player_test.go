@@ -202,7 +202,7 @@ func (p *player) query(device party) {
 	if p.is("modelled") {
 		return
 	}
-	calls, reported := p.world.callsAt(device), &fsmpb.DeviceSnapshot{Device: device.String(), CallsKnown: true}
+	calls, reported := p.world.callsAt(device), &fsmpb.DeviceSnapshot{Device: device.String(), Began: p.Ordinal, CallsKnown: true}
 	for _, c := range calls {
 		others := slices.DeleteFunc(c.parties(), func(q party) bool { return q == device })
 		reported.Calls = append(reported.Calls, &fsmpb.SnapshotCall{Call: p.id(c), State: c.legs[device], Far: p.name(others[0])})
