@@ -3,6 +3,7 @@ package drill
 import (
 	"context"
 	"io"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +16,16 @@ import (
 
 // The drill of linkd dev, with the command's defaults.
 func TestDevDrill(t *testing.T) {
-	passDrill(t, SceneOptions{Rate: short.Or(8.0, 20), Agents: short.Or(40, 200)})
+	o := SceneOptions{Rate: 20, Agents: 200}
+	if testing.Short() || detectsRaces() { // With the race detector, the clients fall behind that load on a busy machine.
+		o = SceneOptions{Rate: 8, Agents: 40}
+	}
+	passDrill(t, o)
+}
+
+func detectsRaces() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
 func TestDevDrillInBER(t *testing.T) {
