@@ -153,9 +153,9 @@ func (c *Conn[E, L, P]) Handle(event E, moves bool) {
 		r.span = append(r.span, event)
 	}
 	c.Heard = time.Now()
-	c.Tasks.silence.Received()
 	facts := c.FactsOf(event)
 	occurred := c.follow(event)
+	c.Tasks.silence.Received(occurred)
 	driver.Received(occurred, facts...)
 	c.wake()
 	if c.Sink == nil {

@@ -59,8 +59,10 @@ type wait struct {
 	delivery time.Duration
 	// mayBeOneWay is true if the send queue was invisible then. Each direction has its own retransmissions.
 	mayBeOneWay bool
-	// mayHaveArrived is true once TCP has acknowledged the probe, or if that cannot be seen.
-	mayHaveArrived bool
+	// arrived is when TCP had acknowledged the probe, or could have if that cannot be seen; zero: not yet.
+	arrived time.Time
+	// overtaken is true if an event that occurred after that has been received. An earlier event is only a backlog.
+	overtaken bool
 	// reopened is since when scouts have worked on the connection's own route; 0: the last one has not.
 	reopened time.Duration
 	// forgotten is true if that route has worked throughout a retransmission that did not arrive.
@@ -98,9 +100,11 @@ func (w *wait) noneResponds() {
 	}
 }
 
+func (w *wait) mayHaveArrived() bool { return !w.arrived.IsZero() }
+
 // mayBeForgotten reports whether the silence is the network's, which the driver's tolerance is not meant for.
 // A driver without keepalives has asked never to give a connection up.
-func (w *wait) mayBeForgotten() bool { return !w.mayHaveArrived && w.tolerance < Forever }
+func (w *wait) mayBeForgotten() bool { return !w.mayHaveArrived() && w.tolerance < Forever }
 
 // routeWorks reports whether further scouts could show that the connection is forgotten.
 func (w *wait) routeWorks() (again bool) {

@@ -18,7 +18,7 @@ const (
 // Forever is a tolerance with which silence never ends a connection.
 const Forever = 100_000 * time.Hour
 
-// ErrProbeLost ends a connection that delivers messages again after an outage, but not the response to its
+// ErrProbeLost ends a connection that delivers new events again after an outage, but not the response to its
 // probe. The switch may have dropped events too.
 var ErrProbeLost = fmt.Errorf("%w, although it sends events again", driver.ErrSilent)
 
@@ -94,9 +94,12 @@ func (w *Watch) Responded(at time.Time) {
 	w.heard, w.wait = at, nil
 }
 
-// Received notes an event that does not count as a response.
-func (w *Watch) Received() {
+// Received notes an event that does not count as a response. occurred is its time by this node's clock.
+func (w *Watch) Received(occurred time.Time) {
 	w.duringWait(func(x *wait) {
+		if x.mayHaveArrived() && occurred.After(x.arrived) {
+			x.overtaken = true
+		}
 		if x.others != recovered || x.delivery != 0 {
 			return
 		}
@@ -208,7 +211,7 @@ func (w *Watch) State() State {
 	s.Undelivered = w.hasUndelivered()
 	if x := w.wait; x.isSilent() {
 		s.Silent = time.Since(w.heard)
-		s.Holding = !x.mayHaveArrived || w.socket.TakesProbes()
+		s.Holding = !x.mayHaveArrived() || w.socket.TakesProbes()
 		s.NeedsScout = x.needsScout()
 	}
 	return s
@@ -274,7 +277,7 @@ func (w *Watch) check() error {
 	switch {
 	case !x.isSilent():
 		return nil
-	case x.age() >= x.end() && x.delivery > 0:
+	case x.age() >= x.end() && x.delivery > 0 && x.overtaken:
 		return ErrProbeLost
 	case x.age() >= x.end(), x.age() >= x.tolerance && !w.established:
 		return driver.ErrSilent
@@ -288,7 +291,7 @@ func (w *Watch) check() error {
 
 // noteArrival gives a socket whose send queue is invisible the benefit of the doubt. The caller holds the lock.
 func (w *Watch) noteArrival(x *wait) {
-	if time.Since(x.probed) >= writeTime && w.socket.sendQueue() != unacknowledged {
-		x.mayHaveArrived = true
+	if !x.mayHaveArrived() && time.Since(x.probed) >= writeTime && w.socket.sendQueue() != unacknowledged {
+		x.arrived = time.Now()
 	}
 }

@@ -30,7 +30,8 @@ const never = 60
 
 var (
 	none       = (*Watch).NoneResponds
-	event      = (*Watch).Received
+	event      = func(w *Watch) { w.Received(time.Now()) }
+	backlog    = func(w *Watch) { w.Received(time.Now().Add(-20 * time.Second)) }
 	other      = func(w *Watch) { w.OtherResponded(0, 0) }
 	steady     = func(w *Watch) { w.OtherResponded(0, time.Hour) }
 	scout      = func(w *Watch) { w.Scouted(Scout{Works: true}) }
@@ -93,6 +94,8 @@ func TestEndOfAConnectionWithAnOutstandingProbe(t *testing.T) {
 		"the line flaps":             {cutOff, script{1.6: ownScout, 6: ownFails}, 40, driver.ErrSilent},
 		"the switch has restarted":   {cutOff, script{2: none, 9: restart}, 9, driver.ErrSilent},
 		"events without a response":  {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
+		"a backlog on a narrow line": {paused, script{2: none, 12: scout, 13: backlog, 17: backlog}, 18, driver.ErrSilent},
+		"events behind a backlog":    {paused, script{2: none, 12: scout, 13: backlog, 17: event}, 18, ErrProbeLost},
 		"events in a one-way cut":    {cutOff, script{2: none, 12: scout, 13: event}, 25.3, driver.ErrSilent},
 		"events in a tunnel":         {tunnel, script{2: none, 12: scout, 13: event}, 25.3, ErrProbeLost},
 		"the tunnel's probe is late": {tunnel, script{2: none, 12: scout, 13: event, 24: response}, never, driver.ErrClosed},
