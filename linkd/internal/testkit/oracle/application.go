@@ -95,7 +95,10 @@ func (r receipt) hasState(state string) bool { return strings.Contains(r.text, `
 // skippedReady counts the messages at the start of want that got lacks if its agent has stayed busy after a call:
 // ready, and the busy of a following call. before has the earlier messages.
 func skippedReady(before, got, want []receipt) int {
-	afterCall := len(before) == 0 || before[len(before)-1].hasState("busy")
+	afterCall := !startsWith(got, "busy") // which would be no change
+	if len(before) > 0 {
+		afterCall = before[len(before)-1].hasState("busy")
+	}
 	var skipped []string
 	switch {
 	case afterCall && startsWith(want, "ready", "busy"):

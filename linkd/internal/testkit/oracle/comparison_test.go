@@ -167,11 +167,12 @@ func TestAgentLacksReadyOnlyAfterACall(t *testing.T) {
 		"before a call":      {"busy wrap_up", "busy ready busy wrap_up", waiving(promise.ReadyAfterCall), true},
 		"after a wrap-up":    {"wrap_up not_ready", "wrap_up ready not_ready", waiving(promise.ReadyAfterCall), false},
 		"as the final state": {"busy", "busy ready", waiving(promise.ReadyAfterCall), false},
+		"from another state": {"busy", "ready busy", waiving(promise.ReadyAfterCall, promise.SamePassingStates), true},
 	} {
 		transcript := func(states string) *Transcript {
 			t := new(Transcript)
 			for state := range strings.FieldsSeq(states) {
-				t.AddApplicationEvent(`{"type":"agent.changed","agent":{"dn":"1000","state":"` + state + `"}}`)
+				t.AddApplicationEvent(`{"type":"agent.changed","time":"2000-01-01T00:00:00Z","agent":{"dn":"1000","state":"` + state + `"}}`)
 			}
 			return t
 		}
