@@ -93,8 +93,9 @@ func (o *Options) links() int {
 func (o *Options) limited() bool { return o.has(OneAssociation, OneMonitor, TwoMonitors, FewMonitors) }
 
 // movesOffTunnelsWithAGap reports whether a leader that tunnels will hand over to a standby that lacks monitors.
+// With a second link it stays, because its spare is reopened without the tunnel.
 func (o *Options) movesOffTunnelsWithAGap() bool {
-	return o.has(OneMonitor, TwoMonitors, FewMonitors) && !o.has(Cold) && !o.Island
+	return o.has(OneMonitor, TwoMonitors, FewMonitors) && !o.has(Cold) && !o.Island && o.links() == 1
 }
 
 // hot reports whether every standby can have all monitors.
