@@ -182,6 +182,9 @@ func (g *Graph) update(c *Call, device string, w detail) {
 	if first && !g.AsReleased() { // the state ignores variables that are set while no party is monitored
 		c.unsent = slices.Sorted(maps.Keys(c.Variables))
 	}
+	if first {
+		g.replaceGoneCaller(c, device)
+	}
 	if typ == fsmpb.EventType_ESTABLISHED && first {
 		// The call is new to all monitors, so it must begin with Delivered.
 		g.report(c, fsmpb.EventType_DELIVERED, device, detail{last: w.last, more: func(e *fsmpb.CallEvent) {

@@ -180,6 +180,22 @@ func (g *Graph) leaveCall(c *Channel, w detail) {
 	g.update(of, app, detail{})
 }
 
+// levelGoneCallers is the feature level from which a call that returns to the monitors names a present caller.
+const levelGoneCallers = 18
+
+// replaceGoneCaller precedes the event by which a call returns to a monitored device. The state takes a new
+// call's caller for one of its parties, and no event would clear one that has left. It knows the parties of a
+// followed call.
+func (g *Graph) replaceGoneCaller(c *Call, device string) {
+	hasLeft := c.Part(c.Calling) == nil && slices.Contains(c.left, c.Calling)
+	if !hasLeft || c.followed || !g.Wanted(c.Calling) || !g.at(levelGoneCallers) {
+		return
+	}
+	if others := c.Talking(device); len(others) > 0 {
+		c.Calling = others[0]
+	}
+}
+
 // levelClearedCallers is the feature level from which no call continues with a party that a client has cleared.
 const levelClearedCallers = 17
 
