@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -25,6 +26,7 @@ import (
 var (
 	errBehind  = errors.New("the link's earlier events could not be committed in time")
 	errDeposed = errors.New("this node is no longer the leader")
+	errOutdone = errors.New("another link has the events that it lacks")
 )
 
 // attach has the connection deliver its facts to the sink. It does so only once, because a connection
@@ -136,10 +138,27 @@ func (t *tenure) consult(ctx context.Context) error {
 		if err := t.c.conn.Err(); err != nil {
 			return err
 		}
+		if t.isOutdone() {
+			return errOutdone
+		}
 		if !t.awaitsResponse(time.Since(began)) {
 			return nil
 		}
 	}
+}
+
+// isOutdone reports whether a new selection would avoid the gap that this one leaves. A link that was selected
+// during a silence shows only afterwards whether it has kept its monitors. The placer cannot notice that,
+// because it compares the best link of each node.
+func (t *tenure) isOutdone() bool {
+	own := t.c.link
+	if t.state.Handover != phase.Abrupt || t.c.composite() != nil || t.c.proof.Continues(t.m.o.Replica.View()) {
+		return false
+	}
+	return slices.ContainsFunc(t.leader.ranked(), func(l *link) bool {
+		s := l.status(health.WithCover)
+		return l != own && s.Role.StandsBy() && s.May(health.TakeOver) && s.Covers && !s.Eventless
+	})
 }
 
 // awaitsResponse reports whether the claim must wait for the switch. The surveys close a link without a response

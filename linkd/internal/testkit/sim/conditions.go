@@ -91,6 +91,12 @@ func (s *situation) losesLinkAfterAFailover() bool {
 	return s.o.hot() && s.keepsQuorum() && first >= 0 && slices.ContainsFunc(faults[first+1:], s.strikesAnyLink)
 }
 
+// leavesOnlyASilentSpare reports whether the leader is the only keeper, and cannot notice that one of its links fails.
+func (s *situation) leavesOnlyASilentSpare() bool {
+	isOnlyKeeper := s.keepers() == 1 && !s.harms(s.leader)
+	return s.o.hot() && isOnlyKeeper && s.e.has(SwitchUnreachable) && slices.ContainsFunc(s.e, s.strikesAnyLink)
+}
+
 // disturbsIsland reports whether a fault takes the island's node, or needs a standby on another node. So does a
 // switchover while the link is silent, because no new connection can overlap the old one.
 func (s *situation) disturbsIsland() bool {

@@ -82,6 +82,18 @@ var lossExceptions = []exception{
 		reason: knownFault("After a failover, standbys can change links"),
 	},
 	{
+		name: "late-notice-of-a-refusal", check: promise.NoLoss, reach: fromFirstFault,
+		when: func(s *situation) bool {
+			return s.lag > 0 && s.e.has(LinkRefuses) && s.e.silencesSwitch() && s.harms(s.leader)
+		},
+		reason: knownFault("With late monitors, a new leader can select a link that has begun to refuse work"),
+	},
+	{
+		name: "reset-relies-on-a-dead-link", check: promise.NoLoss, reach: fromFirstFault,
+		when:   (*situation).leavesOnlyASilentSpare,
+		reason: knownFault("If the only standby link fails while the switch is unreachable"),
+	},
+	{
 		name: "failover-to-a-stopped-xsp", check: promise.NoLoss, reach: fromFirstFault,
 		when: func(s *situation) bool {
 			return s.o.has(OwnSubscriptions) && s.e.has(LinkStopsEvents) && (s.harms(s.leader) || s.moves() > 0)

@@ -112,6 +112,18 @@ func TestSwitchoverDoesNotClaimALinkThatHasJustBegunToRefuse(t *testing.T) {
 	}
 }
 
+// The new leader selects a link while the switch pauses, and learns only afterwards which one has lost its monitors.
+func TestFailoverInAPauseLeavesALinkThatRefuses(t *testing.T) {
+	for link := range 2 {
+		r := mustHold(t, Options{Seed: 1, Traits: []Trait{TwoLinks}, Episodes: []Episode{
+			{{SwitchPause, 0, 0, 4400, 0}, {LinkRefuses, 0, 100, 2000, link}, {Crash, 0, 2500, 4000, 0}},
+		}})
+		if r.Resynced+r.Needless > 0 {
+			t.Errorf("link %d refused work, and the client received messagesLost", link)
+		}
+	}
+}
+
 // A refusal of everything does not show that the caller has left, so the next link sends the selection again.
 func TestRouteSelectionOutlivesARefusingLink(t *testing.T) {
 	short.Skip(t)
