@@ -24,9 +24,9 @@ import (
 // This file has a tenure's actions up to its claim. Package phase defines them, and their order.
 
 var (
-	errBehind  = errors.New("the link's earlier events could not be committed in time")
-	errDeposed = errors.New("this node is no longer the leader")
-	errOutdone = errors.New("another link has the events that it lacks")
+	errBehind      = errors.New("the link's earlier events could not be committed in time")
+	errDeposed     = errors.New("this node is no longer the leader")
+	errOtherCovers = errors.New("another link has events that this link lacks")
 )
 
 // attach has the connection deliver its facts to the sink. It does so only once, because a connection
@@ -138,8 +138,8 @@ func (t *tenure) consult(ctx context.Context) error {
 		if err := t.c.conn.Err(); err != nil {
 			return err
 		}
-		if t.isOutdone() {
-			return errOutdone
+		if t.otherLinkCovers() {
+			return errOtherCovers
 		}
 		if !t.awaitsResponse(time.Since(began)) {
 			return nil
@@ -147,17 +147,18 @@ func (t *tenure) consult(ctx context.Context) error {
 	}
 }
 
-// isOutdone reports whether a new selection would avoid the gap that this one leaves. A link that was selected
+// otherLinkCovers reports whether a new selection would avoid the gap that this one leaves. A link that was selected
 // during a silence shows only afterwards whether it has kept its monitors. The placer cannot notice that,
 // because it compares the best link of each node.
-func (t *tenure) isOutdone() bool {
-	own := t.c.link
-	if t.state.Handover != phase.Abrupt || t.c.composite() != nil || t.c.proof.Continues(t.m.o.Replica.View()) {
+func (t *tenure) otherLinkCovers() bool {
+	covers := t.earlier != nil || t.c.proof.Continues(t.m.o.Replica.View())
+	if covers || t.state.Handover != phase.Abrupt || t.c.composite() != nil {
 		return false
 	}
 	return slices.ContainsFunc(t.leader.ranked(), func(l *link) bool {
 		s := l.status(health.WithCover)
-		return l != own && s.Role.StandsBy() && s.May(health.TakeOver) && s.Covers && !s.Eventless
+		works := s.May(health.TakeOver) && !s.IsUnresponsive() && !s.Eventless
+		return works && s.Role.StandsBy() && s.Covers
 	})
 }
 

@@ -184,15 +184,14 @@ func (g *Graph) leaveCall(c *Channel, w detail) {
 const levelGoneCallers = 18
 
 // replaceGoneCaller precedes the event by which a call returns to a monitored device. The state takes a new
-// call's caller for one of its parties, and no event would clear one that has left. It knows the parties of a
-// followed call.
+// call's caller for one of its parties, and no event would clear one that has left.
 func (g *Graph) replaceGoneCaller(c *Call, device string) {
 	hasLeft := c.Part(c.Calling) == nil && slices.Contains(c.left, c.Calling)
-	if !hasLeft || c.followed || !g.Wanted(c.Calling) || !g.at(levelGoneCallers) {
+	if !hasLeft || !g.Wanted(c.Calling) || !g.at(levelGoneCallers) {
 		return
 	}
-	if others := c.Talking(device); len(others) > 0 {
-		c.Calling = others[0]
+	if other := slices.IndexFunc(c.Parts, func(x *Part) bool { return x.Device != device }); other >= 0 {
+		c.Calling = c.Parts[other].Device
 	}
 }
 

@@ -59,10 +59,12 @@ type wait struct {
 	delivery time.Duration
 	// mayBeOneWay is true if the send queue was invisible then. Each direction has its own retransmissions.
 	mayBeOneWay bool
-	// arrived is when TCP had acknowledged the probe, or could have if that cannot be seen; zero: not yet.
+	// arrived is when the probe was first seen to be acknowledged, or is zero. An invisible send queue counts as empty.
 	arrived time.Time
-	// overtaken is true if an event that occurred after that has been received. An earlier event is only a backlog.
+	// overtaken is true if an event that occurred after that has been received.
 	overtaken bool
+	// lastEvent is when the last event was received.
+	lastEvent time.Duration
 	// reopened is since when scouts have worked on the connection's own route; 0: the last one has not.
 	reopened time.Duration
 	// forgotten is true if that route has worked throughout a retransmission that did not arrive.
@@ -101,6 +103,9 @@ func (w *wait) noneResponds() {
 }
 
 func (w *wait) mayHaveArrived() bool { return !w.arrived.IsZero() }
+
+// isBehindBacklog reports whether the response may only be late, because older events are still arriving.
+func (w *wait) isBehindBacklog() bool { return !w.overtaken && w.age()-w.lastEvent < After }
 
 // mayBeForgotten reports whether the silence is the network's, which the driver's tolerance is not meant for.
 // A driver without keepalives has asked never to give a connection up.

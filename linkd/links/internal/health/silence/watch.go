@@ -18,7 +18,7 @@ const (
 // Forever is a tolerance with which silence never ends a connection.
 const Forever = 100_000 * time.Hour
 
-// ErrProbeLost ends a connection that delivers new events again after an outage, but not the response to its
+// ErrProbeLost ends a connection that delivers messages again after an outage, but not the response to its
 // probe. The switch may have dropped events too.
 var ErrProbeLost = fmt.Errorf("%w, although it sends events again", driver.ErrSilent)
 
@@ -97,6 +97,7 @@ func (w *Watch) Responded(at time.Time) {
 // Received notes an event that does not count as a response. occurred is its time by this node's clock.
 func (w *Watch) Received(occurred time.Time) {
 	w.duringWait(func(x *wait) {
+		x.lastEvent = x.age()
 		if x.mayHaveArrived() && occurred.After(x.arrived) {
 			x.overtaken = true
 		}
@@ -277,7 +278,7 @@ func (w *Watch) check() error {
 	switch {
 	case !x.isSilent():
 		return nil
-	case x.age() >= x.end() && x.delivery > 0 && x.overtaken:
+	case x.age() >= x.end() && x.delivery > 0 && !x.isBehindBacklog():
 		return ErrProbeLost
 	case x.age() >= x.end(), x.age() >= x.tolerance && !w.established:
 		return driver.ErrSilent

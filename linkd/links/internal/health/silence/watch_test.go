@@ -95,6 +95,7 @@ func TestEndOfAConnectionWithAnOutstandingProbe(t *testing.T) {
 		"the switch has restarted":   {cutOff, script{2: none, 9: restart}, 9, driver.ErrSilent},
 		"events without a response":  {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
 		"a backlog on a narrow line": {paused, script{2: none, 12: scout, 13: backlog, 17: backlog}, 18, driver.ErrSilent},
+		"a backlog that ends":        {paused, script{2: none, 12: scout, 13: backlog}, 18, ErrProbeLost},
 		"events behind a backlog":    {paused, script{2: none, 12: scout, 13: backlog, 17: event}, 18, ErrProbeLost},
 		"events in a one-way cut":    {cutOff, script{2: none, 12: scout, 13: event}, 25.3, driver.ErrSilent},
 		"events in a tunnel":         {tunnel, script{2: none, 12: scout, 13: event}, 25.3, ErrProbeLost},
