@@ -94,14 +94,6 @@ var lossExceptions = []exception{
 		reason: knownFault("If the only standby link fails while the switch is unreachable"),
 	},
 	{
-		name: "line-flaps-after-a-pause", check: promise.NoLoss, reach: fromFirstFault,
-		when: func(s *situation) bool {
-			outages := len(s.e) - len(s.e.without(SwitchUnreachable))
-			return s.e.has(SwitchPause) && outages > 1
-		},
-		reason: knownFault("If the line to a paused switch fails, returns briefly and fails again"),
-	},
-	{
 		name: "failover-to-a-stopped-xsp", check: promise.NoLoss, reach: fromFirstFault,
 		when: func(s *situation) bool {
 			return s.o.has(OwnSubscriptions) && s.e.has(LinkStopsEvents) && (s.harms(s.leader) || s.moves() > 0)

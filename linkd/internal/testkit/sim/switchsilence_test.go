@@ -193,3 +193,14 @@ func TestPauseDuringAResyncRepairsEachDeviceOnce(t *testing.T) {
 	}
 	mustHold(t, o)
 }
+
+// The switch has acknowledged the probe, and a scout works between two outages. The second one delays the response.
+func TestLineThatFlapsAfterAPauseCostsNoEvent(t *testing.T) {
+	var episodes []Episode
+	for _, at := range []int{0, 250, 500, 750} { // the probes have a rhythm of their own
+		episodes = append(episodes, Episode{
+			{SwitchPause, 0, at, 2500, 0}, {SwitchUnreachable, 0, at + 2000, 2000, 0}, {SwitchUnreachable, 0, at + 5400, 6000, 0},
+		})
+	}
+	onEachSwitch(t, map[string]Options{"one link": {Episodes: episodes}}, wantNoGap)
+}

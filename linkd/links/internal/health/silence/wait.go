@@ -67,8 +67,8 @@ type wait struct {
 	lastEvent time.Duration
 	// reopened is since when scouts have worked on the connection's own route; 0: the last one has not.
 	reopened time.Duration
-	// forgotten is true if that route has worked throughout a retransmission that did not arrive.
-	forgotten bool
+	// missedRetransmission is true if that route has worked throughout a retransmission that did not arrive.
+	missedRetransmission bool
 }
 
 // limitFor returns the wait's limit on a path with a round trip.
@@ -111,17 +111,18 @@ func (w *wait) isBehindBacklog() bool { return !w.overtaken && w.age()-w.lastEve
 // A driver without keepalives has asked never to give a connection up.
 func (w *wait) mayBeForgotten() bool { return !w.mayHaveArrived() && w.tolerance < Forever }
 
-// routeWorks reports whether further scouts could show that the connection is forgotten.
+// routeWorks reports whether further scouts could show that the connection will not resume. One scout cannot,
+// because the route can fail again before TCP retransmits the probe or its response.
 func (w *wait) routeWorks() (again bool) {
 	w.limit = Longest
-	if !w.mayBeForgotten() {
+	if w.delivery > 0 || w.tolerance >= Forever {
 		return false
 	}
 	if w.reopened == 0 {
 		w.reopened = w.age()
 	}
-	w.forgotten = w.age() >= max(retransmittedBy(w.reopened), forgottenAfter)
-	return !w.forgotten
+	w.missedRetransmission = w.age() >= retransmittedBy(w.reopened)
+	return !w.missedRetransmission
 }
 
 // routeFails makes the earlier scouts on the connection's own route void, because the outage has gone on.
@@ -144,7 +145,9 @@ func (w *wait) expectedBy() time.Duration {
 		return max(w.delivery+catchUp, retransmitted)
 	case w.delivery > 0:
 		return w.delivery + catchUp
-	case w.reopened > 0 && w.mayBeForgotten(): // the outage may have resumed, so the next scouts decide
+	case w.missedRetransmission:
+		return 0
+	case w.reopened > 0: // the outage may have resumed, so the next scouts decide
 		return w.limit
 	}
 	return retransmitted
@@ -155,8 +158,8 @@ func (w *wait) isExpected() bool { return w != nil && w.age() < w.expectedBy() }
 
 // end returns when the connection is given up.
 func (w *wait) end() time.Duration {
-	if w.forgotten {
-		return 0
+	if w.missedRetransmission && w.mayBeForgotten() {
+		return forgottenAfter
 	}
 	return max(w.tolerance, w.expectedBy())
 }

@@ -92,6 +92,8 @@ func TestEndOfAConnectionWithAnOutstandingProbe(t *testing.T) {
 		"its route recovers last":    {cutOff, script{2: none, 29: ownScout}, 40, driver.ErrSilent},
 		"the first scout works":      {cutOff, script{1.5: none, 1.6: ownScout, 2: none, 5: ownScout}, 5, driver.ErrSilent},
 		"the line flaps":             {cutOff, script{1.6: ownScout, 6: ownFails}, 40, driver.ErrSilent},
+		"it flaps after a pause":     {paused, script{2.3: ownScout, 6.5: ownFails}, 40, driver.ErrSilent},
+		"the switch is only slow":    {paused, script{1.6: ownScout, 4.6: ownScout}, 5, driver.ErrSilent},
 		"the switch has restarted":   {cutOff, script{2: none, 9: restart}, 9, driver.ErrSilent},
 		"events without a response":  {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
 		"a backlog on a narrow line": {paused, script{2: none, 12: scout, 13: backlog, 17: backlog}, 18, driver.ErrSilent},
