@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -32,8 +33,16 @@ type scouts struct {
 
 // scout has its result once done is closed.
 type scout struct {
-	done     chan struct{}
-	works    bool
+	done chan struct{}
+	scoutResult
+}
+
+type scoutResult struct {
+	works bool
+	// connected is true if the route has worked, even if the switch has then refused or been slow.
+	connected bool
+	// denied is true if the switch has rejected the login.
+	denied   bool
 	instance silence.Instance
 }
 
@@ -94,15 +103,19 @@ func (l *link) ways() []string {
 	return []string{l.m.requiredTunnel(c.sw)}
 }
 
-// scoutUntilItWorks goes on along the connection's own route for as long as its Watch asks for that.
+// scoutUntilItWorks goes on along the connection's own route for as long as its Watch asks for that. A rejected
+// login could lock the account, so it is not repeated, and its result stands.
 func (c *connection) scoutUntilItWorks(ctx context.Context, l *link, via string) {
+	var s *scout
 	for ; ctx.Err() == nil; clock.Sleep(ctx, scoutEvery) {
 		r := route{l.config.Load().Address, via}
-		s := l.awaitScout(ctx, r)
+		if s == nil || !s.denied {
+			s = l.awaitScout(ctx, r)
+		}
 		if ctx.Err() != nil {
 			return
 		}
-		result := silence.Scout{Works: s.works, OwnRoute: r == route{c.config.Address, c.via}}
+		result := silence.Scout{Works: s.works, Connected: s.connected, OwnRoute: r == route{c.config.Address, c.via}}
 		if r.address == c.config.Address {
 			result.Instance = s.instance
 		}
@@ -117,7 +130,7 @@ func (c *connection) scoutUntilItWorks(ctx context.Context, l *link, via string)
 func (l *link) awaitScout(ctx context.Context, r route) *scout {
 	s, isNew := l.m.scouts.join(r)
 	if isNew {
-		s.works, s.instance = l.scout(ctx, r.via)
+		s.scoutResult = l.scout(ctx, r.via)
 		close(s.done)
 		time.AfterFunc(scoutEvery/2, func() { l.m.scouts.forget(r) })
 	}
@@ -128,29 +141,34 @@ func (l *link) awaitScout(ctx context.Context, r route) *scout {
 	return s
 }
 
-// scout opens and closes one connection. A rejected login is a response too, and must not be repeated.
-func (l *link) scout(ctx context.Context, via string) (works bool, instance silence.Instance) {
+// scout opens and closes one connection. A rejected login is a response too.
+func (l *link) scout(ctx context.Context, via string) scoutResult {
 	c := l.config.Load()
 	d, err := l.m.driverOf(c)
 	if err != nil {
-		return false, instance
+		return scoutResult{}
 	}
 	own := l.driverLink(c, via)
 	own.Shared, own.Siblings, own.Memory, own.Relay = nil, nil, nil, nil
 	own.Logger = hclog.NewNullLogger()
 	own.Password = func() (string, error) { return l.m.password(c.Switch) }
-	own.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+	var connected atomic.Bool
+	own.Dial = func(ctx context.Context, address string) (conn net.Conn, err error) {
 		if via != "" {
-			return l.m.dialThrough(ctx, via, l.name, address)
+			conn, err = l.m.dialThrough(ctx, via, l.name, address)
+		} else {
+			conn, err = l.m.dial(ctx, address)
 		}
-		return l.m.dial(ctx, address)
+		connected.Store(err == nil)
+		return conn, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)
 	defer cancel()
 	conn, err := d.Open(ctx, own)
 	if err != nil {
-		return errors.Is(err, driver.ErrDenied), instance
+		denied := errors.Is(err, driver.ErrDenied)
+		return scoutResult{works: denied, connected: connected.Load(), denied: denied}
 	}
 	defer conn.Close()
-	return conn.Usable(), contract.ConnOf(conn).Abilities().Silence.State().Instance
+	return scoutResult{works: conn.Usable(), connected: true, instance: contract.ConnOf(conn).Abilities().Silence.State().Instance}
 }

@@ -165,7 +165,7 @@ func (w *wait) end() time.Duration {
 }
 
 // needsScout reports whether only a new connection can end the wait before its limit. For a switch that is
-// merely slow, it is due so early that its success does so at the tolerance.
+// merely slow, it is due so early that the wait can end at about the tolerance.
 func (w *wait) needsScout() bool {
 	switch {
 	case !w.isUndecided():

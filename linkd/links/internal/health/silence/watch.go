@@ -131,6 +131,8 @@ func (w *Watch) NoneResponds() { w.duringWait((*wait).noneResponds) }
 // Scout is the result of a new connection.
 type Scout struct {
 	Works bool
+	// Connected is true if its route has worked, even if it has not.
+	Connected bool
 	// OwnRoute is true if it has taken the silent connection's route.
 	OwnRoute bool
 	// Instance is its State.Instance if it has the same address.
@@ -140,11 +142,14 @@ type Scout struct {
 // Scouted takes a scout's result, and reports whether its route needs another.
 //
 // A firewall that has forgotten the connection drops its packets, and passes those of new ones. Scouts on the
-// connection's own route show that, if they all work while TCP retransmits the probe in vain.
+// connection's own route show that, if they all work while TCP retransmits the probe in vain. They also show
+// if the route fails again before that. Once the probe has arrived, a switch that refuses or delays a later scout
+// is no such failure.
 func (w *Watch) Scouted(s Scout) (again bool) {
 	again = !s.Works
 	w.duringSilence(func(x *wait) {
-		if !s.Works {
+		routeStillWorks := s.Connected && s.OwnRoute && x.reopened > 0 && x.mayHaveArrived()
+		if !s.Works && !routeStillWorks {
 			if s.OwnRoute {
 				x.routeFails()
 			}

@@ -42,6 +42,7 @@ var (
 	answered   = func(w *Watch) { w.Sent(time.Now().Add(10 * time.Second))() }
 	delivered  = func(w *Watch) { w.Delivered(time.Now()) }
 	ownFails   = func(w *Watch) { w.Scouted(Scout{OwnRoute: true}) }
+	ownRefused = func(w *Watch) { w.Scouted(Scout{Connected: true, OwnRoute: true}) }
 	ownScout   = func(w *Watch) { w.Scouted(Scout{Works: true, OwnRoute: true, Instance: Instance{ID: "first"}}) }
 
 	paused = queued{}
@@ -94,6 +95,8 @@ func TestEndOfAConnectionWithAnOutstandingProbe(t *testing.T) {
 		"the line flaps":             {cutOff, script{1.6: ownScout, 6: ownFails}, 40, driver.ErrSilent},
 		"it flaps after a pause":     {paused, script{2.3: ownScout, 6.5: ownFails}, 40, driver.ErrSilent},
 		"the switch is only slow":    {paused, script{1.6: ownScout, 4.6: ownScout}, 5, driver.ErrSilent},
+		"it refuses later scouts":    {paused, script{1.6: ownScout, 2.6: ownRefused, 4.6: ownRefused}, 5, driver.ErrSilent},
+		"it refuses all scouts":      {paused, script{1.6: ownRefused, 4.6: ownRefused}, 30, driver.ErrSilent},
 		"the switch has restarted":   {cutOff, script{2: none, 9: restart}, 9, driver.ErrSilent},
 		"events without a response":  {paused, script{2: none, 12: scout, 13: event}, 18, ErrProbeLost},
 		"a backlog on a narrow line": {paused, script{2: none, 12: scout, 13: backlog, 17: backlog}, 18, driver.ErrSilent},
