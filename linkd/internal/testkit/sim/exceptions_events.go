@@ -177,4 +177,9 @@ var comparisons = []exception{
 		when:   always,
 		reason: withheld("guarantees.md", "the current state, as after any OPEN_REQ"),
 	},
+	{
+		name: "secrets-of-a-dead-node", check: promise.SameSecrets,
+		when:   func(s *situation) bool { return s.harms(s.leader) },
+		reason: knownFault("Passwords and digits that only the dead node held are gone"),
+	},
 }
