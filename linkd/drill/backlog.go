@@ -16,9 +16,9 @@ const (
 	backlogBudget = time.Minute
 )
 
-// awaitBacklog waits until what the switch has sent so far is applied on every node, so that a
-// comparison does not take a slow machine for a lost event. Errors end the wait: the comparison's
-// own requests report them.
+// awaitBacklog waits until what the switch has sent so far is applied on every node and read by every
+// T-Server, so that a comparison does not take a slow machine for a lost event. Errors end the wait: the
+// comparison's own requests report them.
 func (s Sides) awaitBacklog(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, backlogLimit)
 	defer cancel()
@@ -42,6 +42,9 @@ func (s Sides) awaitBacklog(ctx context.Context) {
 			index, err := applied(node)
 			return err != nil || index >= newest
 		})
+	}
+	for _, t := range s.TServers {
+		_ = t.Ask(ctx, "RequestSystemStatus", "") // the response follows the events that it has not read yet
 	}
 }
 
