@@ -37,8 +37,8 @@ race simulate-race: export GORACE = suppressions='$(CURDIR)/linkd/internal/clust
 # costs a minute at the first build, which go run and the tests do without.
 PGO := cmd/linkd/linkd.pgo
 
-# The commit of the last release, 0.17, whose nodes must work together with this tree's.
-RELEASE := 2de24d34
+# The commit of the last release, 0.18, whose nodes must work together with this tree's.
+RELEASE := 1d156d8e
 
 # How long each fuzz test runs, and how often the soak repeats its tests.
 FUZZTIME ?= 20s

@@ -3,10 +3,10 @@ package state
 import "fmt"
 
 // MaxLevel is the highest feature level that this build understands.
-const MaxLevel = 18
+const MaxLevel = 19
 
 // Each constant is the feature level from which one behaviour applies. Below it the old behaviour
-// stays, so that nodes of two releases agree and old logs replay. Levels up to 17 are closed.
+// stays, so that nodes of two releases agree and old logs replay. Levels up to 18 are closed.
 const (
 	LevelRedelivery         = 2 // facts carry event IDs, renamed call IDs and per-device gaps
 	LevelLinkageHistory     = 2 // a call is found by every linkage ID that it ever had

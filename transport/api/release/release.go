@@ -4,7 +4,7 @@ import "runtime/debug"
 
 // Version is the version of the programs and packages. The Makefile reads this line. The minor
 // number is fsm.MaxLevel.
-const Version = "0.18.0"
+const Version = "0.19.0"
 
 // Commit returns the commit that the program was built from; empty if the build did not record it.
 func Commit() string {
