@@ -31,7 +31,7 @@ func pictureOf(k *cluster, domain string) *picture {
 // During a rolling upgrade, nodes of both releases must derive the same facts and read each other's
 // checkpoints. The checksums were made by each release's own driver, and never change.
 func TestClosedLevelsHaveTheFactsAndNotesOfTheirReleases(t *testing.T) {
-	for _, level := range []uint32{13, 15, 16, 17} {
+	for _, level := range []uint32{13, 15, 16, 17, 18} {
 		compareWithRelease(t, level)
 	}
 }
