@@ -3,8 +3,9 @@
 BUF         := go run github.com/bufbuild/buf/cmd/buf@v1.76.0
 STATICCHECK := go run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 APIDIFF     := go run golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
-NFPM        := go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
 GO_LICENSES := github.com/google/go-licenses/v2@v2.0.1
+# nfpm 2.49.2 needs a version of github.com/anchore/ar that could not be downloaded.
+NFPM := go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 
 VERSION := $(shell sed -n 's/^const Version = "\(.*\)"/\1/p' transport/api/release/release.go)
 
@@ -31,6 +32,7 @@ PROGRAMS := HOLDLINE_BIN=$(CURDIR)/bin/test
 # Where goroutines share things; the race detector makes them several times slower.
 RACE := ./fsm/... ./linkd/... ./ctl/... \
 	$(addprefix ./transport/,ami/... api/... crowd esl/... iolock raftnet/... sipnet switchsim/... syslog tlsfiles xsi)
+race simulate-race: export CGO_ENABLED = 1
 race simulate-race: export GORACE = suppressions='$(CURDIR)/linkd/internal/cluster/consensus/testdata/race-suppressions.txt'
 
 # What a node under load does most: the compiler makes that faster, a tenth in all. It
@@ -64,7 +66,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-long test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate replay simulate-twice simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
+.PHONY: help docs docs-examples build cross dist dist-stage dist-pack test-deb test-packages test test-long test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate replay simulate-twice simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -72,20 +74,36 @@ help: ## this list
 build: $(BIN)/linkd ## build linkd, linkctl and switchsim into bin/
 	$(BUILD) -o $(BIN)/ ./cmd/linkctl ./cmd/switchsim
 
-dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dist/: minutes
+dist: dist-stage ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dist/: minutes
+	set -e; for arch in $(ARCHS); do \
+	  GOOS=linux GOARCH=$$arch $(MAKE) build BIN=dist/$$arch; \
+	  $(MAKE) dist-pack ARCH=$$arch FORMATS='deb rpm'; \
+	  cp LICENSE dist/$$arch; \
+	  tar -czf dist/holdline_$(VERSION)_linux_$$arch.tar.gz README.md CHANGELOG.md CONTRIBUTING.md LICENSE docs -C dist/$$arch linkd linkctl switchsim THIRD_PARTY_NOTICES; \
+	done
+	cd dist && sha256sum *.deb *.rpm *.tar.gz > SHA256SUMS
+
+# Empties dist/, and prepares the parts of the packages that all architectures share.
+dist-stage:
 	rm -rf dist && mkdir -p dist/completion
 	for shell in bash zsh fish; do CGO_ENABLED=0 go run -trimpath ./cmd/linkctl completion $$shell > dist/completion/$$shell || exit 1; done
 	docs/deploy/package/stage.sh
 	GOBIN=$(CURDIR)/bin/tools go install $(GO_LICENSES)
-	set -e; for arch in $(ARCHS); do \
-	  GOOS=linux GOARCH=$$arch $(MAKE) build BIN=dist/$$arch; \
-	  GOOS=linux GOARCH=$$arch docs/deploy/package/notices.sh bin/tools/go-licenses > dist/$$arch/THIRD_PARTY_NOTICES; \
-	  cp LICENSE dist/$$arch; \
-	  export ARCH=$$arch VERSION=$(VERSION); \
-	  for format in deb rpm; do $(NFPM) package --config docs/deploy/package/nfpm.yaml --packager $$format --target dist/; done; \
-	  tar -czf dist/holdline_$(VERSION)_linux_$$arch.tar.gz README.md CHANGELOG.md CONTRIBUTING.md LICENSE docs -C dist/$$arch linkd linkctl switchsim THIRD_PARTY_NOTICES; \
+
+# Packs the programs in dist/ARCH in each of FORMATS.
+dist-pack:
+	GOOS=linux GOARCH=$(ARCH) docs/deploy/package/notices.sh bin/tools/go-licenses > dist/$(ARCH)/THIRD_PARTY_NOTICES
+	set -e; for format in $(FORMATS); do \
+	  ARCH=$(ARCH) VERSION=$(VERSION) $(NFPM) package --config docs/deploy/package/nfpm.yaml --packager $$format --target dist/; \
 	done
-	cd dist && sha256sum *.deb *.rpm *.tar.gz > SHA256SUMS
+
+test-deb: ARCH = $(shell go env GOARCH)
+test-deb: test-programs dist-stage ## pack the tests' programs as make dist does, and run them from the deb; needs dpkg-deb
+	mkdir dist/$(ARCH) && cp bin/test/linkd bin/test/linkctl dist/$(ARCH)
+	$(MAKE) dist-pack ARCH=$(ARCH) FORMATS=deb
+	dpkg-deb --extract dist/*.deb dist/.unpacked
+	dist/.unpacked/usr/bin/linkd version | grep -F $(VERSION)
+	dist/.unpacked/usr/bin/linkctl version | grep -F $(VERSION)
 
 # Less garbage collection saves the compiler and the simulations CPU time.
 test test-long test-quick test-repeat test-programs: export GOGC = 300
@@ -201,8 +219,11 @@ release-linkd: $(OLD)
 release-check: release-linkd test-programs ## a rolling upgrade from the last release under calls, in each of ORDERS
 	$(PROGRAMS) HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
 
-record-release: $(OLD) ## record the last release's Raft logs for TestGoldenRecordings, once: 10 minutes
+record-release: $(OLD) ## record the last release's Raft logs and a data directory, once: 15 minutes
 	fsm/testdata/recorder/record.sh $(OLD) bin/record-$(RELEASE)
+	cd $(OLD) && go build -o ../programs-$(RELEASE)/ ./cmd/linkd ./cmd/linkctl
+	RECORD_PROGRAMS=$(CURDIR)/bin/programs-$(RELEASE) RECORD_LEVEL=$$(sed -n 's/^const MaxLevel = //p' $(OLD)/fsm/internal/state/level.go) \
+	  go test ./linkd/e2e -run TestRecordDataDirectory -count 1 -timeout 20m
 
 record-scenarios: $(OLD) ## record this tree's scenarios for TestGoldenScenarios, with the last release's results: minutes
 	fsm/testdata/recorder/scenarios.sh $(OLD) bin/record-scenarios
