@@ -45,7 +45,7 @@ func expiryOf(m sip.Message) time.Duration {
 // used: it rejects white space and quoted separators that RFC 3261, 25.1 allows.
 func contactsOf(m sip.Message) (all contacts) {
 	usual := expiryOf(m)
-	for _, h := range append(m.GetHeaders("contact"), m.GetHeaders("m")...) {
+	for _, h := range m.GetHeaders("contact") {
 		for _, text := range split(h.Value(), ',') {
 			if c, ok := parseContact(text, usual); ok && len(all) < maxContacts {
 				all = append(all, c)
