@@ -29,6 +29,8 @@ const (
 	LevelDisplayNames = state.LevelDisplayNames // a device can have a display name
 	LevelLoginRetries = state.LevelLoginRetries // links count the logins that the switch rejects without a reason
 
+	LevelRecentEvents = state.LevelRecentEvents // a client without probes receives a report if its node was lost soon after an event
+
 	LevelEventlessLinks = state.LevelEventlessLinks // a link is marked if it sends no events while another does
 	LevelNotes          = state.LevelNotes          // a link driver can replicate notes
 	LevelUserViews      = state.LevelUserViews      // the BroadWorks driver replicates each user's calls and event order

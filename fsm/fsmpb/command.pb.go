@@ -2538,6 +2538,7 @@ type OpenSession struct {
 	Site          string         `protobuf:"bytes,13,opt,name=site,proto3" json:"site,omitempty"`                                 // since feature level 7: of whose route points alone it is asked
 	Gone          []uint64       `protobuf:"varint,12,rep,packed,name=gone,proto3" json:"gone,omitempty"`                         // attachments without one: their time is over, or their node's process has ended
 	NodeLost      []uint64       `protobuf:"varint,14,rep,packed,name=node_lost,json=nodeLost,proto3" json:"node_lost,omitempty"` // level 12: attachments whose node is dead or excluded from the cluster
+	Dismissed     []uint64       `protobuf:"varint,15,rep,packed,name=dismissed,proto3" json:"dismissed,omitempty"`               // level 19: those of node_lost that their node has closed in order
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2666,6 +2667,13 @@ func (x *OpenSession) GetGone() []uint64 {
 func (x *OpenSession) GetNodeLost() []uint64 {
 	if x != nil {
 		return x.NodeLost
+	}
+	return nil
+}
+
+func (x *OpenSession) GetDismissed() []uint64 {
+	if x != nil {
+		return x.Dismissed
 	}
 	return nil
 }
@@ -4998,6 +5006,7 @@ type SessionProgress_Item struct {
 	Unprobed          bool                   `protobuf:"varint,6,opt,name=unprobed,proto3" json:"unprobed,omitempty"`                                            // level 12: see Session
 	NeedsConfirmation bool                   `protobuf:"varint,7,opt,name=needs_confirmation,json=needsConfirmation,proto3" json:"needs_confirmation,omitempty"` // level 13: see Session
 	Loss              string                 `protobuf:"bytes,8,opt,name=loss,proto3" json:"loss,omitempty"`                                                     // level 16: why this client alone may have lost events; empty: it has not
+	RecentEvents      bool                   `protobuf:"varint,9,opt,name=recent_events,json=recentEvents,proto3" json:"recent_events,omitempty"`                // level 19: see Session
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -5086,6 +5095,13 @@ func (x *SessionProgress_Item) GetLoss() string {
 		return x.Loss
 	}
 	return ""
+}
+
+func (x *SessionProgress_Item) GetRecentEvents() bool {
+	if x != nil {
+		return x.RecentEvents
+	}
+	return false
 }
 
 type SignOns_Item struct {
@@ -5399,7 +5415,7 @@ const file_command_proto_rawDesc = "" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x14\n" +
 	"\x05audit\x18\x04 \x01(\bR\x05audit\x12\x1d\n" +
 	"\n" +
-	"for_client\x18\x05 \x01(\bR\tforClient\"\x8a\x03\n" +
+	"for_client\x18\x05 \x01(\bR\tforClient\"\xa8\x03\n" +
 	"\vOpenSession\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -5415,7 +5431,8 @@ const file_command_proto_rawDesc = "" +
 	"\x05since\x18\v \x01(\x04R\x05since\x12\x12\n" +
 	"\x04site\x18\r \x01(\tR\x04site\x12\x12\n" +
 	"\x04gone\x18\f \x03(\x04R\x04gone\x12\x1b\n" +
-	"\tnode_lost\x18\x0e \x03(\x04R\bnodeLost\"\x81\x01\n" +
+	"\tnode_lost\x18\x0e \x03(\x04R\bnodeLost\x12\x1c\n" +
+	"\tdismissed\x18\x0f \x03(\x04R\tdismissed\"\x81\x01\n" +
 	"\rAttachSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
@@ -5432,9 +5449,9 @@ const file_command_proto_rawDesc = "" +
 	"EndSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1b\n" +
-	"\tby_client\x18\x03 \x01(\bR\bbyClient\"\xfc\x02\n" +
+	"\tby_client\x18\x03 \x01(\bR\bbyClient\"\xa1\x03\n" +
 	"\x0fSessionProgress\x12;\n" +
-	"\x05items\x18\x01 \x03(\v2%.holdline.fsm.v1.SessionProgress.ItemR\x05items\x1a\xab\x02\n" +
+	"\x05items\x18\x01 \x03(\v2%.holdline.fsm.v1.SessionProgress.ItemR\x05items\x1a\xd0\x02\n" +
 	"\x04Item\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1e\n" +
 	"\n" +
@@ -5445,7 +5462,8 @@ const file_command_proto_rawDesc = "" +
 	"\tconfirmed\x18\x05 \x01(\v2\x19.holdline.fsm.v1.PositionR\tconfirmed\x12\x1a\n" +
 	"\bunprobed\x18\x06 \x01(\bR\bunprobed\x12-\n" +
 	"\x12needs_confirmation\x18\a \x01(\bR\x11needsConfirmation\x12\x12\n" +
-	"\x04loss\x18\b \x01(\tR\x04loss\"~\n" +
+	"\x04loss\x18\b \x01(\tR\x04loss\x12#\n" +
+	"\rrecent_events\x18\t \x01(\bR\frecentEvents\"~\n" +
 	"\x06Expire\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.holdline.fsm.v1.DeadlineKindR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x15\n" +

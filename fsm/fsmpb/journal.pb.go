@@ -336,7 +336,7 @@ func (x GapList_Trust) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use GapList_Trust.Descriptor instead.
 func (GapList_Trust) EnumDescriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{7, 0}
+	return file_journal_proto_rawDescGZIP(), []int{8, 0}
 }
 
 // CallRecord summarises the feed's records of one call. Its times, like a JournalEvent's, are wall
@@ -1076,7 +1076,7 @@ func (x *JournalEvent) GetMissedFrom() uint32 {
 type Journal struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Switch            string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
-	Epoch             uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"` // log index from which its numbers mean what they mean now
+	Epoch             uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"` // log index from which its numbers mean what they mean now; level 19: or the log time at the end of an outage
 	Events            *Span                  `protobuf:"bytes,3,opt,name=events,proto3" json:"events,omitempty"`
 	Ended             *Span                  `protobuf:"bytes,4,opt,name=ended,proto3" json:"ended,omitempty"`
 	Down              bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`                                                       // the last event about the link was SWITCH_DOWN
@@ -1086,12 +1086,13 @@ type Journal struct {
 	Erased            uint64                 `protobuf:"varint,9,opt,name=erased,proto3" json:"erased,omitempty"`                                                   // level 13: the number of ended calls that Erase has removed
 	EndedBeforeIsland uint64                 `protobuf:"varint,20,opt,name=ended_before_island,json=endedBeforeIsland,proto3" json:"ended_before_island,omitempty"` // level 13, on an island: ended.last when it began
 	// Level 14.
-	Outages       []*Outage `protobuf:"bytes,30,rep,name=outages,proto3" json:"outages,omitempty"`                                     // disjoint, oldest first; only the last can be open
-	UnsureFromMs  int64     `protobuf:"varint,31,opt,name=unsure_from_ms,json=unsureFromMs,proto3" json:"unsure_from_ms,omitempty"`    // while the link changes: the wall time of the last event before that
-	LinkChangedMs int64     `protobuf:"varint,40,opt,name=link_changed_ms,json=linkChangedMs,proto3" json:"link_changed_ms,omitempty"` // while unsure_from_ms is set: the steady time at which the change began
-	SeenUntilMs   int64     `protobuf:"varint,41,opt,name=seen_until_ms,json=seenUntilMs,proto3" json:"seen_until_ms,omitempty"`       // the steady time at which the last outage was noticed
-	EndedEpoch    uint64    `protobuf:"varint,32,opt,name=ended_epoch,json=endedEpoch,proto3" json:"ended_epoch,omitempty"`            // log index of the last Restore that has renumbered the ended calls
-	HasTrunk      bool      `protobuf:"varint,50,opt,name=has_trunk,json=hasTrunk,proto3" json:"has_trunk,omitempty"`                  // level 15: a call has been joined across a trunk between its servers
+	Outages       []*Outage   `protobuf:"bytes,30,rep,name=outages,proto3" json:"outages,omitempty"`                                     // disjoint, oldest first; only the last can be open
+	UnsureFromMs  int64       `protobuf:"varint,31,opt,name=unsure_from_ms,json=unsureFromMs,proto3" json:"unsure_from_ms,omitempty"`    // while the link changes: the wall time of the last event before that
+	LinkChangedMs int64       `protobuf:"varint,40,opt,name=link_changed_ms,json=linkChangedMs,proto3" json:"link_changed_ms,omitempty"` // while unsure_from_ms is set: the steady time at which the change began
+	SeenUntilMs   int64       `protobuf:"varint,41,opt,name=seen_until_ms,json=seenUntilMs,proto3" json:"seen_until_ms,omitempty"`       // the steady time at which the last outage was noticed
+	EndedEpoch    uint64      `protobuf:"varint,32,opt,name=ended_epoch,json=endedEpoch,proto3" json:"ended_epoch,omitempty"`            // log index of the last Restore that has renumbered the ended calls
+	HasTrunk      bool        `protobuf:"varint,50,opt,name=has_trunk,json=hasTrunk,proto3" json:"has_trunk,omitempty"`                  // level 15: a call has been joined across a trunk between its servers
+	EarlierEpochs []*EpochEnd `protobuf:"bytes,60,rep,name=earlier_epochs,json=earlierEpochs,proto3" json:"earlier_epochs,omitempty"`    // level 19: the epochs that this one continues, oldest first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1238,6 +1239,74 @@ func (x *Journal) GetHasTrunk() bool {
 	return false
 }
 
+func (x *Journal) GetEarlierEpochs() []*EpochEnd {
+	if x != nil {
+		return x.EarlierEpochs
+	}
+	return nil
+}
+
+// EpochEnd has the last event and the last ended call that a journal has kept of an earlier epoch. Level 19.
+type EpochEnd struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Events        uint64                 `protobuf:"varint,2,opt,name=events,proto3" json:"events,omitempty"`
+	Ended         uint64                 `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EpochEnd) Reset() {
+	*x = EpochEnd{}
+	mi := &file_journal_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EpochEnd) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EpochEnd) ProtoMessage() {}
+
+func (x *EpochEnd) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EpochEnd.ProtoReflect.Descriptor instead.
+func (*EpochEnd) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *EpochEnd) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *EpochEnd) GetEvents() uint64 {
+	if x != nil {
+		return x.Events
+	}
+	return 0
+}
+
+func (x *EpochEnd) GetEnded() uint64 {
+	if x != nil {
+		return x.Ended
+	}
+	return 0
+}
+
 // Outage is a span of wall time in which calls may have been missed. to_ms is 0 while it lasts. Level 14.
 type Outage struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1257,7 +1326,7 @@ type Outage struct {
 
 func (x *Outage) Reset() {
 	*x = Outage{}
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1338,7 @@ func (x *Outage) String() string {
 func (*Outage) ProtoMessage() {}
 
 func (x *Outage) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1351,7 @@ func (x *Outage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outage.ProtoReflect.Descriptor instead.
 func (*Outage) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{6}
+	return file_journal_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Outage) GetFromMs() int64 {
@@ -1370,7 +1439,7 @@ type GapList struct {
 
 func (x *GapList) Reset() {
 	*x = GapList{}
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1451,7 @@ func (x *GapList) String() string {
 func (*GapList) ProtoMessage() {}
 
 func (x *GapList) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1464,7 @@ func (x *GapList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GapList.ProtoReflect.Descriptor instead.
 func (*GapList) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{7}
+	return file_journal_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GapList) GetSwitch() string {
@@ -1473,7 +1542,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1485,7 +1554,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1498,7 +1567,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{8}
+	return file_journal_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Span) GetFloor() uint64 {
@@ -1539,7 +1608,7 @@ type JournalEntry struct {
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1551,7 +1620,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1564,7 +1633,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{9}
+	return file_journal_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JournalEntry) GetSwitch() string {
@@ -1632,7 +1701,7 @@ type Before struct {
 
 func (x *Before) Reset() {
 	*x = Before{}
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1644,7 +1713,7 @@ func (x *Before) String() string {
 func (*Before) ProtoMessage() {}
 
 func (x *Before) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1657,7 +1726,7 @@ func (x *Before) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Before.ProtoReflect.Descriptor instead.
 func (*Before) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{10}
+	return file_journal_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Before) GetKind() isBefore_Kind {
@@ -1727,7 +1796,7 @@ type DeviceAgents struct {
 
 func (x *DeviceAgents) Reset() {
 	*x = DeviceAgents{}
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1739,7 +1808,7 @@ func (x *DeviceAgents) String() string {
 func (*DeviceAgents) ProtoMessage() {}
 
 func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1752,7 +1821,7 @@ func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAgents.ProtoReflect.Descriptor instead.
 func (*DeviceAgents) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{11}
+	return file_journal_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeviceAgents) GetDevice() string {
@@ -1784,7 +1853,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +1865,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1878,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{12}
+	return file_journal_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *EndedCall) GetSwitch() string {
@@ -1865,7 +1934,7 @@ type Subscriptions struct {
 
 func (x *Subscriptions) Reset() {
 	*x = Subscriptions{}
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1877,7 +1946,7 @@ func (x *Subscriptions) String() string {
 func (*Subscriptions) ProtoMessage() {}
 
 func (x *Subscriptions) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1890,7 +1959,7 @@ func (x *Subscriptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscriptions.ProtoReflect.Descriptor instead.
 func (*Subscriptions) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{13}
+	return file_journal_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Subscriptions) GetNode() string {
@@ -1922,7 +1991,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2003,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2016,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{14}
+	return file_journal_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Subscription) GetSwitch() string {
@@ -2003,7 +2072,7 @@ type EventFilter struct {
 
 func (x *EventFilter) Reset() {
 	*x = EventFilter{}
-	mi := &file_journal_proto_msgTypes[15]
+	mi := &file_journal_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2015,7 +2084,7 @@ func (x *EventFilter) String() string {
 func (*EventFilter) ProtoMessage() {}
 
 func (x *EventFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[15]
+	mi := &file_journal_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2028,7 +2097,7 @@ func (x *EventFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventFilter.ProtoReflect.Descriptor instead.
 func (*EventFilter) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{15}
+	return file_journal_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *EventFilter) GetTypes() []JournalEvent_Type {
@@ -2058,7 +2127,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_journal_proto_msgTypes[16]
+	mi := &file_journal_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2070,7 +2139,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[16]
+	mi := &file_journal_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2083,7 +2152,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{16}
+	return file_journal_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Backlog) GetKey() string {
@@ -2130,7 +2199,7 @@ type ArchiveProgress struct {
 
 func (x *ArchiveProgress) Reset() {
 	*x = ArchiveProgress{}
-	mi := &file_journal_proto_msgTypes[17]
+	mi := &file_journal_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2142,7 +2211,7 @@ func (x *ArchiveProgress) String() string {
 func (*ArchiveProgress) ProtoMessage() {}
 
 func (x *ArchiveProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[17]
+	mi := &file_journal_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2155,7 +2224,7 @@ func (x *ArchiveProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveProgress.ProtoReflect.Descriptor instead.
 func (*ArchiveProgress) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{17}
+	return file_journal_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ArchiveProgress) GetClient() string {
@@ -2224,7 +2293,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_journal_proto_msgTypes[18]
+	mi := &file_journal_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2236,7 +2305,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[18]
+	mi := &file_journal_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2249,7 +2318,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{18}
+	return file_journal_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Webhook) GetName() string {
@@ -2348,7 +2417,7 @@ type HeldLane struct {
 
 func (x *HeldLane) Reset() {
 	*x = HeldLane{}
-	mi := &file_journal_proto_msgTypes[19]
+	mi := &file_journal_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2429,7 @@ func (x *HeldLane) String() string {
 func (*HeldLane) ProtoMessage() {}
 
 func (x *HeldLane) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[19]
+	mi := &file_journal_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2442,7 @@ func (x *HeldLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldLane.ProtoReflect.Descriptor instead.
 func (*HeldLane) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{19}
+	return file_journal_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HeldLane) GetLane() uint64 {
@@ -2400,7 +2469,7 @@ type Voicemail struct {
 
 func (x *Voicemail) Reset() {
 	*x = Voicemail{}
-	mi := &file_journal_proto_msgTypes[20]
+	mi := &file_journal_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2481,7 @@ func (x *Voicemail) String() string {
 func (*Voicemail) ProtoMessage() {}
 
 func (x *Voicemail) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[20]
+	mi := &file_journal_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2494,7 @@ func (x *Voicemail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voicemail.ProtoReflect.Descriptor instead.
 func (*Voicemail) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{20}
+	return file_journal_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Voicemail) GetCall() uint64 {
@@ -2454,7 +2523,7 @@ type KeyedOutcome struct {
 
 func (x *KeyedOutcome) Reset() {
 	*x = KeyedOutcome{}
-	mi := &file_journal_proto_msgTypes[21]
+	mi := &file_journal_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2466,7 +2535,7 @@ func (x *KeyedOutcome) String() string {
 func (*KeyedOutcome) ProtoMessage() {}
 
 func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[21]
+	mi := &file_journal_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2479,7 +2548,7 @@ func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedOutcome.ProtoReflect.Descriptor instead.
 func (*KeyedOutcome) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{21}
+	return file_journal_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *KeyedOutcome) GetNumber() uint64 {
@@ -2689,7 +2758,7 @@ const file_journal_proto_rawDesc = "" +
 	"\vSWITCH_DOWN\x10\x15\x12\r\n" +
 	"\tSWITCH_UP\x10\x16\x12\n" +
 	"\n" +
-	"\x06ERASED\x10\x1e\"\xa6\x04\n" +
+	"\x06ERASED\x10\x1e\"\xe8\x04\n" +
 	"\aJournal\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12-\n" +
@@ -2708,7 +2777,12 @@ const file_journal_proto_rawDesc = "" +
 	"\rseen_until_ms\x18) \x01(\x03R\vseenUntilMs\x12\x1f\n" +
 	"\vended_epoch\x18  \x01(\x04R\n" +
 	"endedEpoch\x12\x1b\n" +
-	"\thas_trunk\x182 \x01(\bR\bhasTrunk\"\x80\x02\n" +
+	"\thas_trunk\x182 \x01(\bR\bhasTrunk\x12@\n" +
+	"\x0eearlier_epochs\x18< \x03(\v2\x19.holdline.fsm.v1.EpochEndR\rearlierEpochs\"N\n" +
+	"\bEpochEnd\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x16\n" +
+	"\x06events\x18\x02 \x01(\x04R\x06events\x12\x14\n" +
+	"\x05ended\x18\x03 \x01(\x04R\x05ended\"\x80\x02\n" +
 	"\x06Outage\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12\x14\n" +
@@ -2833,7 +2907,7 @@ func file_journal_proto_rawDescGZIP() []byte {
 }
 
 var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_journal_proto_goTypes = []any{
 	(CallRecord_Direction)(0), // 0: holdline.fsm.v1.CallRecord.Direction
 	(CallRecord_Outcome)(0),   // 1: holdline.fsm.v1.CallRecord.Outcome
@@ -2846,68 +2920,70 @@ var file_journal_proto_goTypes = []any{
 	(*CallParty)(nil),         // 8: holdline.fsm.v1.CallParty
 	(*JournalEvent)(nil),      // 9: holdline.fsm.v1.JournalEvent
 	(*Journal)(nil),           // 10: holdline.fsm.v1.Journal
-	(*Outage)(nil),            // 11: holdline.fsm.v1.Outage
-	(*GapList)(nil),           // 12: holdline.fsm.v1.GapList
-	(*Span)(nil),              // 13: holdline.fsm.v1.Span
-	(*JournalEntry)(nil),      // 14: holdline.fsm.v1.JournalEntry
-	(*Before)(nil),            // 15: holdline.fsm.v1.Before
-	(*DeviceAgents)(nil),      // 16: holdline.fsm.v1.DeviceAgents
-	(*EndedCall)(nil),         // 17: holdline.fsm.v1.EndedCall
-	(*Subscriptions)(nil),     // 18: holdline.fsm.v1.Subscriptions
-	(*Subscription)(nil),      // 19: holdline.fsm.v1.Subscription
-	(*EventFilter)(nil),       // 20: holdline.fsm.v1.EventFilter
-	(*Backlog)(nil),           // 21: holdline.fsm.v1.Backlog
-	(*ArchiveProgress)(nil),   // 22: holdline.fsm.v1.ArchiveProgress
-	(*Webhook)(nil),           // 23: holdline.fsm.v1.Webhook
-	(*HeldLane)(nil),          // 24: holdline.fsm.v1.HeldLane
-	(*Voicemail)(nil),         // 25: holdline.fsm.v1.Voicemail
-	(*KeyedOutcome)(nil),      // 26: holdline.fsm.v1.KeyedOutcome
-	(*CallData)(nil),          // 27: holdline.fsm.v1.CallData
-	(*SipDialog)(nil),         // 28: holdline.fsm.v1.SipDialog
-	(ConnectionState)(0),      // 29: holdline.fsm.v1.ConnectionState
-	(*Agent)(nil),             // 30: holdline.fsm.v1.Agent
-	(OutcomeResult)(0),        // 31: holdline.fsm.v1.OutcomeResult
+	(*EpochEnd)(nil),          // 11: holdline.fsm.v1.EpochEnd
+	(*Outage)(nil),            // 12: holdline.fsm.v1.Outage
+	(*GapList)(nil),           // 13: holdline.fsm.v1.GapList
+	(*Span)(nil),              // 14: holdline.fsm.v1.Span
+	(*JournalEntry)(nil),      // 15: holdline.fsm.v1.JournalEntry
+	(*Before)(nil),            // 16: holdline.fsm.v1.Before
+	(*DeviceAgents)(nil),      // 17: holdline.fsm.v1.DeviceAgents
+	(*EndedCall)(nil),         // 18: holdline.fsm.v1.EndedCall
+	(*Subscriptions)(nil),     // 19: holdline.fsm.v1.Subscriptions
+	(*Subscription)(nil),      // 20: holdline.fsm.v1.Subscription
+	(*EventFilter)(nil),       // 21: holdline.fsm.v1.EventFilter
+	(*Backlog)(nil),           // 22: holdline.fsm.v1.Backlog
+	(*ArchiveProgress)(nil),   // 23: holdline.fsm.v1.ArchiveProgress
+	(*Webhook)(nil),           // 24: holdline.fsm.v1.Webhook
+	(*HeldLane)(nil),          // 25: holdline.fsm.v1.HeldLane
+	(*Voicemail)(nil),         // 26: holdline.fsm.v1.Voicemail
+	(*KeyedOutcome)(nil),      // 27: holdline.fsm.v1.KeyedOutcome
+	(*CallData)(nil),          // 28: holdline.fsm.v1.CallData
+	(*SipDialog)(nil),         // 29: holdline.fsm.v1.SipDialog
+	(ConnectionState)(0),      // 30: holdline.fsm.v1.ConnectionState
+	(*Agent)(nil),             // 31: holdline.fsm.v1.Agent
+	(OutcomeResult)(0),        // 32: holdline.fsm.v1.OutcomeResult
 }
 var file_journal_proto_depIdxs = []int32{
 	0,  // 0: holdline.fsm.v1.CallRecord.direction:type_name -> holdline.fsm.v1.CallRecord.Direction
 	8,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
 	1,  // 2: holdline.fsm.v1.CallRecord.outcome:type_name -> holdline.fsm.v1.CallRecord.Outcome
-	27, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
+	28, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
 	5,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
 	7,  // 5: holdline.fsm.v1.CallRecord.visits:type_name -> holdline.fsm.v1.Visit
-	28, // 6: holdline.fsm.v1.CallRecord.dialogs:type_name -> holdline.fsm.v1.SipDialog
-	28, // 7: holdline.fsm.v1.CallRecord.legs:type_name -> holdline.fsm.v1.SipDialog
+	29, // 6: holdline.fsm.v1.CallRecord.dialogs:type_name -> holdline.fsm.v1.SipDialog
+	29, // 7: holdline.fsm.v1.CallRecord.legs:type_name -> holdline.fsm.v1.SipDialog
 	5,  // 8: holdline.fsm.v1.JoinedCall.record:type_name -> holdline.fsm.v1.CallRecord
 	5,  // 9: holdline.fsm.v1.JoinedCall.segments:type_name -> holdline.fsm.v1.CallRecord
 	2,  // 10: holdline.fsm.v1.Visit.result:type_name -> holdline.fsm.v1.Visit.Result
-	29, // 11: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	30, // 11: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
 	3,  // 12: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
 	5,  // 13: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
-	30, // 14: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
-	13, // 15: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
-	13, // 16: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
-	11, // 17: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
-	11, // 18: holdline.fsm.v1.GapList.gaps:type_name -> holdline.fsm.v1.Outage
-	11, // 19: holdline.fsm.v1.GapList.change:type_name -> holdline.fsm.v1.Outage
-	11, // 20: holdline.fsm.v1.GapList.audited:type_name -> holdline.fsm.v1.Outage
-	4,  // 21: holdline.fsm.v1.GapList.trust:type_name -> holdline.fsm.v1.GapList.Trust
-	11, // 22: holdline.fsm.v1.GapList.local:type_name -> holdline.fsm.v1.Outage
-	5,  // 23: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
-	16, // 24: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	30, // 25: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
-	19, // 26: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	20, // 27: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
-	3,  // 28: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
-	24, // 29: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
-	20, // 30: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
-	21, // 31: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
-	22, // 32: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
-	31, // 33: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	34, // [34:34] is the sub-list for method output_type
-	34, // [34:34] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	31, // 14: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
+	14, // 15: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
+	14, // 16: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
+	12, // 17: holdline.fsm.v1.Journal.outages:type_name -> holdline.fsm.v1.Outage
+	11, // 18: holdline.fsm.v1.Journal.earlier_epochs:type_name -> holdline.fsm.v1.EpochEnd
+	12, // 19: holdline.fsm.v1.GapList.gaps:type_name -> holdline.fsm.v1.Outage
+	12, // 20: holdline.fsm.v1.GapList.change:type_name -> holdline.fsm.v1.Outage
+	12, // 21: holdline.fsm.v1.GapList.audited:type_name -> holdline.fsm.v1.Outage
+	4,  // 22: holdline.fsm.v1.GapList.trust:type_name -> holdline.fsm.v1.GapList.Trust
+	12, // 23: holdline.fsm.v1.GapList.local:type_name -> holdline.fsm.v1.Outage
+	5,  // 24: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	17, // 25: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	31, // 26: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	20, // 27: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	21, // 28: holdline.fsm.v1.Subscription.filter:type_name -> holdline.fsm.v1.EventFilter
+	3,  // 29: holdline.fsm.v1.EventFilter.types:type_name -> holdline.fsm.v1.JournalEvent.Type
+	25, // 30: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	21, // 31: holdline.fsm.v1.Webhook.filter:type_name -> holdline.fsm.v1.EventFilter
+	22, // 32: holdline.fsm.v1.Webhook.kept:type_name -> holdline.fsm.v1.Backlog
+	23, // 33: holdline.fsm.v1.Webhook.archive:type_name -> holdline.fsm.v1.ArchiveProgress
+	32, // 34: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	35, // [35:35] is the sub-list for method output_type
+	35, // [35:35] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }
@@ -2916,7 +2992,7 @@ func file_journal_proto_init() {
 		return
 	}
 	file_fact_proto_init()
-	file_journal_proto_msgTypes[10].OneofWrappers = []any{
+	file_journal_proto_msgTypes[11].OneofWrappers = []any{
 		(*Before_Call)(nil),
 		(*Before_Agents)(nil),
 		(*Before_SwitchUp)(nil),
@@ -2927,7 +3003,7 @@ func file_journal_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_journal_proto_rawDesc), len(file_journal_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

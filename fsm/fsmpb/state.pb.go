@@ -4756,8 +4756,11 @@ type Session struct {
 	Ambiguous         bool      `protobuf:"varint,28,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`                                          // the next attachment may be another client's, which has read less
 	FormerIdentity    string    `protobuf:"bytes,29,opt,name=former_identity,json=formerIdentity,proto3" json:"former_identity,omitempty"`           // of an expired session whose monitors are still being removed
 	NeedsConfirmation bool      `protobuf:"varint,30,opt,name=needs_confirmation,json=needsConfirmation,proto3" json:"needs_confirmation,omitempty"` // level 13: its protocol has probes, so an acknowledgement proves nothing even if node_lost
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Level 19.
+	RecentEvents    bool `protobuf:"varint,31,opt,name=recent_events,json=recentEvents,proto3" json:"recent_events,omitempty"`            // its protocol has no probes, and it may not have read the acknowledged events yet
+	FollowsNodeLoss bool `protobuf:"varint,32,opt,name=follows_node_loss,json=followsNodeLoss,proto3" json:"follows_node_loss,omitempty"` // the previous attachment ended with its node
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Session) Reset() {
@@ -5000,6 +5003,20 @@ func (x *Session) GetNeedsConfirmation() bool {
 	return false
 }
 
+func (x *Session) GetRecentEvents() bool {
+	if x != nil {
+		return x.RecentEvents
+	}
+	return false
+}
+
+func (x *Session) GetFollowsNodeLoss() bool {
+	if x != nil {
+		return x.FollowsNodeLoss
+	}
+	return false
+}
+
 type Monitor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Xref          uint64                 `protobuf:"varint,1,opt,name=xref,proto3" json:"xref,omitempty"`
@@ -5158,13 +5175,16 @@ func (x *Monitor) GetGap() bool {
 
 // ExpiredMonitor records monitors that ended without their client's request. Level 12.
 type ExpiredMonitor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
-	Identity      string                 `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"`
-	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
-	Call          uint64                 `protobuf:"varint,4,opt,name=call,proto3" json:"call,omitempty"`
-	Count         uint32                 `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"` // clients that share a name have one monitor each
-	Index         uint64                 `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"` // of the entry in which the last one ended
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Switch   string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Identity string                 `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"`
+	Device   string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
+	Call     uint64                 `protobuf:"varint,4,opt,name=call,proto3" json:"call,omitempty"`
+	Count    uint32                 `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"` // clients that share a name have one monitor each
+	Index    uint64                 `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"` // of the entry in which the last one ended
+	// Level 19.
+	Host          string `protobuf:"bytes,7,opt,name=host,proto3" json:"host,omitempty"`                             // of their clients; empty if that is unknown or differs
+	ExpiredMs     int64  `protobuf:"varint,8,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"` // the log time at which the last one ended
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5237,6 +5257,20 @@ func (x *ExpiredMonitor) GetCount() uint32 {
 func (x *ExpiredMonitor) GetIndex() uint64 {
 	if x != nil {
 		return x.Index
+	}
+	return 0
+}
+
+func (x *ExpiredMonitor) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *ExpiredMonitor) GetExpiredMs() int64 {
+	if x != nil {
+		return x.ExpiredMs
 	}
 	return 0
 }
@@ -11164,7 +11198,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06called\x18\x05 \x01(\tR\x06called\x12-\n" +
 	"\x04data\x18\x06 \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12)\n" +
 	"\x10withheld_parties\x18\a \x03(\tR\x0fwithheldParties\x12-\n" +
-	"\x12outlasts_tombstone\x18\b \x01(\bR\x11outlastsTombstone\"\xbb\a\n" +
+	"\x12outlasts_tombstone\x18\b \x01(\bR\x11outlastsTombstone\"\x8c\b\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
@@ -11200,7 +11234,9 @@ const file_state_proto_rawDesc = "" +
 	"\tnode_lost\x18\x1b \x01(\bR\bnodeLost\x12\x1c\n" +
 	"\tambiguous\x18\x1c \x01(\bR\tambiguous\x12'\n" +
 	"\x0fformer_identity\x18\x1d \x01(\tR\x0eformerIdentity\x12-\n" +
-	"\x12needs_confirmation\x18\x1e \x01(\bR\x11needsConfirmation\"\xcd\x03\n" +
+	"\x12needs_confirmation\x18\x1e \x01(\bR\x11needsConfirmation\x12#\n" +
+	"\rrecent_events\x18\x1f \x01(\bR\frecentEvents\x12*\n" +
+	"\x11follows_node_loss\x18  \x01(\bR\x0ffollowsNodeLoss\"\xcd\x03\n" +
 	"\aMonitor\x12\x12\n" +
 	"\x04xref\x18\x01 \x01(\x04R\x04xref\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x16\n" +
@@ -11219,14 +11255,17 @@ const file_state_proto_rawDesc = "" +
 	"\vresume_from\x18\r \x01(\v2\x19.holdline.fsm.v1.PositionR\n" +
 	"resumeFrom\x123\n" +
 	"\astarted\x18\x0e \x01(\v2\x19.holdline.fsm.v1.PositionR\astarted\x12\x10\n" +
-	"\x03gap\x18\x0f \x01(\bR\x03gap\"\x9c\x01\n" +
+	"\x03gap\x18\x0f \x01(\bR\x03gap\"\xcf\x01\n" +
 	"\x0eExpiredMonitor\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x16\n" +
 	"\x06device\x18\x03 \x01(\tR\x06device\x12\x12\n" +
 	"\x04call\x18\x04 \x01(\x04R\x04call\x12\x14\n" +
 	"\x05count\x18\x05 \x01(\rR\x05count\x12\x14\n" +
-	"\x05index\x18\x06 \x01(\x04R\x05index\"2\n" +
+	"\x05index\x18\x06 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04host\x18\a \x01(\tR\x04host\x12\x1d\n" +
+	"\n" +
+	"expired_ms\x18\b \x01(\x03R\texpiredMs\"2\n" +
 	"\x04Conn\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\"\xcb\x04\n" +

@@ -4055,6 +4055,30 @@ func (m *Session) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.FollowsNodeLoss {
+		i--
+		if m.FollowsNodeLoss {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0x80
+	}
+	if m.RecentEvents {
+		i--
+		if m.RecentEvents {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xf8
+	}
 	if m.NeedsConfirmation {
 		i--
 		if m.NeedsConfirmation {
@@ -4475,6 +4499,18 @@ func (m *ExpiredMonitor) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ExpiredMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ExpiredMs))
+		i--
+		dAtA[i] = 0x40
+	}
+	if len(m.Host) > 0 {
+		i -= len(m.Host)
+		copy(dAtA[i:], m.Host)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Host)))
+		i--
+		dAtA[i] = 0x3a
 	}
 	if m.Index != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Index))
@@ -11732,6 +11768,12 @@ func (m *Session) SizeVT() (n int) {
 	if m.NeedsConfirmation {
 		n += 3
 	}
+	if m.RecentEvents {
+		n += 3
+	}
+	if m.FollowsNodeLoss {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -11821,6 +11863,13 @@ func (m *ExpiredMonitor) SizeVT() (n int) {
 	}
 	if m.Index != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Index))
+	}
+	l = len(m.Host)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.ExpiredMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ExpiredMs))
 	}
 	n += len(m.unknownFields)
 	return n

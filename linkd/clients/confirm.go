@@ -36,6 +36,8 @@ type confirmations struct {
 	sent, read checkpoint
 	// awaited has the requests without a response, oldest first.
 	awaited []awaited
+	// lastEvent is when sent last counted a message.
+	lastEvent time.Time
 
 	// responses counts the responses to awaited requests. It changes under mu.
 	responses atomic.Uint64
@@ -76,7 +78,17 @@ func (k *confirmations) waitedAfter(t time.Time) time.Duration {
 func (k *confirmations) add(events int) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.sent.events += uint64(events)
+	if events > 0 {
+		k.sent.events += uint64(events)
+		k.lastEvent = time.Now()
+	}
+}
+
+// sentWithin reports whether a message that needs confirmation was sent in the last d.
+func (k *confirmations) sentWithin(d time.Duration) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return time.Since(k.lastEvent) < d
 }
 
 // reach notes that the messages for all records up to a position are counted.

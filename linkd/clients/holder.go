@@ -78,11 +78,13 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 	}
 	v := l.d.Replica.View()
 	if s, ok := v.Session(open.Resume); ok && s.Attachment != 0 && open.Attach != nil {
-		replace(open, s, l.nodeLost(conn, s))
+		l.replace(open, s, l.endOf(conn, s))
 	}
 	for _, s := range fsm.Holders(v, open) {
-		if ended := l.d.Nodes.Ended(s.Node); ended || others == Take {
-			replace(open, s, ended || l.nodeLost(conn, s))
+		if l.d.Nodes.Ended(s.Node) {
+			l.replace(open, s, nodeLost)
+		} else if others == Take {
+			l.replace(open, s, l.endOf(conn, s))
 		}
 	}
 	probed := make(map[uint64]bool)
@@ -105,32 +107,53 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 	}
 }
 
-// replace has a client take a session from its holder. A client without probes then resumes
-// without a report only if the holder's node is lost.
-func replace(open *fsmpb.OpenSession, s *fsm.Session, nodeLost bool) {
+// holderEnd is how a connection has ended that still holds its session in the Raft log.
+type holderEnd int
+
+const (
+	abandoned holderEnd = iota // by its client, which may have left events unread
+	nodeLost                   // with a reset or in silence, so the client may have missed its last events
+	dismissed                  // by its node, in order
+)
+
+// replace has a client take a session from its holder. The end decides whether a client without probes
+// receives a report.
+func (l *Listener) replace(open *fsmpb.OpenSession, s *fsm.Session, end holderEnd) {
 	open.Gone = append(open.Gone, s.Attachment)
-	if nodeLost {
+	if end != abandoned {
 		open.NodeLost = append(open.NodeLost, s.Attachment)
+	}
+	if end == dismissed && l.d.Replica.View().Level() >= fsm.LevelRecentEvents {
+		open.Dismissed = append(open.Dismissed, s.Attachment)
 	}
 }
 
-// nodeLost reports whether a session's node is dead, excluded from the cluster, offline, or silent, as a dead
-// host is. Silence counts only after the probe's own timeout, which allows for a distant node, and only where it
-// cannot make a CSTA client skip unconfirmed events.
-func (l *Listener) nodeLost(ctx context.Context, s *fsm.Session) bool {
+// endOf finds out how a session's connection has ended. Its node is lost if it is dead, excluded from the cluster,
+// or silent, as a dead host is. Silence counts only after the probe's own timeout, which allows for a distant node,
+// and only where it cannot make a CSTA client skip unconfirmed events.
+func (l *Listener) endOf(ctx context.Context, s *fsm.Session) holderEnd {
 	if s.NeedsConfirmation { // its replay is the same either way
-		return false
+		return abandoned
 	}
 	brief, cancel := context.WithTimeout(ctx, exitedLimit)
 	defer cancel()
+	end := abandoned
 	switch {
 	case l.d.Excluded != nil && l.d.Excluded(brief, s.Node):
-		return true
+		return nodeLost
 	case l.d.Replica.View().Level() < fsm.LevelOneReplayRule:
-		return l.d.Nodes.Vital(brief, s.Node) == crash.Ended
+		if l.d.Nodes.Vital(brief, s.Node) == crash.Ended {
+			return nodeLost
+		}
+	case l.d.Nodes.Vital(ctx, s.Node) != crash.Alive:
+		end = nodeLost
+	case l.endedService(ctx, s):
+		end = dismissed
 	}
-	lost := l.d.Nodes.Vital(ctx, s.Node) != crash.Alive || l.endedService(ctx, s)
-	return lost && ctx.Err() == nil
+	if ctx.Err() != nil { // The probes were cut short, and prove nothing.
+		return abandoned
+	}
+	return end
 }
 
 // endedService reports whether a session's node says that it has stopped serving all clients, or this one.
@@ -223,7 +246,11 @@ func (l *Listener) awaitHolders(ctx context.Context, open *fsmpb.OpenSession, pr
 			return context.Cause(ctx)
 		}
 		for _, s := range held {
-			replace(open, s, !timedOut || l.nodeLost(ctx, s))
+			end := nodeLost
+			if timedOut {
+				end = l.endOf(ctx, s)
+			}
+			l.replace(open, s, end)
 		}
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 // Reasons for messagesLost.
 const (
 	lostUnconfirmed = "the client had not confirmed its last events"
+	lostWithNode    = "the client may not have read its last events when its node was lost"
 	lostBeyondFeed  = "the feed no longer has the missed events"
 	lostNoReplay    = `the listener has resume = "snapshot"`
 )
@@ -24,6 +25,19 @@ func (c *Conn) messagesLost(reason string) {
 	c.reportLoss()
 }
 
+// replayUnproven reports that a replay may be incomplete. After the loss of its node, a client without probes
+// has seldom missed anything, so that report is only a precaution, and raises no alarm.
+func (c *Conn) replayUnproven() {
+	s, _ := c.View().Session(c.Session.ID)
+	switch {
+	case !s.GetFollowsNodeLoss():
+		c.messagesLost(lostUnconfirmed)
+	case !c.ledger.OwesLoss():
+		c.ledger.OweLoss(lostWithNode)
+		c.reportLoss()
+	}
+}
+
 // reportLoss sends the messagesLost that is owed, if it is due. The switch's present status follows.
 func (c *Conn) reportLoss() {
 	if !c.ledger.LossReady() { // the usual case needs no clock
@@ -33,7 +47,9 @@ func (c *Conn) reportLoss() {
 	if !due {
 		return
 	}
-	c.Count.lost.Inc()
+	if reason != lostWithNode {
+		c.Count.lost.Inc()
+	}
 	c.Log.Warn("messagesLost sent to a client", "client", c.client.Name, "session", c.Session.ID, "reason", reason)
 	c.TellStatus(fsm.StatusMessagesLost)
 }

@@ -3,6 +3,7 @@ package clients
 import (
 	"crypto/tls"
 	"errors"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 )
@@ -58,6 +59,14 @@ func (d delivery) Confirmed() (at fsm.Position, probed bool) {
 // CanConfirm implements confirming.
 func (d delivery) CanConfirm() bool { return !d.c.Unasking }
 
+// readingTime is how far behind its events a client without probes is assumed to be at most.
+const readingTime = 30 * time.Second
+
+// HasRecentEvents implements confirming.
+func (d delivery) HasRecentEvents() bool {
+	return d.c.Unasking && d.c.confirmations.sentWithin(readingTime) && d.c.l.d.Replica.View().Level() >= fsm.LevelRecentEvents
+}
+
 // finalPositions is what the log records when the connection has ended. acknowledged is the position
 // that the client's TCP has acknowledged.
 func (c *Conn) finalPositions(why error, acknowledged fsm.Position) positions {
@@ -73,7 +82,7 @@ func (c *Conn) finalPositions(why error, acknowledged fsm.Position) positions {
 		// The end of a TLS stream precedes either.
 		p.delivered, p.confirmed = acknowledged, acknowledged
 	case endsService(why):
-		p.confirmed = p.delivered // the replay margin applies, as after a crash
+		p.confirmed = p.delivered // the replay margin applies
 	}
 	return p
 }

@@ -35,19 +35,22 @@ type confirming interface {
 	Confirmed() (p fsm.Position, probed bool)
 	// CanConfirm reports whether the client's protocol has probes.
 	CanConfirm() bool
+	// HasRecentEvents reports whether a client without probes may still be reading events.
+	HasRecentEvents() bool
 }
 
 // positions is what the log records of a client.
 type positions struct {
 	delivered, confirmed fsm.Position
 	probed, canConfirm   bool
+	recentEvents         bool
 }
 
 func positionsOf(d Delivery) (p positions, pending bool) {
 	p.delivered, pending = d.Delivered()
 	if k, ok := d.(confirming); ok {
 		p.confirmed, p.probed = k.Confirmed()
-		p.canConfirm = k.CanConfirm()
+		p.canConfirm, p.recentEvents = k.CanConfirm(), k.HasRecentEvents()
 	}
 	if p.delivered.Before(p.confirmed) {
 		p.confirmed = p.delivered
@@ -221,7 +224,7 @@ func (p *Progress) items(among map[*Report]struct{}, now time.Time) (items []*fs
 func (r *Report) item(p positions) *fsmpb.SessionProgress_Item {
 	return &fsmpb.SessionProgress_Item{
 		Session: r.session, Attachment: r.attachment, Position: p.delivered.Proto(), Confirmed: p.confirmed.Proto(), Unprobed: !p.probed,
-		NeedsConfirmation: p.canConfirm,
+		NeedsConfirmation: p.canConfirm, RecentEvents: p.recentEvents,
 	}
 }
 

@@ -115,7 +115,11 @@ func (c *Conn) resumeByID(v *fsm.State, s *fsm.Session, to fsm.Position) {
 			why, hasGap = lostBeyondFeed, true
 		}
 	}
-	if hasGap {
+	switch {
+	case !hasGap:
+	case why == lostUnconfirmed:
+		c.replayUnproven()
+	default:
 		c.messagesLost(why)
 	}
 }

@@ -81,7 +81,7 @@ func (s *Session) monitorStarted(k *fsmpb.MonitorStarted, r *fsm.Record) {
 	}
 	switch {
 	case k.Unproven:
-		s.c.messagesLost(lostUnconfirmed)
+		s.c.replayUnproven()
 	case !k.GapLost:
 	case !k.Resumed:
 		s.c.messagesLost("the client's earlier monitor has expired")

@@ -155,12 +155,12 @@ func (h *historyList) fromJournal(j *fsmpb.Journal) *candidates {
 	origin := appevent.EndedOrigin(h.v, j)
 	above, upTo := j.Ended.Floor, j.Ended.Last
 	if h.after != nil {
-		at := h.after.journals.Of(origin)
+		at := h.after.journals.InEnded(h.v, j)
 		h.r.CursorTooOld = h.r.CursorTooOld || at.Origin != origin || at.Number < above
 		above = max(above, at.Number)
 	}
 	if h.before != nil {
-		upTo = min(upTo, h.before.journals.Of(origin).Number)
+		upTo = min(upTo, h.before.journals.InEnded(h.v, j).Number)
 	}
 	device := h.v.DeviceID(j.Switch, h.q.Device)
 	isDevice := func(p *fsmpb.CallParty) bool { return p.Device == device }
@@ -231,7 +231,7 @@ func (h *historyList) head() historyCursor {
 	journals, _ := h.selected()
 	for _, j := range journals {
 		origin := appevent.EndedOrigin(h.v, j)
-		head.journals = append(head.journals, appevent.Cursor{Origin: origin, Number: max(j.Ended.Last, after.journals.Of(origin).Number)})
+		head.journals = append(head.journals, appevent.Cursor{Origin: origin, Number: max(j.Ended.Last, after.journals.InEnded(h.v, j).Number)})
 	}
 	return head
 }

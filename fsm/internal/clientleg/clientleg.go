@@ -42,8 +42,10 @@ func MonitorReadUpTo(s *fsmpb.Session, m *fsmpb.Monitor) (at state.Position, pro
 // Below LevelConfirmed no session has a confirmed position.
 func ReadUpTo(s *fsmpb.Session) (at state.Position, proven bool) {
 	acknowledged, confirmed := state.PositionOf(s.Delivered), state.PositionOf(s.Confirmed)
+	// A client without probes is taken to have read the events that it acknowledged long before its node was lost.
+	hasCaughtUp := s.NodeLost && !s.NeedsConfirmation && !s.RecentEvents
 	switch {
-	case s.Confirmed == nil, s.NodeLost && !s.NeedsConfirmation, !confirmed.Before(acknowledged):
+	case s.Confirmed == nil, hasCaughtUp, !confirmed.Before(acknowledged):
 		return acknowledged, true
 	case s.Unprobed:
 		return acknowledged, false

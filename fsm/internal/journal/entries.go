@@ -77,7 +77,7 @@ func copyJournal(j *fsmpb.Journal) *fsmpb.Journal {
 		Switch: j.Switch, Epoch: j.Epoch, Events: j.Events, Ended: j.Ended, Down: j.Down, LastGap: j.LastGap, Awaited: j.Awaited,
 		CoveredMs: j.CoveredMs, Erased: j.Erased, EndedBeforeIsland: j.EndedBeforeIsland,
 		Outages: j.Outages, UnsureFromMs: j.UnsureFromMs, LinkChangedMs: j.LinkChangedMs, SeenUntilMs: j.SeenUntilMs, EndedEpoch: j.EndedEpoch,
-		HasTrunk: j.HasTrunk,
+		HasTrunk: j.HasTrunk, EarlierEpochs: j.EarlierEpochs,
 	}
 }
 

@@ -321,31 +321,6 @@ func (t *Journals) finish(r record) {
 	t.keep(t.emit(r, fsmpb.JournalEvent_ENDED, "").CallRecord)
 }
 
-// recoveryStep is how far a live call's sequence jumps in a recovery.
-const recoveryStep = 1_000_000
-
-// skipSequences skips the sequence numbers that the lost nodes may have sent to receivers.
-func (t *Journals) skipSequences() {
-	for _, c := range slices.Collect(t.CallRecords.Values()) {
-		if c.Sequence > 0 {
-			t.tables.CallRecords.Edit(c, func(c *fsmpb.CallRecord) { c.Sequence += recoveryStep })
-		}
-	}
-	for _, j := range slices.Collect(t.JoinedCalls.Values()) {
-		if j.Record.Sequence > 0 {
-			t.tables.JoinedCalls.Edit(j, func(j *fsmpb.JoinedCall) { j.Record.Sequence += recoveryStep })
-		}
-	}
-}
-
-// restart begins a new epoch of each journal, because another history may have used the same numbers.
-func (t *Journals) restart() {
-	for _, j := range slices.Collect(t.Journals.Values()) {
-		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.Epoch = t.Index })
-		t.resync(j.Switch)
-	}
-}
-
 // resync follows a change of a switch's calls that the feed does not show.
 func (t *Journals) resync(sw string) {
 	if !t.HasJournal(sw) {

@@ -67,7 +67,7 @@ func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 	case *fsmpb.Command_Expire:
 		return t.expire(k.Expire), nil
 	case *fsmpb.Command_AdvanceClock:
-		return t.Txn.AdvanceClock(k.AdvanceClock), nil
+		return t.advanceClock(k.AdvanceClock), nil
 	case *fsmpb.Command_AgentReport:
 		return t.Devices.AgentReport(k.AgentReport), nil
 	case *fsmpb.Command_SignOns:
@@ -155,6 +155,19 @@ func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 		return state.Refuse("operation", "invalidParameterValue", "the command is empty"), nil
 	}
 	return state.Result{}, fmt.Errorf("unknown command (field %d): upgrade this node", unknown[0]>>3)
+}
+
+// advanceClock ends an outage of the whole cluster. The cluster cannot tell a power cut from a restore of all
+// its disks, so it avoids the identifiers that a lost history may have used in that time.
+func (t *Layers) advanceClock(c *fsmpb.AdvanceClock) state.Result {
+	before := t.Txn.TimeMS
+	r := t.Txn.AdvanceClock(c)
+	downMS := t.Txn.TimeMS - before
+	if downMS > 0 && t.Txn.Level >= state.LevelOutageEpochs && !state.OfIsland(t.Txn.Index) {
+		t.Txn.SkipCallsOfOutage(downMS)
+		t.Journals.ContinueAfterOutage()
+	}
+	return r
 }
 
 // beginIsland also drops the plan, because an island cannot change the configuration.

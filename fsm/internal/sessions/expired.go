@@ -3,6 +3,7 @@ package sessions
 import (
 	"cmp"
 	"hash/fnv"
+	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -24,13 +25,48 @@ func expiredOf(m *fsmpb.Monitor, identity string) *fsmpb.ExpiredMonitor {
 func lastIdentity(s *fsmpb.Session) string { return cmp.Or(s.GetIdentity(), s.GetFormerIdentity()) }
 
 // noteExpired records a monitor that is about to end. identity is its client's; empty if the client
-// requested that.
-func (t *Monitors) noteExpired(m *fsmpb.Monitor, identity string) {
-	if t.Level >= state.LevelConfirmed && identity != "" && !m.Pending {
-		e := expiredOf(m, identity)
-		e.Count = 1 + t.ExpiredMonitors.At(state.ExpiredKey(e)).GetCount()
-		t.putExpired(e)
+// requested that. peer is the client's address, or empty if that is unknown.
+func (t *Monitors) noteExpired(m *fsmpb.Monitor, identity, peer string) {
+	if t.Level < state.LevelConfirmed || identity == "" || m.Pending {
+		return
 	}
+	e := expiredOf(m, identity)
+	earlier := t.ExpiredMonitors.At(state.ExpiredKey(e))
+	e.Count = 1 + earlier.GetCount()
+	if t.Level >= state.LevelExpiredNamesakes {
+		e.ExpiredMs = t.TimeMS
+		if earlier == nil || earlier.Host == hostOf(peer) {
+			e.Host = hostOf(peer)
+		}
+	}
+	t.putExpired(e)
+}
+
+// hostOf returns an address without its port.
+func hostOf(peer string) string {
+	host, _, _ := strings.CutLast(peer, ":")
+	return host
+}
+
+// mayBeExpiredNamesake reports whether the client that has just attached to s may be another one of its name,
+// whose own monitor like m has expired. The replay of m would then lack events that this client has missed.
+// was is the session before the attachment.
+//
+// The record stays, because the other of the two clients will need a new monitor. After the longest life of a
+// session, its client counts as retired, so that it causes no reports for ever.
+func (t *Sessions) mayBeExpiredNamesake(s, was *fsmpb.Session, m *fsmpb.Monitor) bool {
+	if t.Level < state.LevelExpiredNamesakes || s.Resuming {
+		return false
+	}
+	e, ok := t.ExpiredMonitors.Get(state.ExpiredKey(expiredOf(m, s.Identity)))
+	if !ok {
+		return false
+	}
+	host := hostOf(s.Peer)
+	if host != hostOf(was.Peer) {
+		return true
+	}
+	return (e.Host == "" || e.Host == host) && t.TimeMS-e.ExpiredMs <= maxLife
 }
 
 func (t *Monitors) putExpired(e *fsmpb.ExpiredMonitor) {
@@ -94,7 +130,7 @@ func (t *Monitors) succeedsExpired(m *fsmpb.Monitor) bool {
 // ExpireMonitors records all monitors as expired, before an island discards them.
 func (t *Sessions) ExpireMonitors() {
 	for m := range t.Monitors.Values() {
-		t.monitors.noteExpired(m, lastIdentity(t.Sessions.At(m.Session)))
+		t.monitors.noteExpired(m, lastIdentity(t.Sessions.At(m.Session)), "")
 	}
 }
 

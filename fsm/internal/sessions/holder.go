@@ -194,7 +194,10 @@ func (t *Sessions) takeUp(s, from *fsmpb.Session) {
 	}
 	s.Delivered, s.Behind, s.Resumed = from.Delivered, from.Behind, from.Resumed+1
 	s.Confirmed, s.Unprobed, s.NodeLost, s.Ambiguous = from.Confirmed, from.Unprobed, from.NodeLost, from.Ambiguous
-	s.NeedsConfirmation = from.NeedsConfirmation
+	s.NeedsConfirmation, s.RecentEvents = from.NeedsConfirmation, from.RecentEvents
+	if t.Level >= state.LevelExpiredNamesakes {
+		s.Peer = from.Peer // until s is attached
+	}
 	t.End(from.Id, "taken up by session "+state.Decimal(s.Id))
 }
 

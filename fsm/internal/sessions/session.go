@@ -104,7 +104,12 @@ func (t *Sessions) noteLostNodes(c *fsmpb.OpenSession) {
 	}
 	for _, s := range t.SessionsOf(c.Switch, c.Identity) {
 		if s.Attachment != 0 && slices.Contains(c.NodeLost, s.Attachment) {
-			t.table.Edit(s, func(s *fsmpb.Session) { s.NodeLost = true })
+			t.table.Edit(s, func(s *fsmpb.Session) {
+				s.NodeLost = true
+				if slices.Contains(c.Dismissed, s.Attachment) { // An orderly close discards nothing.
+					s.RecentEvents = false
+				}
+			})
 		}
 	}
 }
@@ -181,6 +186,7 @@ func (t *Sessions) Attach(c *fsmpb.AttachSession) state.Result {
 		read, _ := clientleg.ReadUpTo(was)
 		s.Delivered, s.Confirmed = read.Proto(), read.Proto()
 		s.Unprobed, s.NodeLost, s.Ambiguous = false, false, false
+		s.RecentEvents, s.FollowsNodeLoss = false, was.NodeLost && was.RecentEvents
 	}
 	t.emit(s, fsmpb.SessionChange_ATTACHED, "")
 	t.renew(s)
@@ -217,6 +223,9 @@ func (t *Sessions) reattachMonitors(s, was *fsmpb.Session) (unclaimed bool) {
 				m.ResumeFrom = from.Proto()
 			}
 			m.Gap = verdict != clientleg.Continued && t.Level >= state.LevelConfirmed
+			if t.mayBeExpiredNamesake(s, was, m) {
+				m.Gap = true
+			}
 			if m.Claimed = s.Resuming; s.Resuming {
 				m.Started = s.AttachedAt
 			}
@@ -281,6 +290,7 @@ func (t *Sessions) Progress(c *fsmpb.SessionProgress) state.Result {
 			if t.Level >= state.LevelConfirmed && i.Confirmed != nil {
 				s.Confirmed, s.Unprobed, s.NodeLost = t.advance(s, s.Confirmed, i.Confirmed), i.Unprobed, false
 				s.NeedsConfirmation = i.NeedsConfirmation && t.Level >= state.LevelOneReplayRule
+				s.RecentEvents = i.RecentEvents && t.Level >= state.LevelRecentEvents
 			}
 			if i.Answered {
 				s.Answered = t.Index
@@ -324,7 +334,7 @@ func (t *Sessions) Close(c *fsmpb.EndSession) state.Result {
 		most = state.BatchLimit
 	}
 	for _, m := range t.MonitorsOf(id, most) {
-		t.monitors.noteExpired(m, former)
+		t.monitors.noteExpired(m, former, s.Peer)
 		t.monitors.end(m)
 	}
 	t.table.Delete(id)
@@ -369,7 +379,7 @@ func (t *Sessions) EndUnclaimed(id uint64) {
 				return
 			}
 			t.monitors.emitEnd(m, "not claimed in time", false)
-			t.monitors.noteExpired(m, s.Identity)
+			t.monitors.noteExpired(m, s.Identity, s.Peer)
 			t.monitors.end(m)
 		}
 	}

@@ -86,7 +86,7 @@ func copySession(s *fsmpb.Session) *fsmpb.Session {
 		Peer: s.Peer, Resumed: s.Resumed, AttachedMs: s.AttachedMs, OpenedMs: s.OpenedMs, AttachedAt: s.AttachedAt,
 		Resuming: s.Resuming, Asked: s.Asked, Answered: s.Answered, Site: s.Site, Behind: s.Behind,
 		Confirmed: s.Confirmed, Unprobed: s.Unprobed, NodeLost: s.NodeLost, Ambiguous: s.Ambiguous, FormerIdentity: s.FormerIdentity,
-		NeedsConfirmation: s.NeedsConfirmation,
+		NeedsConfirmation: s.NeedsConfirmation, RecentEvents: s.RecentEvents, FollowsNodeLoss: s.FollowsNodeLoss,
 	}
 }
 

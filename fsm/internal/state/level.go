@@ -5,6 +5,17 @@ import "fmt"
 // MaxLevel is the highest feature level that this build understands.
 const MaxLevel = 19
 
+const (
+	// LevelOutageEpochs: after an outage of the whole cluster, journals start an epoch and call IDs jump.
+	LevelOutageEpochs = 19
+
+	// LevelRecentEvents: a client without probes receives a report if its node was lost soon after an event.
+	LevelRecentEvents = 19
+
+	// LevelExpiredNamesakes: a client that may have taken a namesake's session after its own expired receives a report.
+	LevelExpiredNamesakes = 19
+)
+
 // Each constant is the feature level from which one behaviour applies. Below it the old behaviour
 // stays, so that nodes of two releases agree and old logs replay. Levels up to 18 are closed.
 const (

@@ -8,7 +8,7 @@ import (
 
 // A call's number starts at 1 in a new cluster, and stays small enough for CSTA and Cisco clients.
 // Applications store IDs for longer than a cluster lasts, so they get a public ID instead: the number
-// plus an offset. Public IDs count on from the time of forming, or of the last recovery, in
+// plus an offset. Public IDs count on from the time of forming, or of the last recovery or outage, in
 // microseconds. No cluster makes a call per microsecond, so a later one starts above all earlier IDs.
 
 const (
@@ -35,6 +35,15 @@ func (t *Txn) SkipCallIDs(last uint64) {
 	if t.PublicCallID(t.Counters.Call+1) <= last {
 		t.StartCallIDs(int64((last+room)/publicIDsPerMS), 0)
 	}
+}
+
+// SkipCallsOfOutage skips the call numbers and public IDs that the cluster could have issued in an outage that
+// ends now. It allows for one call per millisecond. The step is bounded, because Cisco clients get only 31 bits.
+func (t *Txn) SkipCallsOfOutage(downMS int64) {
+	const maxStep = 1 << 24
+	step := uint64(min(downMS, maxStep))
+	t.Counters.Call += step
+	t.StartCallIDs(t.TimeMS, step)
 }
 
 // StartCallIDs makes the public IDs of later calls count from a wall time. skipped is how many of the

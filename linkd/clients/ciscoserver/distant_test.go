@@ -85,26 +85,40 @@ func TestDesktopThatReturnsAtOnceFromAStoppingNodeHasNoLoss(t *testing.T) {
 	}
 }
 
-// A desktop abandons its connection, perhaps unread. Only its node's failure excuses the report.
-func TestDistantNodeIsNotLost(t *testing.T) {
-	for vital, reported := range map[crash.Vital]bool{crash.Alive: true, crash.Silent: false} {
-		synctest.Test(t, func(t *testing.T) {
-			cl := newCluster(t, "1000", "1001")
-			old := follower(t, cl, clients.Options{})
-			next := listen(t, cl, clients.Options{}, func(o Options, d clients.Deps) (*clients.Listener, error) {
-				d.Nodes, d.Dismissals = distant{vital}, new(dismissals)
-				return New(o, d)
+// A desktop's old connection ends without proof of what it has read.
+func TestReportAfterAnUnconfirmedEndDependsOnTheNodeAndTheLastEvent(t *testing.T) {
+	for name, c := range map[string]struct {
+		oldNode         crash.Vital
+		quiet           time.Duration // since the last event
+		report, isAlarm bool
+	}{
+		"the desktop leaves a distant node": {crash.Alive, time.Minute, true, true},
+		"the node is lost after an event":   {crash.Silent, 25 * time.Second, true, false},
+		"the node is lost at a quiet time":  {crash.Silent, 45 * time.Second, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				cl := newCluster(t, "1000", "1001")
+				old := follower(t, cl, clients.Options{})
+				next := listen(t, cl, clients.Options{}, func(o Options, d clients.Deps) (*clients.Listener, error) {
+					d.Nodes, d.Dismissals = distant{c.oldNode}, new(dismissals)
+					return New(o, d)
+				})
+				old.dial(20).open(control)
+				cl.ring("a")
+				cl.hang("a")
+				time.Sleep(c.quiet)
+				b := next.dial(20)
+				b.open(control)
+				got, _ := b.shown("")
+				if slices.ContainsFunc(got, func(l string) bool { return strings.HasPrefix(l, "SYSTEM 5 ") }) != c.report {
+					t.Errorf("received %q, want SYSTEM_EVENT 5: %v", got, c.report)
+				}
+				synctest.Sleep(2 * time.Second)
+				if alarms := slices.Collect(cl.View().Alarms()); (len(alarms) > 0) != c.isAlarm {
+					t.Errorf("the alarms are %v, want one: %v", alarms, c.isAlarm)
+				}
 			})
-			old.dial(20).open(control)
-			cl.ring("a")
-			cl.hang("a")
-			time.Sleep(5 * time.Second)
-			b := next.dial(20)
-			b.open(control)
-			got, _ := b.shown("")
-			if slices.ContainsFunc(got, func(l string) bool { return strings.HasPrefix(l, "SYSTEM 5 ") }) != reported {
-				t.Errorf("old node %v: received %q, want SYSTEM_EVENT 5: %v", vital, got, reported)
-			}
 		})
 	}
 }

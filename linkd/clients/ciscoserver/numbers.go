@@ -2,8 +2,8 @@ package ciscoserver
 
 import "iter"
 
-// long marks the number of a call or a monitor whose ID has more than 31 bits. Only a node that was cut
-// off gives such IDs, and calls keep them when it is back.
+// long marks the number of a call or a monitor whose ID has more than 31 bits. An island issues such IDs,
+// and so does a cluster whose IDs have jumped in many outages or recoveries.
 const long = 1 << 31
 
 // number is what clients call the call or the monitor with an ID.

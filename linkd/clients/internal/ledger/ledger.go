@@ -58,6 +58,9 @@ func (l *Ledger) EndCorrection() { l.corrections-- }
 // OweLoss notes that events may be missing. One messagesLost covers all losses before it.
 func (l *Ledger) OweLoss(reason string) { l.loss = reason }
 
+// OwesLoss reports whether a messagesLost is still to be sent.
+func (l *Ledger) OwesLoss() bool { return l.loss != "" }
+
 // LossReady reports whether a messagesLost is owed, and waits for nothing but its time. It follows replays
 // and corrections, so that the snapshots that the client then takes are not ahead of its events.
 func (l *Ledger) LossReady() bool { return l.loss != "" && !l.replaying && l.corrections == 0 }

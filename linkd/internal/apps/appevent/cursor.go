@@ -27,9 +27,11 @@ func Origin(v *fsm.State, sw string, epoch uint64) uint64 {
 }
 
 // EndedOrigin is the Origin of the cursors that count the ended calls of a journal, which may be nil.
-func EndedOrigin(v *fsm.State, j *fsmpb.Journal) uint64 {
+func EndedOrigin(v *fsm.State, j *fsmpb.Journal) uint64 { return endedOriginOf(v, j, j.GetEpoch()) }
+
+func endedOriginOf(v *fsm.State, j *fsmpb.Journal, epoch uint64) uint64 {
 	const spread = 0x9e3779b97f4a7c15 // keeps the sum away from the origins of other switches
-	return Origin(v, j.GetSwitch(), j.GetEpoch()) + 1 + j.GetEndedEpoch()*spread
+	return Origin(v, j.GetSwitch(), epoch) + 1 + j.GetEndedEpoch()*spread
 }
 
 func (c Cursor) String() string {
@@ -84,4 +86,36 @@ func (all Cursors) Of(origin uint64) Cursor {
 		}
 	}
 	return Cursor{}
+}
+
+// InEvents returns the reader's place in a journal's events, with the origin of the present epoch. It returns the
+// zero Cursor if none is of that journal, or if the reader has events that the journal has lost in a restore.
+func (all Cursors) InEvents(v *fsm.State, j *fsmpb.Journal) Cursor {
+	origin := func(epoch uint64) uint64 { return Origin(v, j.GetSwitch(), epoch) }
+	return all.resolve(j, origin, (*fsmpb.EpochEnd).GetEvents)
+}
+
+// InEnded is InEvents for a journal's ended calls.
+func (all Cursors) InEnded(v *fsm.State, j *fsmpb.Journal) Cursor {
+	origin := func(epoch uint64) uint64 { return endedOriginOf(v, j, epoch) }
+	return all.resolve(j, origin, (*fsmpb.EpochEnd).GetEnded)
+}
+
+func (all Cursors) resolve(j *fsmpb.Journal, origin func(epoch uint64) uint64, last func(*fsmpb.EpochEnd) uint64) Cursor {
+	present := origin(j.GetEpoch())
+	for _, end := range j.GetEarlierEpochs() {
+		if c := all.Of(origin(end.Epoch)); c != (Cursor{}) && c.reach() <= last(end) {
+			c.Origin = present
+			return c
+		}
+	}
+	return all.Of(present)
+}
+
+// reach is the number of the last entry of which the reader has anything.
+func (c Cursor) reach() uint64 {
+	if c.Started {
+		return c.Number + 1
+	}
+	return c.Number
 }

@@ -96,7 +96,7 @@ type endedSearch struct {
 // newEndedSearch starts at a switch's place in some cursors, or without any at its newest call.
 func newEndedSearch(q *request, cursors appevent.Cursors) *endedSearch {
 	x := &endedSearch{origin: appevent.EndedOrigin(q.v, q.journal), kept: q.journal.Ended, at: q.journal.Ended.Last}
-	if at := cursors.Of(x.origin); cursors != nil { // a switch that they lack is new, and starts at 0
+	if at := cursors.InEnded(q.v, q.journal); cursors != nil { // a switch that they lack is new, and starts at 0
 		x.at, x.known, x.tooOld = max(at.Number, x.kept.Floor), at.Origin == x.origin, at.Number < x.kept.Floor
 	}
 	return x

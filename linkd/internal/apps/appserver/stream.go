@@ -148,7 +148,7 @@ func (t *stream) prepare() (reset string, p *problem) {
 	header, parameter := t.q.Header.Get("Last-Event-ID"), t.q.URL.Query().Get("after")
 	switch all, ok := appevent.ParseCursors(cmp.Or(header, parameter)); {
 	case ok:
-		t.at = all.Of(t.q.cursor(0).Origin)
+		t.at = all.InEvents(t.q.v, t.q.journal)
 		t.sent = t.at
 		return "", nil
 	case header != "":
@@ -266,7 +266,7 @@ func (t *stream) awaitCursor(ctx context.Context) {
 	defer cancel()
 	_, _ = replica.WaitFor(ctx, t.s.d.Replica, func(v *fsm.State) bool {
 		j, _ := v.Journal(t.q.sw)
-		return j.GetEvents().GetLast() >= t.at.Number
+		return j.GetEvents().GetLast() >= t.at.Number || j.GetEpoch() != t.q.journal.Epoch
 	})
 }
 
@@ -310,6 +310,7 @@ func (t *stream) catchUp(v *fsm.State, reset string) bool {
 	defer t.flush()
 	t.q.journal, _ = v.Journal(t.q.sw)
 	end := t.q.cursor(t.q.journal.Events.Last)
+	t.at = appevent.Cursors{t.at}.InEvents(v, t.q.journal)
 	switch {
 	case reset != "":
 	case t.at.Origin != end.Origin:
@@ -333,7 +334,11 @@ func (t *stream) catchUp(v *fsm.State, reset string) bool {
 		if n++; n > catchUpBatch || t.err != nil {
 			return false
 		}
-		if at := (appevent.Cursor{Origin: end.Origin, Number: x.Number}); t.mayConcern(x.Event) {
+		at := appevent.Cursor{Origin: end.Origin, Number: x.Number}
+		if x.Epoch != t.q.journal.Epoch { // An event keeps its ID.
+			at.Origin = appevent.Origin(v, t.q.sw, x.Epoch)
+		}
+		if t.mayConcern(x.Event) {
 			t.send(v, &entry{at: at, event: fsm.EventOf(x)})
 		} else {
 			t.at = at

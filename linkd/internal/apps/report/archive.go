@@ -70,6 +70,8 @@ func NewArchiveReader(v *fsm.State, viewer appevent.Viewer, client, cursor strin
 			return nil, fmt.Errorf("cursor %.100q is not one that /v1/archive/records has returned", cursor)
 		}
 	}
+	r.calls.origin = r.calls.cursors().InEnded(v, j).Origin
+	r.events.origin = r.events.cursors().InEvents(v, j).Origin
 	r.callsRestart = r.calls.moveInto(appevent.EndedOrigin(v, j), j.Ended.Floor)
 	released := min(r.queue.Position, j.Events.Floor)
 	origin := appevent.Origin(v, j.Switch, j.Epoch)
@@ -81,6 +83,10 @@ func NewArchiveReader(v *fsm.State, viewer appevent.Viewer, client, cursor strin
 		return nil, ErrBehind
 	}
 	return r, nil
+}
+
+func (p place) cursors() appevent.Cursors {
+	return appevent.Cursors{{Origin: p.origin, Number: p.number}}
 }
 
 // moveInto moves a place to the beginning of a list unless it is in that list, and reports whether it did.

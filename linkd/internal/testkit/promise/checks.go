@@ -100,6 +100,8 @@ const (
 	AcceptsMonitors Check = "accepts monitors"
 	// Resumes: a client that was slow or away receives a replay, and not messagesLost.
 	Resumes Check = "resumes"
+	// NoPrecaution: a Cisco client receives no SYSTEM_EVENT 5 after a complete replay.
+	NoPrecaution Check = "no precaution"
 	// ConfirmedOnce: an event that a client has confirmed CommitTime before it disconnects is not replayed.
 	ConfirmedOnce Check = "confirmed once"
 	// StreamContinues: an application's stream and its webhook have every event of a call, in sequence.

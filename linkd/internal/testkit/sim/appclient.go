@@ -177,10 +177,12 @@ func (a *appClient) streamEvent(body string) {
 	var e appevent.Event
 	err := json.Unmarshal([]byte(body), &e)
 	at, _ := appevent.ParseCursor(e.ID)
-	follows := at == appevent.Cursor{Origin: a.cursor.Origin, Number: a.cursor.Number + 1}
+	next := a.cursor.Number + 1
 	if at.Started { // the next event has the next number
-		follows = at.Origin == a.cursor.Origin && at.Number == a.cursor.Number
+		next--
 	}
+	// The numbers go on in the epoch after an outage. A reset for an unknown cursor begins another series.
+	follows := at.Number == next && (at.Origin == a.cursor.Origin || e.Reason != appevent.ReasonUnknown)
 	if a.cursor = at; a.observed.comparison != nil {
 		a.observed.AddApplicationEvent(body)
 	}
@@ -225,7 +227,7 @@ func (a *appClient) callEvent(e *appevent.Event, body string) {
 	case known == nil:
 	case e.Sequence <= known.Sequence, isEnd != (c.Outcome != ""):
 		a.w.fail("%s", problem)
-	case e.Sequence > known.Sequence+1:
+	case e.Sequence > known.Sequence+1 && !followsAfterOutage(known.Sequence, e):
 		a.deviate(problem)
 	}
 	c.Sequence = e.Sequence // the start of a summary has the record's of the next event
@@ -234,6 +236,13 @@ func (a *appClient) callEvent(e *appevent.Event, body string) {
 		a.ended[c.ID], a.endedHere[c.ID] = true, true
 		delete(a.calls, c.ID)
 	}
+}
+
+// followsAfterOutage reports whether an event is the next of its call after a sequence, but for the jump that
+// an outage of the whole cluster causes.
+func followsAfterOutage(sequence uint32, e *appevent.Event) bool {
+	const jump = 1_000_000
+	return sequence > 0 && (e.Sequence-sequence)%jump == 1
 }
 
 // ServeHTTP receives the webhook. Duplicates are allowed, but no event may overtake one of its call.
@@ -251,7 +260,7 @@ func (a *appClient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	switch last := a.sequence[e.Call.ID]; {
-	case e.Sequence <= last+1:
+	case e.Sequence <= last+1, followsAfterOutage(last, &e):
 	case last == 0 && e.Type != appevent.Started:
 		a.w.fail("the webhook skipped the start before %s", body)
 	default:
@@ -281,7 +290,7 @@ func (a *appClient) lacks() string {
 	defer a.mu.Unlock()
 	now := appevent.Cursor{Origin: appevent.Origin(v, firstSwitch, j.GetEpoch()), Number: j.GetEvents().GetLast()}
 	switch {
-	case !ok || !a.open || a.cursor.Origin != now.Origin:
+	case !ok || !a.open || appevent.Cursors{a.cursor}.InEvents(v, j).Origin != now.Origin:
 		return "the application has no stream"
 	case a.cursor.Number >= a.goal.Number && queue.Position >= a.goal.Number && (len(queue.Pending) == 0 || queue.Pending[0] > a.goal.Number):
 		a.goal, a.since = now, time.Now()

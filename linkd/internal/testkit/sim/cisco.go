@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +26,9 @@ type ciscoClient struct {
 	events   uint64      // likewise
 	away     atomic.Bool // in this episode
 	observed observed
+
+	mu    sync.Mutex
+	nodes []string // the IP addresses to which it has been connected in this episode, in order
 }
 
 func newCiscoClient(w *world) attachment { return newApplication(w, "application", "", 1) }
@@ -39,13 +44,20 @@ func newApplication(w *world, name, station string, number int) *ciscoClient {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 			defer cancel()
 			next++
-			return sockets.dial(ctx, w.machines[next%len(w.machines)].ip+c.port())
+			node := w.machines[next%len(w.machines)].ip
+			conn, err := sockets.dial(ctx, node+c.port())
+			if err == nil {
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				c.nodes = append(c.nodes, node)
+			}
+			return conn, err
 		},
 	}
 	if station != "" {
 		o.Desktop, o.Devices = station, []string{station}
 	}
-	c.observed.name = name
+	c.observed.name, c.observed.formerNodes = name, c.formerNodes
 	c.observed.conduct = func() conduct { return conduct{noReplay: c.away.Load(), isDesktop: station != ""} }
 	if w.control != nil && w.lag == 0 { // its events are the model's
 		counterpart := o
@@ -61,6 +73,12 @@ func newApplication(w *world, name, station string, number int) *ciscoClient {
 	}
 	c.Application = ciscoapp.New(o)
 	return c
+}
+
+func (c *ciscoClient) formerNodes() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.nodes[:max(0, len(c.nodes)-1)])
 }
 
 func (c *ciscoClient) perParty() bool { return c.station == "" && c.w.o.Seed%2 == 0 }
@@ -131,4 +149,7 @@ func (c *ciscoClient) check(*episodeRun) {
 	}
 	c.w.count(func(r *Result) { r.CiscoEvents += int(report.Events - c.events) })
 	c.faults, c.events = len(report.Faults), report.Events
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.nodes = c.nodes[max(0, len(c.nodes)-1):]
 }

@@ -24,6 +24,13 @@ func (o *observed) conductSoFar() (client conduct) {
 	return client
 }
 
+// excusesPrecaution reports whether the client may have received a report although it has lost nothing.
+func (o *observed) excusesPrecaution(terms *promise.Terms) bool {
+	return o.formerNodes != nil && slices.ContainsFunc(o.formerNodes(), func(node string) bool {
+		return terms.Excuses(promise.Deviation{Check: promise.NoPrecaution, Subject: node})
+	})
+}
+
 // disagreement says how a client differs from its counterpart; empty: none does.
 func (c *control) disagreement(ep *episodeRun) string {
 	if c == nil || ep == nil {
@@ -32,7 +39,7 @@ func (c *control) disagreement(ep *episodeRun) string {
 	c.outcomes, c.compared = nil, time.Now()
 	for _, o := range c.observed {
 		terms := c.termsOf(o, ep)
-		if o.HasGap() && !(o.conductSoFar().mayMissEvents() && terms.Waives(promise.Resumes)) && !terms.AllowsReport() {
+		if o.HasGap() && !(o.conductSoFar().mayMissEvents() && terms.Waives(promise.Resumes)) && !terms.AllowsReport() && !o.excusesPrecaution(terms) {
 			return o.name + " received a report of a gap under the promise"
 		}
 		outcome := promise.Decide(terms, func(t *promise.Terms) (streams.Outcome, bool) {

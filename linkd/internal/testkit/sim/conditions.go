@@ -311,6 +311,11 @@ func onStruckNodes(s *situation, a *promise.Allowance) {
 	a.Subjects = s.addresses(func(k Kind) bool { return !kinds[k].harmless || k == Drain })
 }
 
+// onHarmedNodes reaches the clients of the nodes that a fault harms.
+func onHarmedNodes(s *situation, a *promise.Allowance) {
+	a.Subjects = s.addresses(func(k Kind) bool { return !kinds[k].harmless })
+}
+
 func onStruckNodesAndEdge(s *situation, a *promise.Allowance) {
 	onStruckNodes(s, a)
 	if a.Subjects != nil {

@@ -55,6 +55,9 @@ type observed struct {
 	connection func() (address string, number int)
 	// conduct returns what the client itself has done in this episode. It may be nil.
 	conduct func() conduct
+	// formerNodes returns the IP addresses of the nodes that a Cisco client has left in this episode. It is nil
+	// for other clients.
+	formerNodes func() []string
 
 	streams.Transcript
 	comparison *streams.Comparison

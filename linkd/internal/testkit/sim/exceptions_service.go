@@ -116,6 +116,11 @@ var service = []exception{
 		reason: withheld("guarantees.md", "It gets new cross-reference IDs and `messagesLost`"),
 	},
 	{
+		name: "cisco-client-loses-its-node", check: promise.NoPrecaution, reach: onHarmedNodes,
+		when:   always,
+		reason: withheld("../guides/cisco-clients.md", "Its node was lost within about 30 s of an event"),
+	},
+	{
 		name: "no-replay-without-a-quorum", check: promise.Resumes,
 		when:   func(s *situation) bool { return !s.keepsQuorum() || s.o.Island },
 		reason: limit("The client may be away for longer than its listener's session_life."),
