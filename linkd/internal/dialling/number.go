@@ -6,7 +6,7 @@ import (
 )
 
 // PlainNumber removes the tel: scheme, its parameters, the visual separators and the typography from a number.
-// Any other text is returned as it is.
+// Any other text, and an ambiguous number, is returned as it is.
 func PlainNumber(s string) string {
 	if number := digitsOf(retype(s)); number != "" {
 		return number
@@ -38,8 +38,36 @@ func retype(s string) string {
 	}, s))
 }
 
+// IsAmbiguous reports whether a text has a slash behind a complete number, as in 555-0123 / 0124. It then names
+// two numbers, and must not be dialled. An earlier slash ends an area code, as in 030 / 1234567.
+func IsAmbiguous(s string) bool { return hasSecondNumber(keysAndSlashes(retype(s))) }
+
+// The fewest digits of a complete number, without and with a national or international prefix.
+const (
+	localDigits    = 7
+	prefixedDigits = 10
+)
+
+func hasSecondNumber(number string) bool {
+	before := number[:max(strings.LastIndexByte(number, '/'), 0)]
+	digits := len(without(before, "*#+/"))
+	if strings.HasPrefix(before, "0") || strings.HasPrefix(before, "+") {
+		return digits >= prefixedDigits
+	}
+	return digits >= localDigits
+}
+
 // digitsOf returns the keys that dial a typed number; empty for any other text.
 func digitsOf(typed string) string {
+	number := keysAndSlashes(typed)
+	if hasSecondNumber(number) {
+		return ""
+	}
+	return without(number, "/")
+}
+
+// keysAndSlashes removes all other formatting from a typed number. It returns "" for any other text.
+func keysAndSlashes(typed string) string {
 	number := without(typed, " ")
 	if len(number) > 4 && strings.EqualFold(number[:4], "tel:") {
 		number, _, _ = strings.Cut(number[4:], ";")
@@ -48,8 +76,8 @@ func digitsOf(typed string) string {
 	if strings.HasPrefix(strings.TrimPrefix(number, "("), "+") {
 		number = strings.Replace(number, "(0)", "", 1) // the national prefix, as in +44 (0)20
 	}
-	number = without(number, "().-/")
-	if strings.Trim(number, "0123456789*#+") != "" {
+	number = without(number, "().-")
+	if strings.Trim(number, "0123456789*#+/") != "" {
 		return ""
 	}
 	return number

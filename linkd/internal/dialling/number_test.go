@@ -35,3 +35,22 @@ func TestTextThatIsNoNumberKeepsItsTypography(t *testing.T) {
 		}
 	}
 }
+
+func TestSlashBehindACompleteNumberIsAmbiguous(t *testing.T) {
+	for _, s := range []string{
+		"555-0123 / 0124", "5550123/24", "(415) 555-0123 / 0124", "030 1234567 / 68", "(030) 1234567/68", "030 / 1234567 / 68",
+		"+49 30 123456 / 57", "tel:+1-415-555-0123/0124", "\u202a555\u20110123 / 0124\u202c",
+	} {
+		if !IsAmbiguous(s) || PlainNumber(s) != s {
+			t.Errorf("%+q: IsAmbiguous is %v, and it is dialled as %+q", s, IsAmbiguous(s), PlainNumber(s))
+		}
+	}
+	for s, want := range map[string]string{
+		"030 / 1234567": "0301234567", "+49 33203 / 12345": "+493320312345", "0049 33203/12345": "00493320312345", "+49 (0)33203 / 12345": "+493320312345",
+		"415/555-0123": "4155550123", "415/555/0123": "4155550123", "PJSIP/5550123/1": "PJSIP/5550123/1", "N<5550123/12>": "N<5550123/12>",
+	} {
+		if IsAmbiguous(s) || PlainNumber(s) != want {
+			t.Errorf("%q: IsAmbiguous is %v, and it is dialled as %q, want %q", s, IsAmbiguous(s), PlainNumber(s), want)
+		}
+	}
+}
