@@ -25,7 +25,7 @@ var tapVariables = []string{clientVariable, modeVariable, mutedVariable}
 type muting struct {
 	barred bool // its client may not overhear a party
 	paused bool // a client has suspended the recording
-	ended  bool // its target has hung up
+	ended  bool // its target has hung up, or has left its call
 }
 
 // guardedTap is a tap whose muting this link has written since it became active.
@@ -98,7 +98,7 @@ func (c *Conn) guardTapsAfter(m *ami.Message) {
 		}
 	}
 	for id, x := range c.Picture.Taps {
-		if near[x.Tap.Target.Device] || c.guarded[id] != nil && c.guarded[id].barred {
+		if near[x.Tap.Target.Device] || c.Picture.isBetweenCalls(x.Tap.Target) || c.guarded[id] != nil && c.guarded[id].barred {
 			c.guardTap(x)
 		}
 	}
@@ -113,15 +113,22 @@ func (c *Conn) guardTaps() {
 	}
 }
 
+// isBetweenCalls reports whether an agent's channel has left its call and stays off hook, as in a dialler's room.
+// A tap on it would carry the next customers, whom its request did not name.
+func (p *picture) isBetweenCalls(c *callgraph.Channel) bool {
+	return p.Channels[c.ID] != nil && !c.IsHangingUp() && !c.IsWire() && !c.Talks()
+}
+
 // guardTap gives a tap the muting that it must have, unless this link has done so already.
 func (c *Conn) guardTap(x *callgraph.Channel) {
-	want := muting{ended: c.Picture.Channels[x.Tap.Target.ID] == nil}
+	outlivesCall := c.Picture.isBetweenCalls(x.Tap.Target)
+	want := muting{ended: outlivesCall || c.Picture.Channels[x.Tap.Target.ID] == nil}
 	if !want.ended {
 		want.barred, want.paused = c.barred(x), x.Records != nil && x.Records.Paused
 	}
 	g := c.guarded[x.ID]
 	switch {
-	case g == nil && !want.barred && x.Tap.Muted == "":
+	case g == nil && !want.barred && !outlivesCall && x.Tap.Muted == "":
 		return
 	case g == nil:
 	case g.muting == want:

@@ -82,3 +82,20 @@ func TestRecordingPausesWhileAForbiddenPartyIsPresent(t *testing.T) {
 		}
 	})
 }
+
+func TestTapEndsWithItsCallOnAnAgentThatStaysOffHook(t *testing.T) {
+	for recording, agent := range map[string]string{"agent-login-two-calls": "1798227541.25", "multi-step/room-with-dialler": "1798356554.16"} {
+		for variable, value := range map[string]string{listeningVariable: agent, recordingVariable: "on," + agent + ",f"} {
+			synctest.Test(t, func(t *testing.T) {
+				k := newConsole(t)
+				events, _, _ := recorded(t, recording)
+				rest := k.playUntil(events, "BridgeEnter", "PJSIP/trunk")
+				k.startTap("tap", map[string]string{listeningVariable: "PJSIP/1003-01", recordingVariable: "Local/s@holdline-record-01;2"}[variable], variable, value)
+				time.Sleep(beat)
+				k.expect(recording + ", with the first customer")
+				k.playUntil(rest, "Newchannel", "")
+				k.expect(recording+", before the next one", "Hangup tap 16")
+			})
+		}
+	}
+}
