@@ -68,11 +68,13 @@ func (r *request) leaveSide(consulters []*callgraph.Channel, of *callgraph.Call,
 		return errNoFeature // Asterisk cannot take a consulting channel alone out of its first call
 	}
 	for _, c := range swapped {
+		r.verify = func() error { return r.stillConsults(c, c.Call == of) }
 		if err := r.feature(c, "atxferswap", r.await, func() bool { return c.Call != of }); err != nil {
 			return err
 		}
 	}
 	for _, c := range cancelled {
+		r.verify = func() error { return r.stillConsults(c, c.ConsultsIn(of)) }
 		cancel := ami.NewAction("CancelAtxfer", "Channel", c.ID)
 		if !conference || !all {
 			return r.do(cancel) // Asterisk hangs up the consulted party
@@ -81,10 +83,23 @@ func (r *request) leaveSide(consulters []*callgraph.Channel, of *callgraph.Call,
 			return err
 		}
 	}
+	r.verify = nil
 	for _, x := range others {
+		var stays bool
+		if r.InTurn(func() { stays = x.Call == of }); !stays {
+			continue
+		}
 		if err := r.do(ami.NewAction("Hangup", "Channel", x.ID, "Cause", "16")); err != nil && !channelGone(err) {
 			return err
 		}
+	}
+	return nil
+}
+
+// stillConsults is the verify of a feature code, which the other party would receive after the consultation's end.
+func (r *request) stillConsults(c *callgraph.Channel, inSameCall bool) error {
+	if r.Picture.HeldCall(c) == nil || !inSameCall {
+		return errWrongState
 	}
 	return nil
 }

@@ -92,7 +92,7 @@ func TestConsultationVariablesStayInTheConsultation(t *testing.T) {
 			}, nil
 		}, func(error) {})
 		const set = "Setvar " + agentChannel
-		k.expect("consultation", restrictCustomer, set+" HOLDLINE_PRIVATE TICKET", set+" __TICKET SECOND", "Atxfer "+agentChannel+" 1002 from-internal")
+		k.expect("consultation", restrictCustomer, set+" HOLDLINE_PRIVATE TICKET", set+" __TICKET SECOND", "Atxfer "+agentChannel+" 1002")
 		rest = k.playUntil(rest, "LocalBridge", "")
 		k.set(consultation, "__TICKET", "SECOND") // inherited
 		k.playUntil(rest, "DialBegin", "Local/")

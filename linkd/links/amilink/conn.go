@@ -75,6 +75,7 @@ func (c *Conn) Lead(sink driver.Sink) {
 	c.LeadThen(sink, func() {
 		clear(c.guarded)
 		c.guardTaps()
+		c.restoreInheritedContexts()
 	})
 }
 

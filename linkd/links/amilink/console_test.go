@@ -1,6 +1,7 @@
 package amilink
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -33,9 +34,12 @@ type console struct {
 	values    map[string]string // of Getvar, by channel and name
 	forbidden []string          // devices that no client may overhear
 
-	numbers         []string // that the dialplan has; nil if Asterisk lacks func_dialplan
-	matches         []string // the rows of ShowDialPlan, as CONTEXT/EXTENSION
-	unknownFunction string   // that Setvar refuses
+	numbers         []string            // that the dialplan has; nil if Asterisk lacks func_dialplan
+	matches         map[string][]string // the rows of ShowDialPlan by the listed context, as "CONTEXT/EXTENSION TARGET" of a Goto
+	unknownFunction string              // that Setvar refuses
+
+	stallsAt string   // the action or variable at which Asterisk stops responding, until resume
+	stalled  []string // the responses that wait meanwhile
 }
 
 func newConsole(t *testing.T) *console { return newConsoleOf(t, recordedState{}) }
@@ -87,7 +91,11 @@ func (k *console) obey(m *ami.Message) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	action, channel := m.Get("Action"), m.Get("Channel")
-	k.out <- k.response(m)
+	if k.stallsAt != "" && (k.stallsAt == action || k.stallsAt == m.Get("Variable")) {
+		k.stalled = append(k.stalled, k.response(m))
+	} else {
+		k.out <- k.response(m)
+	}
 	switch action {
 	case "Login":
 		k.out <- "Event: FullyBooted\r\nTimestamp: 1.000000\r\n\r\n"
@@ -111,13 +119,16 @@ func (k *console) response(m *ami.Message) string {
 	switch {
 	case m.Get("Action") == "ShowDialPlan":
 		text := "Response: Success\r\n" + id + "EventList: start\r\n\r\n"
-		for _, match := range k.matches {
-			context, extension, _ := strings.Cut(match, "/")
-			text += fmt.Sprintf("Event: ListDialplan\r\n%sContext: %s\r\nExtension: %s\r\nPriority: 1\r\n\r\n", id, context, extension)
+		for _, match := range k.matches[m.Get("Context")] {
+			place, target, _ := strings.Cut(match, " ")
+			context, extension, _ := strings.Cut(place, "/")
+			text += fmt.Sprintf("Event: ListDialplan\r\n%sContext: %s\r\nExtension: %s\r\nPriority: 1\r\nApplication: Goto\r\nAppData: %s\r\n\r\n", id, context, extension, target)
 		}
 		return text + "Event: ShowDialPlanComplete\r\n" + id + "EventList: Complete\r\n\r\n"
 	case name != "" && name == k.unknownFunction:
 		return "Response: Error\r\n" + id + "Message: Variable not set\r\n\r\n"
+	case name == "CONTEXT" && value == "":
+		value = "from-internal"
 	case k.numbers != nil && strings.HasPrefix(name, "DIALPLAN_EXISTS("):
 		value = "0"
 		if slices.Contains(k.numbers, strings.Split(name, ",")[1]) {
@@ -125,6 +136,19 @@ func (k *console) response(m *ami.Message) string {
 		}
 	}
 	return "Response: Success\r\n" + id + "Value: " + value + "\r\n\r\n"
+}
+
+// resume sends the responses of a stall, and ends it.
+func (k *console) resume() {
+	k.t.Helper()
+	k.mu.Lock()
+	if len(k.stalled) == 0 {
+		k.t.Errorf("no action has stalled at %s", k.stallsAt)
+	}
+	k.out <- strings.Join(k.stalled, "")
+	k.stallsAt, k.stalled = "", nil
+	k.mu.Unlock()
+	synctest.Wait()
 }
 
 // play sends events, and lets the link act on each.
@@ -165,10 +189,35 @@ func (k *console) set(channel, name, value string) {
 }
 
 func (k *console) request(service fsmpb.Service, call, device, to string) {
-	k.conn.Execute(1, func() (*driver.Order, error) {
-		return &driver.Order{Request: &fsmpb.Request{Service: service, Destination: to}, First: &fsmpb.SwitchConn{Call: call, Device: device}}, nil
-	}, func(error) {})
+	k.execute(&driver.Order{Request: &fsmpb.Request{Service: service, Destination: to}, First: &fsmpb.SwitchConn{Call: call, Device: device}})
+}
+
+func (k *console) execute(o *driver.Order) {
+	k.conn.Execute(1, func() (*driver.Order, error) { return o, nil }, func(error) {})
 	synctest.Wait()
+}
+
+// expectOutcome checks the last outcome, which is DONE or the value of a refusal.
+func (k *console) expectOutcome(when, want string) {
+	k.t.Helper()
+	synctest.Wait()
+	got := "none"
+	k.conn.InTurn(func() {
+		for _, f := range k.facts {
+			if o := f.GetOutcome(); o != nil {
+				got = cmp.Or(o.Value, o.Result.String())
+			}
+		}
+	})
+	if got != want {
+		k.t.Errorf("%s: the outcome is %s, want %s", when, got, want)
+	}
+}
+
+// callOf returns the name of a channel's call.
+func (k *console) callOf(channel string) (name string) {
+	k.conn.InTurn(func() { name = k.conn.Picture.Channels[channel].Call.Name })
+	return name
 }
 
 // expect checks the actions since the last check.

@@ -1,6 +1,8 @@
 package amilink
 
 import (
+	"errors"
+	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -20,28 +22,15 @@ func (r *request) consult() error {
 	if err != nil || strings.Trim(exten, "0123456789*+") != "" { // it is entered as DTMF
 		return errDestination
 	}
-	c, err := r.connected()
+	c, err := r.pin(r.consulter)
 	if err != nil {
 		return err
 	}
 	if err := r.awaitBridge(c); err != nil {
 		return err
 	}
-	var first *callgraph.Call
-	var restrict []ami.Action
-	if r.InTurn(func() {
-		switch first = c.Call; {
-		case r.Picture.HeldCall(c) != nil || c.IsHeld() || r.Picture.IsAlone(c):
-			err = errWrongState
-		case c.IsRestricted() && !r.Picture.trusted(c): // Atxfer would lift the restriction
-			err = errNoFeature
-		}
-		restrict = r.Picture.restrictTransfers(first)
-		r.check = r.newTransferCheck(c, exten)
-	}); err != nil {
-		return err
-	}
-	if err := r.checkTransfer(r.get); err != nil {
+	own, err := r.checkTransfer(c, exten)
+	if err != nil {
 		return err
 	}
 	switch features, err := r.get(c.ID, "CHANNEL(dtmf_features)"); {
@@ -51,11 +40,16 @@ func (r *request) consult() error {
 		r.log.Warn("consultation refused: the channel may not transfer; give the phone's endpoint set_var = CHANNEL(dtmf_features)=T", "intent", r.Intent)
 		return errNoFeature
 	}
-	keys, err := r.prepareKeys(*r.check)
+	byCode, err := getter(r.get).codeContextOf(c.ID)
 	if err != nil {
 		return err
 	}
-	if err := r.do(restrict...); err != nil {
+	keys, context, err := r.planKeys(own, byCode.name)
+	if err != nil {
+		return err
+	}
+	first, err := r.prepareCall(c, keys)
+	if err != nil {
 		return err
 	}
 	if set, _ := r.assignments(); len(set) > 0 { // the consultation inherits them from the channel
@@ -64,36 +58,130 @@ func (r *request) consult() error {
 			return err
 		}
 	}
-	return r.until(ami.NewAction("Atxfer", "Channel", c.ID, "Exten", keys, "Context", r.check.context), func() bool {
+	atxfer := ami.NewAction("Atxfer", "Channel", c.ID, "Exten", keys)
+	if context != byCode.name {
+		if err := r.do(saveTransferContext(c.ID, byCode.variable)); err != nil {
+			return err
+		}
+		defer r.InTurn(func() { r.restoreTransferContext(c.ID, byCode.variable) })
+		atxfer.Headers = append(atxfer.Headers, ami.Header{Key: "Context", Value: context})
+	}
+	return r.startConsultation(atxfer, c, first, exten)
+}
+
+// consulter is the finder of a channel that can start a consultation.
+func (r *request) consulter(g *callgraph.Graph) (*callgraph.Channel, error) {
+	switch c, err := r.Connected(g); {
+	case err != nil:
+		return nil, err
+	case g.HeldCall(c) != nil || c.IsHeld() || g.IsAlone(c) && !isEnteringBridge(c):
+		return nil, errWrongState
+	case c.IsRestricted() && !r.Picture.trusted(c): // Atxfer would lift the restriction
+		return nil, errNoFeature
+	default:
+		return c, nil
+	}
+}
+
+// planKeys returns a consultation's keys and context. It prefers that of the channel's feature codes to the phone's own.
+func (r *request) planKeys(own transferCheck, byCode string) (keys, context string, err error) {
+	t, err := r.preferContext(own, byCode)
+	if err != nil {
+		return "", "", err
+	}
+	keys, err = r.keysFor(t)
+	if errors.Is(err, errCutShort) && t != own { // a catch-all there can keep Asterisk collecting
+		t = own
+		keys, err = r.keysFor(t)
+	}
+	if errors.Is(err, errCutShort) {
+		r.logCutShort()
+	}
+	return keys, t.context, err
+}
+
+func (r *request) logCutShort() {
+	r.log.Warn("consultation refused: Asterisk dials only the number's first digits; end its pattern with . in place of !", "intent", r.Intent)
+}
+
+// prepareCall makes a channel accept a consultation's keys, bars transfers by its call's external parties, and
+// returns that call. The channel's own rights stay as they are.
+func (r *request) prepareCall(c *callgraph.Channel, keys string) (first *callgraph.Call, err error) {
+	if strings.HasPrefix(keys, "+") {
+		if err := r.silencePrompt(c.ID); err != nil {
+			return nil, err
+		}
+	}
+	var restrict []ami.Action
+	r.InTurn(func() { first, restrict = c.Call, r.Picture.restrictTransfers(c.Call) })
+	return first, r.do(slices.DeleteFunc(restrict, func(a ami.Action) bool { return headerOf(a, "Channel") == c.ID })...)
+}
+
+// startConsultation sends an Atxfer, and cancels it if Asterisk dials another number. A dialplan that Holdline
+// cannot read may end the collection early.
+func (r *request) startConsultation(atxfer ami.Action, c *callgraph.Channel, first *callgraph.Call, exten string) error {
+	var wrong *callgraph.Call
+	err := r.await(atxfer, func() bool {
 		switch {
 		case c.Call == nil || r.Picture.Channels[c.ID] == nil:
 			r.Result = refuse("operation", "invalidConnectionID")
 		case c.Call == first:
 			return false
+		case r.Picture.HeldCall(c) == first && r.Picture.dialsOtherThan(c, exten):
+			wrong = c.Call
+			return true
 		default:
 			r.Result.Connection = &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Device}
 		}
+		r.Settle()
 		return true
 	})
+	if err != nil || wrong == nil {
+		return err
+	}
+	r.logCutShort()
+	r.verify = func() error {
+		if c.Call != wrong || !c.IsConsulting() {
+			return errCutShort // it has ended by itself, and the other party would receive the code
+		}
+		return nil
+	}
+	if err := r.do(ami.NewAction("CancelAtxfer", "Channel", c.ID)); err != nil {
+		return err
+	}
+	return errCutShort
+}
+
+// dialsOtherThan reports whether the Local channel in a consultation's bridge was created for another extension.
+func (p *picture) dialsOtherThan(c *callgraph.Channel, exten string) bool {
+	return slices.ContainsFunc(p.Bridges[c.Bridge], func(x *callgraph.Channel) bool {
+		target, isLocal := strings.CutPrefix(x.Name, "Local/")
+		return isLocal && !strings.HasPrefix(target, exten+"@")
+	})
+}
+
+// isEnteringBridge reports whether a call in which a channel is alone has been answered, so that a bridge follows.
+func isEnteringBridge(c *callgraph.Channel) bool {
+	return c.Call.Find(func(x *callgraph.Channel) bool { return x.HasAnswered() && x.Dialler != nil }) != nil
 }
 
 // awaitBridge waits while a channel's call has been answered and its parties are still entering
 // their bridge. Established is reported at the answer, a moment before a transfer is possible.
 func (r *request) awaitBridge(c *callgraph.Channel) error {
-	if r.Await(nil, func() bool {
-		return c.Call == nil || !r.Picture.IsAlone(c) || c.Call.Find(func(x *callgraph.Channel) bool { return x.HasAnswered() && x.Dialler != nil }) == nil
-	}) != nil {
+	if r.Await(nil, func() bool { return c.Call == nil || !r.Picture.IsAlone(c) || !isEnteringBridge(c) }) != nil {
 		return errWrongState // nothing has been written
 	}
-	return nil
+	return r.checkConnection()
 }
 
-// consulting finds the channel that talks in the request's active call and holds its held one.
+// consulting pins the channel that talks in the request's active call and holds its held one.
 func (r *request) consulting() (c *callgraph.Channel, active, held *callgraph.Call, err error) {
-	r.InTurn(func() {
-		if c, held, err = r.Consulting(r.Picture.Graph); err == nil {
-			active = c.Call
+	c, err = r.pin(func(g *callgraph.Graph) (*callgraph.Channel, error) {
+		c, other, err := r.Consulting(g)
+		if err == nil {
+			active, held = c.Call, other
 		}
+		return c, err
 	})
 	return c, active, held, err
 }
@@ -144,7 +232,7 @@ func (r *request) feature(c *callgraph.Channel, name string, last func(ami.Actio
 	}
 	var keys []ami.Action
 	for _, digit := range code {
-		keys = append(keys, ami.NewAction("PlayDTMF", "Channel", c.ID, "Digit", string(digit), "Receive", "true"))
+		keys = append(keys, playDTMF(c, digit, true))
 	}
 	if err := r.do(keys[:len(keys)-1]...); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -20,28 +21,19 @@ const (
 	longestNumber = 19
 )
 
-// prepareKeys returns the keys for a consultation's number, and makes its channel accept them. It returns
-// errDestination if Asterisk would dial another number.
-func (r *request) prepareKeys(t transferCheck) (string, error) {
-	// Asterisk refuses the list if the user lacks write = reporting, or if the extension is in a database.
-	list, err := r.query(ami.NewAction("ShowDialPlan", "Context", t.context, "Extension", t.exten))
-	if err != nil && !errors.Is(err, ami.ErrRefused) {
-		return "", err
-	}
-	patterns, err := t.patternsOf(r.get, list.Rows)
+// errCutShort refuses a number of which Asterisk would dial only the first digits.
+var errCutShort = graphlink.Refused("operation", "invalidDestination")
+
+// keysFor returns the keys that dial a check's number in its context.
+func (r *request) keysFor(t transferCheck) (string, error) {
+	patterns, err := r.patternsOf(t)
 	if err != nil {
 		return "", err
 	}
 	if t.isCutShort(patterns) {
-		r.log.Warn("consultation refused: Asterisk would dial only the number's first digits; end the pattern with . in place of !",
-			"intent", r.Intent, "context", t.context, "pattern", patterns[0].text)
-		return "", errDestination
+		return "", errCutShort
 	}
-	keys, err := t.keys(r.get, patterns)
-	if err != nil || !strings.HasPrefix(keys, "+") {
-		return keys, err
-	}
-	return keys, r.silencePrompt(t.channel)
+	return t.keys(r.get, patterns)
 }
 
 // silencePrompt lasts until the channel hangs up. The phone's own transfers then begin with the dial tone.
@@ -78,21 +70,32 @@ func parsePattern(text string) pattern {
 }
 
 // patternsOf returns the extensions that match the number, in the order of Asterisk's search. One with a ! ends the
-// search of its context, and of the includes.
-func (t transferCheck) patternsOf(get getter, rows []*ami.Message) (patterns []pattern, err error) {
-	ended := make(map[string]bool)
-	for _, m := range rows {
-		context, p := m.Get("Context"), parsePattern(m.Get("Extension"))
-		if m.Get("Priority") != "1" || ended[context] || ended[t.context] {
-			continue
-		}
-		applies, err := t.appliesToPhone(get, p)
+// search of its context, and of that context's includes.
+func (r *request) patternsOf(t transferCheck) (patterns []pattern, err error) {
+	list, err := r.matching(t.context, t.exten)
+	if err != nil {
+		return nil, err
+	}
+	for i := 0; i < len(list); i++ {
+		found, p := list[i], parsePattern(list[i].text)
+		applies, err := t.appliesToPhone(r.get, p)
 		if err != nil {
 			return nil, err
 		}
-		if applies {
-			ended[context] = p.wildcard == "!"
-			patterns = append(patterns, p)
+		if !applies {
+			continue
+		}
+		patterns = append(patterns, p)
+		if p.wildcard != "!" {
+			continue
+		}
+		// A list does not show which context includes which, but that context's own list is a section of it.
+		section, err := r.matching(found.context, t.exten)
+		if err != nil {
+			return nil, err
+		}
+		if at := slices.Index(section, found); at >= 0 {
+			i += len(section) - at - 1
 		}
 	}
 	return patterns, nil

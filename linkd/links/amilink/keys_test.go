@@ -17,6 +17,7 @@ func TestConsultationEntersExactlyItsNumber(t *testing.T) {
 		to       string
 		matches  []string // as CONTEXT/EXTENSION, in the order of ShowDialPlan
 		foreign  []string // further matches, which come first and are for another caller ID
+		included []string // the matches that the context out includes
 		longer   string   // another number that exists
 		isOld    bool     // Asterisk lacks transferannouncesound
 		silences bool
@@ -34,6 +35,10 @@ func TestConsultationEntersExactlyItsNumber(t *testing.T) {
 		"an early match of all keys":   {to: "004", matches: []string{"out/_00X!", "out/_0X."}, longer: "0040", keys: "004"},
 		"an early match hides a route": {to: "004722550123", matches: []string{"out/_00X!", "out/_0X."}},
 		"and the includes":             {to: "1002", matches: []string{"from-internal/_X!", "local/_10XX"}},
+		"and its own includes":         {to: "004722550123", matches: []string{"out/_00X!", "national/_0X."}, included: []string{"national/_0X."}},
+		"unless a sibling has them too": {
+			to: "004722550123", matches: []string{"out/_00X!", "national/_0X.", "national/_0X."}, included: []string{"national/_0X."}, keys: "004722550123#",
+		},
 		"but no other context":         {to: "004722550123", matches: []string{"out/_00X!", "wrong/_X."}, keys: "004722550123#"},
 		"and no better route":          {to: "004722550123", matches: []string{"out/_0047X.", "out/_00X!"}, keys: "004722550123#"},
 		"another caller's early match": {to: "5500", foreign: []string{"out/_55!"}, matches: []string{"local/5500"}, keys: "5500"},
@@ -44,7 +49,13 @@ func TestConsultationEntersExactlyItsNumber(t *testing.T) {
 			k.values[agentChannel+" CHANNEL(dtmf_features)"] = "T"
 			to := strings.ReplaceAll(x.to, " ", "")
 			k.numbers = append(wildcardMatches(to, x.matches), to, x.longer)
-			k.matches = slices.Concat(x.foreign, x.matches)
+			k.matches = map[string][]string{"from-internal": slices.Concat(x.foreign, x.matches)}
+			for _, match := range k.matches["from-internal"] {
+				if context, _, _ := strings.Cut(match, "/"); context != "from-internal" {
+					k.matches[context] = append(k.matches[context], match)
+				}
+			}
+			k.matches["out"] = append(k.matches["out"], x.included...)
 			if x.isOld {
 				k.unknownFunction = transferPrompt
 			}
@@ -54,7 +65,7 @@ func TestConsultationEntersExactlyItsNumber(t *testing.T) {
 				want = append(want, silence)
 			}
 			if x.keys != "" {
-				want = append(want, restrictCustomer, "Atxfer "+agentChannel+" "+x.keys+" from-internal")
+				want = append(want, restrictCustomer, "Atxfer "+agentChannel+" "+x.keys)
 			}
 			k.expect(name, want...)
 			var isRefused bool
@@ -64,6 +75,20 @@ func TestConsultationEntersExactlyItsNumber(t *testing.T) {
 			if isRefused != (x.keys == "") {
 				t.Errorf("%s: refused is %v", name, isRefused)
 			}
+		})
+	}
+}
+
+func TestConsultationIsCancelledIfAsteriskDialsAnotherNumber(t *testing.T) {
+	for to, want := range map[string][]string{"1002": nil, "10025550123": {"CancelAtxfer " + agentChannel}} {
+		synctest.Test(t, func(t *testing.T) {
+			k, rest := answeredCall(t)
+			k.values[agentChannel+" CHANNEL(dtmf_features)"] = "T"
+			k.request(fsmpb.Service_CONSULTATION_CALL, customer, "1001", to)
+			k.expect(to, restrictCustomer, "Atxfer "+agentChannel+" "+to)
+			k.playUntil(rest, "BridgeEnter", "PJSIP/1001") // Asterisk has dialled 1002
+			k.expect(to, want...)
+			k.expectOutcome(to, map[bool]string{true: "DONE", false: "invalidDestination"}[want == nil])
 		})
 	}
 }

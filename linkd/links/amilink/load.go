@@ -267,6 +267,7 @@ func (d drawing) consults(held *ami.Message, related rowIndex) {
 func (d drawing) addVariables(m *ami.Message) {
 	c := d.channelOf(m)
 	c.SetRestricted(variable(m, transferVariable) == noTransfer)
+	d.noteSavedContext(c, variable(m, savedTransferVariable))
 	c.SetWithheld(!c.WasDialled() && prohibited(variable(m, presentationVariable)))
 	if prohibited(variable(m, savedPresentationVariable)) {
 		d.KeepWithheld(c)

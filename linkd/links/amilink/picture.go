@@ -14,10 +14,12 @@ type picture struct {
 	tenantID bool            // a channel has had a tenant ID
 	lastSign tenantSign
 	event    *summary // of the event that is being taken, or is about to be; nil between events
+
+	savedContexts map[string]string // the transfer contexts that are yet to be restored, by Uniqueid
 }
 
 func newPicture(names callgraph.Directory) *picture {
-	p := &picture{Graph: callgraph.New(names), contexts: make(map[string]bool)}
+	p := &picture{Graph: callgraph.New(names), contexts: make(map[string]bool), savedContexts: make(map[string]string)}
 	p.TenantSign = p.tenantSign
 	return p
 }

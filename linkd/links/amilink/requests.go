@@ -2,13 +2,10 @@ package amilink
 
 import (
 	"errors"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -16,7 +13,7 @@ import (
 // Execute implements driver.Conn.
 func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
 	c.Tasks.Execute(intent, order, done, func(t *graphlink.Task) func() {
-		r := &request{Conn: c, Task: t}
+		r := &request{Conn: c, Task: t, listed: make(map[string][]extension)}
 		if steps, call := r.script(); steps != nil {
 			return t.Script(call, func() error { return r.run(steps) })
 		}
@@ -28,11 +25,15 @@ func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done 
 type request struct {
 	*Conn
 	*graphlink.Task
-	check *transferCheck // nil: the request moves no caller
-	open  int            // actions without an answer
+	open int // actions without an answer
+
+	// verify returns a refusal if the channel that a script has found no longer has the request's connection.
+	// It runs in turn before each write. It is nil until the script has found a channel.
+	verify func() error
+	listed map[string][]extension // the results of matching, by context
 }
 
-// execute writes the actions of a request that is no script.
+// execute writes the actions of a request that is no script. It does not wait between them.
 func (r *request) execute() {
 	c := r.Conn
 	var actions []ami.Action
@@ -47,37 +48,17 @@ func (r *request) execute() {
 	if len(actions) == 0 {
 		return
 	}
-	patience := c.o.RequestTimeout
-	digits := r.Request.Service == fsmpb.Service_GENERATE_DIGITS
-	if digits {
-		patience += time.Duration(len(actions)) * digitTakes
-	}
-	limit := c.After(patience, func() { c.InTurn(func() { r.Finish(driver.ErrTimeout) }) })
-	if r.check != nil {
-		if !r.destinationExists(limit) {
-			return
-		}
-		setHeader(actions[len(actions)-1], "Context", r.check.context)
-	}
+	limit := c.After(c.o.RequestTimeout, func() { c.InTurn(func() { r.Finish(driver.ErrTimeout) }) })
 	for _, a := range actions {
-		done := make(chan struct{})
 		answered := r.Sending()
 		if err := c.ask(a, func(_ ami.Answer, err error) {
 			if !errors.Is(err, ami.ErrClosed) {
 				answered()
 			}
 			r.answered(err, limit)
-			close(done)
 		}); err != nil {
 			c.InTurn(func() { r.answered(err, limit) })
 			return
-		}
-		if digits { // nothing else is answered while one sounds: so others get their turn in between
-			select {
-			case <-done:
-			case <-c.Done():
-				return
-			}
 		}
 	}
 }
@@ -92,47 +73,6 @@ func setHeader(a ami.Action, key, value string) {
 }
 
 func headerOf(a ami.Action, key string) string { return (&ami.Message{Headers: a.Headers}).Get(key) }
-
-// destinationExists runs the request's check, and settles the request if it must not be sent.
-func (r *request) destinationExists(limit driver.Timer) (exists bool) {
-	err := r.checkTransfer(r.lookUp)
-	r.InTurn(func() {
-		switch {
-		case r.Finished():
-		case r.Refuse(err):
-			limit.Stop()
-			r.Settle()
-		case err != nil:
-			r.answered(err, limit)
-		default:
-			exists = true
-		}
-	})
-	return exists
-}
-
-// lookUp is the getter of a request that is no script. A value that Asterisk refuses is empty.
-func (r *request) lookUp(channel, name string) (string, error) {
-	values := make(chan string, 1)
-	err := r.ask(ami.NewAction("Getvar", "Channel", channel, "Variable", name), func(a ami.Answer, err error) {
-		if err == nil {
-			values <- strings.Clone(a.Response.Get("Value"))
-		}
-		close(values)
-	})
-	if err != nil {
-		return "", err
-	}
-	select {
-	case value := <-values:
-		return value, nil
-	case <-r.Done():
-		return "", driver.ErrTimeout
-	}
-}
-
-// digitTakes is how long a digit sounds, with room.
-const digitTakes = 200 * time.Millisecond
 
 // answered takes the answer to one of a request's actions. A late one counts as well.
 func (r *request) answered(err error, limit driver.Timer) {
@@ -183,16 +123,7 @@ func (r *request) refusal() *fsmpb.Outcome {
 // actions are what Asterisk has to be asked for.
 func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	q := r.Request
-	exten := q.Destination
-	if plain, err := r.destination(); err == nil {
-		exten = plain
-	}
-	goTo := func(name string, on *callgraph.Channel) []ami.Action {
-		r.check = r.newTransferCheck(r.Channels(r.Picture.Graph)[0], exten)
-		move := ami.NewAction(name, "Channel", on.ID, "Context", r.own.Context, "Exten", exten, "Priority", "1")
-		return append(slices.Concat(r.setVariables(on.Call), r.Picture.restrictTransfers(on.Call)), move)
-	}
-	for _, s := range []string{exten, q.Device, q.Group} {
+	for _, s := range []string{q.Device, q.Group} {
 		if !dialable(s) {
 			return nil, refuse("operation", "invalidDestination")
 		}
@@ -204,7 +135,7 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 		if !r.own.Notify {
 			return nil, refuse("operation", "serviceNotSupported")
 		}
-	case fsmpb.Service_CLEAR_CONNECTION, fsmpb.Service_CLEAR_CALL, fsmpb.Service_DEFLECT_CALL, fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_GENERATE_DIGITS:
+	case fsmpb.Service_CLEAR_CONNECTION, fsmpb.Service_CLEAR_CALL:
 	default:
 		return nil, refuse("operation", "serviceNotSupported")
 	}
@@ -219,18 +150,6 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 				list = append(list, setvar(x.ID, clearedVariable, "1"))
 			}
 			list = append(list, ami.NewAction("Hangup", "Channel", x.ID, "Cause", "16"))
-		}
-	case fsmpb.Service_DEFLECT_CALL:
-		by, err := r.Deflected(r.Picture.Graph)
-		if err != nil {
-			return nil, refuse("stateIncompatibility", "invalidConnectionState")
-		}
-		return goTo("Redirect", by), nil
-	case fsmpb.Service_SINGLE_STEP_TRANSFER:
-		return goTo("BlindTransfer", at[0]), nil
-	case fsmpb.Service_GENERATE_DIGITS:
-		for _, d := range string(r.Secret.Digits) {
-			list = append(list, ami.NewAction("PlayDTMF", "Channel", at[0].ID, "Digit", string(d), "Receive", "false"))
 		}
 	default:
 		event := "talk"

@@ -7,7 +7,6 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
-	"github.com/holdline/holdline/linkd/secret"
 )
 
 // What clients ask for while 1001 holds 5550100, 1003 calls 1002, and somebody waits in queue 7001.
@@ -17,15 +16,13 @@ func TestActions(t *testing.T) {
 	for _, m := range events[:n] {
 		p.Take(m)
 	}
-	const held, ringing, waiting = "1797494364.83", "1797494366.85", "1797494366.87"
+	const held, ringing = "1797494364.83", "1797494366.85"
 	on := func(s fsmpb.Service, call, device, to string) *driver.Order {
 		return &driver.Order{Request: &fsmpb.Request{Service: s, Destination: to}, First: &fsmpb.SwitchConn{Call: call, Device: device}}
 	}
 	agent := func(state, group string) *driver.Order {
 		return &driver.Order{Request: &fsmpb.Request{Service: fsmpb.Service_SET_AGENT_STATE, Device: "1001", Option: state, Group: group, Reason: "lunch"}}
 	}
-	digits := on(fsmpb.Service_GENERATE_DIGITS, held, "1001", "")
-	digits.Secret = secret.Secret{Digits: []byte("5#")}
 	for name, x := range map[string]struct {
 		order  *driver.Order
 		notify bool
@@ -34,12 +31,6 @@ func TestActions(t *testing.T) {
 		"clear one":                    {on(fsmpb.Service_CLEAR_CONNECTION, held, "1001", ""), false, []string{"Hangup 1797494365.84 16"}},
 		"clear all":                    {on(fsmpb.Service_CLEAR_CALL, held, "1001", ""), false, []string{"Hangup 1797494364.83 16", "Hangup 1797494365.84 16"}},
 		"clear who isn't there":        {on(fsmpb.Service_CLEAR_CONNECTION, held, "1002", ""), false, []string{"invalidConnectionID"}},
-		"deflect what rings":           {on(fsmpb.Service_DEFLECT_CALL, ringing, "1002", "1004"), false, []string{"Redirect 1797494366.85 from-internal 1004 1"}},
-		"deflect what waits":           {on(fsmpb.Service_DEFLECT_CALL, waiting, "7001", "1004"), false, []string{"Setvar 1797494366.87 TRANSFER_CONTEXT holdline-no-transfer", "Redirect 1797494366.87 from-internal 1004 1"}},
-		"deflect what is answered":     {on(fsmpb.Service_DEFLECT_CALL, held, "1001", "1004"), false, []string{"invalidConnectionState"}},
-		"transfer":                     {on(fsmpb.Service_SINGLE_STEP_TRANSFER, held, "1001", "1004"), false, []string{"Setvar 1797494364.83 TRANSFER_CONTEXT holdline-no-transfer", "BlindTransfer 1797494365.84 from-internal 1004 1"}},
-		"transfer to more than one":    {on(fsmpb.Service_SINGLE_STEP_TRANSFER, held, "1001", "1004&PJSIP/trunk/900"), false, []string{"invalidDestination"}},
-		"digits":                       {digits, false, []string{"PlayDTMF 1797494365.84 5 false", "PlayDTMF 1797494365.84 # false"}},
 		"answer":                       {on(fsmpb.Service_ANSWER_CALL, ringing, "1002", ""), false, []string{"serviceNotSupported"}},
 		"answer at a phone that obeys": {on(fsmpb.Service_ANSWER_CALL, ringing, "1002", ""), true, []string{"PJSIPNotify PJSIP/1002-0000004a Event=talk"}},
 		"hold at a phone that obeys":   {on(fsmpb.Service_HOLD_CALL, held, "1001", ""), true, []string{"PJSIPNotify PJSIP/1001-00000048 Event=hold"}},

@@ -16,6 +16,9 @@ type script func(*request) error
 
 var scripts = map[fsmpb.Service]script{
 	fsmpb.Service_MAKE_CALL:              (*request).makeCall,
+	fsmpb.Service_DEFLECT_CALL:           (*request).deflect,
+	fsmpb.Service_SINGLE_STEP_TRANSFER:   (*request).blindTransfer,
+	fsmpb.Service_GENERATE_DIGITS:        (*request).generateDigits,
 	fsmpb.Service_ROUTE_SELECT:           (*request).routeSelect,
 	fsmpb.Service_ROUTE_END:              (*request).routeEnd,
 	fsmpb.Service_PLAY_MESSAGE:           (*request).play,
@@ -71,20 +74,60 @@ func (r *request) run(s script) error {
 
 // do writes actions that change something, one after the other, while the request is still valid.
 func (r *request) do(actions ...ami.Action) error {
+	if err := r.checkConnection(); err != nil {
+		return err
+	}
 	for _, a := range actions {
 		if err := r.BeforeWrite(); err != nil {
 			return err
 		}
-		answered := r.Sending()
-		_, err := r.query(a)
-		if err == nil || errors.Is(err, ami.ErrRefused) {
-			answered()
-		}
-		if err != nil {
+		if err := r.write(a); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// write is query for an action that changes something. BeforeWrite must have passed.
+func (r *request) write(a ami.Action) error {
+	answered := r.Sending()
+	_, err := r.query(a)
+	if err == nil || errors.Is(err, ami.ErrRefused) {
+		answered()
+	}
+	return err
+}
+
+// checkConnection runs verify. A channel outlives its calls, so it can be in another one after any wait.
+func (r *request) checkConnection() (err error) {
+	if r.verify != nil {
+		r.InTurn(func() { err = r.verify() })
+	}
+	return err
+}
+
+// settleBy writes a script's last action, whose response is the outcome even if it is late.
+func (r *request) settleBy(a ami.Action) error {
+	if err := r.checkConnection(); err != nil {
+		return err
+	}
+	if err := r.BeforeWrite(); err != nil {
+		return err
+	}
+	responded, settled := r.Sending(), make(chan error, 1)
+	if err := r.ask(a, func(_ ami.Answer, err error) {
+		if errors.Is(err, ami.ErrRefused) {
+			r.Result, err = r.refusedWith(err), nil
+		}
+		if err == nil {
+			responded()
+			r.Settle()
+		}
+		settled <- err
+	}); err != nil {
+		return err
+	}
+	return r.Receive(settled)
 }
 
 // query writes an action and waits for its response.
@@ -156,8 +199,21 @@ func (r *request) refusedWith(err error) *fsmpb.Outcome {
 	return r.refusal()
 }
 
-// connected finds the channel of the request's first connection, which must have been answered.
-func (r *request) connected() (c *callgraph.Channel, err error) {
-	r.InTurn(func() { c, err = r.Connected(r.Picture.Graph) })
+// finder returns the channel that a request acts on, or the refusal. It runs in turn.
+type finder func(*callgraph.Graph) (*callgraph.Channel, error)
+
+// pin finds a channel. The script's later writes are refused unless find still returns it.
+func (r *request) pin(find finder) (c *callgraph.Channel, err error) {
+	r.InTurn(func() { c, err = find(r.Picture.Graph) })
+	r.verify = func() error {
+		now, err := find(r.Picture.Graph)
+		if err == nil && now.ID != c.ID {
+			return errWrongState
+		}
+		return err
+	}
 	return c, err
 }
+
+// connected pins the channel of the request's first connection, which must have been answered.
+func (r *request) connected() (*callgraph.Channel, error) { return r.pin(r.Connected) }

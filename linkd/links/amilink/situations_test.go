@@ -221,13 +221,12 @@ func TestDeflectFindsTheCaller(t *testing.T) {
 			}
 		}
 		for _, device := range []string{"1001", "7001"} {
-			r := &request{Conn: &Conn{link: &link{Picture: p}, names: p.Directory, own: &Settings{Context: "c"}}, Task: &graphlink.Task{Order: &driver.Order{
+			task := &graphlink.Task{Order: &driver.Order{
 				Request: &fsmpb.Request{Service: fsmpb.Service_DEFLECT_CALL, Destination: "1004"},
 				First:   &fsmpb.SwitchConn{Call: p.Snapshot("1001").Calls[0].Call, Device: device},
-			}}}
-			actions, refusal := r.actions()
-			if refusal != nil || !strings.HasPrefix(p.Channels[actions[0].Headers[0].Value].Name, want) {
-				t.Errorf("%s at %s: %v %v", name, device, actions, refusal)
+			}}
+			if caller, err := task.Deflected(p.Graph); err != nil || !strings.HasPrefix(caller.Name, want) {
+				t.Errorf("%s at %s: %v %v", name, device, caller, err)
 			}
 		}
 	}

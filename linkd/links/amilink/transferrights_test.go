@@ -1,8 +1,10 @@
 package amilink
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
@@ -34,7 +36,7 @@ func TestRestrictionCoversLocalChannels(t *testing.T) {
 		k, rest := answeredCall(t)
 		k.values[agentChannel+" CHANNEL(dtmf_features)"] = "T"
 		k.request(fsmpb.Service_CONSULTATION_CALL, customer, "1001", "1002")
-		k.expect("consultation", restrictCustomer, "Atxfer "+agentChannel+" 1002 from-internal")
+		k.expect("consultation", restrictCustomer, "Atxfer "+agentChannel+" 1002")
 		k.playUntil(rest, "AttendedTransfer", "")
 		k.expect("conference", "Setvar "+consultation+" TRANSFER_CONTEXT holdline-no-transfer")
 	})
@@ -56,5 +58,67 @@ func TestOnlyPhonesRegainTransfersAtARoutePoint(t *testing.T) {
 			k.set(x.endpoint, formerTransferVariable, x.former)
 			k.expect(x.endpoint, x.want...)
 		}
+	})
+}
+
+func TestConsultationLeavesTheTransferContextAsItWas(t *testing.T) {
+	const set = "Setvar " + agentChannel
+	type rows = []string
+	for name, x := range map[string]struct {
+		variable, context string
+		own, byCode       rows // the matches in from-internal, and in the context of the channel's feature codes
+		overrides         bool
+	}{
+		"the phone's own context":      {},
+		"the same extension":           {variable: "xfer", own: rows{"local/_10XX", "wrong/1002"}, byCode: rows{"local/_10XX"}},
+		"the same in a subroutine":     {context: "xfer", own: rows{"local/_10XX"}, byCode: rows{"local/_10XX"}},
+		"it passes the number on":      {variable: "xfer", own: rows{"local/_10XX"}, byCode: rows{"xfer/_1XXX from-internal,${EXTEN},1"}},
+		"it passes it elsewhere":       {variable: "xfer", own: rows{"local/_10XX"}, byCode: rows{"xfer/_1XXX abroad,${EXTEN},1"}, overrides: true},
+		"a subroutine lacks it":        {context: "xfer", own: rows{"local/_10XX"}, overrides: true},
+		"the phone's context bars it":  {variable: "xfer", own: rows{"barred/1002", "local/_10XX"}, byCode: rows{"local/_10XX"}, overrides: true},
+		"the dialplan cannot be read":  {variable: "xfer", overrides: true},
+		"only the phone's collects it": {variable: "xfer", own: rows{"local/_1X!", "all/1002"}, byCode: rows{"local/_1X!"}, overrides: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			k, rest := answeredCall(t)
+			k.values[agentChannel+" CHANNEL(dtmf_features)"] = "T"
+			k.values[agentChannel+" TRANSFER_CONTEXT"], k.values[agentChannel+" CONTEXT"] = x.variable, x.context
+			k.matches = map[string][]string{"from-internal": x.own, "xfer": x.byCode}
+			k.request(fsmpb.Service_CONSULTATION_CALL, customer, "1001", "1002")
+			begin, end := rows{restrictCustomer, "Atxfer " + agentChannel + " 1002"}, rows(nil)
+			if x.overrides {
+				begin = rows{restrictCustomer, set + " HOLDLINE_SAVED =" + x.variable, "Atxfer " + agentChannel + " 1002 from-internal"}
+				end = rows{strings.TrimSpace(set + " TRANSFER_CONTEXT " + x.variable), set + " HOLDLINE_SAVED"}
+			}
+			k.expect(name, begin...)
+			k.playUntil(rest, "BridgeEnter", "PJSIP/1001")
+			k.expect(name+", once it has begun", end...)
+		})
+	}
+}
+
+func TestTransferContextIsRestoredAfterAConsultationThatNeverBegins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const set = "Setvar " + agentChannel
+		k, _ := answeredCall(t)
+		k.values[agentChannel+" CHANNEL(dtmf_features)"], k.values[agentChannel+" TRANSFER_CONTEXT"] = "T", "xfer"
+		k.request(fsmpb.Service_CONSULTATION_CALL, customer, "1001", "1002")
+		time.Sleep(k.conn.o.RequestTimeout)
+		k.expect("at its timeout", restrictCustomer, set+" HOLDLINE_SAVED =xfer", "Atxfer "+agentChannel+" 1002 from-internal",
+			set+" TRANSFER_CONTEXT xfer", set+" HOLDLINE_SAVED")
+	})
+}
+
+func TestNewLeaderRestoresATransferContext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, _ := answeredCall(t)
+		k.conn.Lead(nil)
+		k.set(agentChannel, savedTransferVariable, "=xfer")
+		k.set(customer, savedTransferVariable, "=xfer")
+		k.set(customer, savedTransferVariable, "")
+		k.conn.Lead(k)
+		k.expect("while Asterisk may not have read it")
+		time.Sleep(atxferTakes)
+		k.expect("later", "Setvar "+agentChannel+" TRANSFER_CONTEXT xfer", "Setvar "+agentChannel+" HOLDLINE_SAVED")
 	})
 }

@@ -34,7 +34,7 @@ const (
 
 // listedVariables are read with the channel list.
 func listedVariables(own *Settings) string {
-	reports := []string{"CHANNEL(onhold)", presentationVariable, savedPresentationVariable, stateVariable, transferVariable, recordingVariable, listeningVariable, transfererVariable}
+	reports := []string{"CHANNEL(onhold)", presentationVariable, savedPresentationVariable, stateVariable, transferVariable, savedTransferVariable, recordingVariable, listeningVariable, transfererVariable}
 	return strings.Join(slices.Concat(reports, tapVariables, own.Variables.Items()), ",")
 }
 
@@ -87,6 +87,8 @@ func (p *picture) varSet(m *ami.Message) {
 		p.queueReturned(c, value)
 	case transferVariable:
 		c.SetRestricted(value == noTransfer)
+	case savedTransferVariable:
+		p.noteSavedContext(c, value)
 	case clientVariable, modeVariable, mutedVariable:
 		p.tapVariable(c, name, strings.Clone(value))
 	case recordingVariable:

@@ -89,10 +89,15 @@ var actions = map[string]func(b *book, q map[string]string) error{
 	},
 	"PlayDTMF": func(b *book, q map[string]string) error {
 		return b.on(q, func(c *model.Call, x *channel) error {
-			if q["Receive"] == "true" {
+			sender := x
+			if q["Receive"] != "true" { // the channel's own party hears the digit, as if its peer had sent it
+				sender = b.calls[c.ID].other(x)
+			} else if x.consults != nil {
 				return b.press(x, q["Digit"])
 			}
-			b.m.Phones.SendDigits(c, x.device, q["Digit"])
+			if sender != nil {
+				b.m.Phones.SendDigits(c, sender.device, q["Digit"])
+			}
 			return nil
 		})
 	},

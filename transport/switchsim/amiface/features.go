@@ -60,11 +60,8 @@ func (b *book) sides(x *channel) (held, active *model.Call) {
 	return held, active
 }
 
-// press takes a digit that the channel's user seems to enter.
+// press takes a digit that a consulting channel's user seems to enter.
 func (b *book) press(x *channel, digit string) (err error) {
-	if x.consults == nil {
-		return nil
-	}
 	held, active := b.sides(x)
 	switch x.consults.keys += digit; x.consults.keys {
 	case "*3":
