@@ -274,12 +274,25 @@ func TestRealAsteriskControl(t *testing.T) {
 		hearsOnly(t, caller, thirdTone)
 		hearsOnly(t, third, callerTone)
 	})
+	run("digits", func(t *testing.T) {
+		send := func(call, digits string) {
+			d.do("GenerateDigits", connection("connectionToSendDigits", call, "1004")+"<charactersToSend>"+digits+"</charactersToSend>")
+		}
+		call := talk()
+		send(call, "11*2#") // with the feature code of a consultation
+		caller.AwaitDigits("11*2#")
+		send(consult(call), "42")
+		third.AwaitDigits("42")
+		caller.AwaitDigits("11*2#")
+		agent.AwaitDigits("")
+	})
 	run("consult, reconnect and transfer", func(t *testing.T) {
 		call := talk()
 		second := consult(call)
 		hears(t, "the agent", agent, map[float64]bool{callerTone: false, thirdTone: true})
 		hearsOnly(t, caller, asterisk.MusicTone)
 		hearsOnly(t, third, agentTone)
+		d.refused("requestIncompatibleWithConnection", "SingleStepTransferCall", connection("activeCall", second, "1004")+"<transferredTo>1006</transferredTo>")
 		d.do("ReconnectCall", both(second, call))
 		d.next("<RetrievedEvent", connection("retrievedConnection", call, "1004"))
 		d.next("<ConnectionClearedEvent", connection("droppedConnection", second, "1005"))

@@ -133,6 +133,17 @@ func (p *Phone) noteMedia(text string) {
 	}
 }
 
+// AwaitDigits waits until the phone's calls have received exactly some digits.
+func (p *Phone) AwaitDigits(want string) {
+	p.Await("it has received the digits "+want, func(legs []*Leg) bool {
+		got := ""
+		for _, l := range legs {
+			got += l.digits
+		}
+		return got == want
+	})
+}
+
 // Press sends a DTMF digit by SIP INFO.
 func (l *Leg) Press(digit rune) {
 	l.do(func() { l.ask("INFO", "", fmt.Sprintf("Signal=%c\r\nDuration=100\r\n", digit)) })

@@ -40,6 +40,7 @@ type Leg struct {
 	to, target   string // URI that was called; the far contact
 	state        string // calling, ringing, up, held or over
 	invite       map[string]string
+	digits       string // that the PBX has sent by SIP INFO
 	seq          int
 	last         request // which a challenge makes it send again
 }
@@ -150,6 +151,11 @@ func (p *Phone) take(text string) {
 	case method == "BYE":
 		l.answer(h, "200 OK", "")
 		l.state = "over"
+	case method == "INFO":
+		l.answer(h, "200 OK", "")
+		if _, signal, ok := strings.Cut(text, "Signal="); ok {
+			l.digits += signal[:1]
+		}
 	default: // NOTIFY, OPTIONS, UPDATE
 		l.answer(h, "200 OK", "")
 		if method == "NOTIFY" && h["event"] == "talk" && l.state == "ringing" {

@@ -107,7 +107,7 @@ func (s *Site) queues(members []string) string {
 }
 
 func pjsipEndpoint(p *Phone, context string) string {
-	text := fmt.Sprintf("[%[1]s]\ntype=endpoint\ncontext=%[2]s\ndisallow=all\nallow=ulaw\naors=%[1]s\ndirect_media=no\ntrust_id_inbound=yes\n", p.name, context)
+	text := fmt.Sprintf("[%[1]s]\ntype=endpoint\ncontext=%[2]s\ndisallow=all\nallow=ulaw\naors=%[1]s\ndirect_media=no\ndtmf_mode=info\ntrust_id_inbound=yes\n", p.name, context)
 	if context == "from-internal" {
 		text += fmt.Sprintf("callerid=Phone %[1]s <%[1]s>\n", p.Number)
 	}
