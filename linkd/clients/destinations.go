@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -57,6 +58,23 @@ func (c *Conn) unformat(ask *fsmpb.ClientCommand) {
 	if a := ask.GetRouteAnswer(); a != nil {
 		a.Destination = c.client.NumberToDial(c.View(), c.l.place.Switch, a.Destination)
 	}
+}
+
+// CheckNumber returns the refusal if a destination names two numbers, or nil.
+func (c Client) CheckNumber(v *fsm.State, sw, destination string) *fsm.Refusal {
+	if !dialling.IsAmbiguous(destination) || c.isName(v, sw, destination) {
+		return nil
+	}
+	return &fsm.Refusal{Category: "operation", Value: "invalidDestination", Text: "the destination has a slash behind a complete number: send one number"}
+}
+
+// checkNumber applies CheckNumber to a command. A CSTA switch receives its client's text, as on a direct link.
+func (c *Conn) checkNumber(ask *fsmpb.ClientCommand) error {
+	destination := cmp.Or(ask.GetRequest().GetDestination(), ask.GetRouteAnswer().GetDestination())
+	if refusal := c.client.CheckNumber(c.View(), c.l.place.Switch, destination); refusal != nil && c.View().Emulates(c.l.place.Switch) {
+		return refusal
+	}
+	return nil
 }
 
 func listsExactly(entries []string, destination string) bool {

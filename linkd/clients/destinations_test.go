@@ -75,3 +75,14 @@ func TestFormattedNumberIsCheckedAsItIsDialled(t *testing.T) {
 		}
 	}
 }
+
+func TestTwoNumbersWithASlashAreRefused(t *testing.T) {
+	s := instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel)
+	s.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsm.Switch{Name: "bw", Protocol: "broadworks"}}}})
+	c := Client{Setup: &fsm.Client{Destinations: []string{"5550123/9"}}}
+	for written, isRefused := range map[string]bool{"555-0123 / 0124": true, "030 / 1234567": false, "+49 33203 / 12345": false, "5550123/9": false} {
+		if refusal := c.CheckNumber(s.View(), "bw", c.NumberToDial(s.View(), "bw", written)); (refusal != nil) != isRefused {
+			t.Errorf("%q: %v", written, refusal)
+		}
+	}
+}

@@ -62,7 +62,7 @@ func (s *Session) Submit(m Command) {
 	s.noteMonitorStart(&m)
 	s.c.unmask(m.Ask)
 	s.c.unformat(m.Ask)
-	if err := cmp.Or(s.c.authoriseCommand(m.Ask), s.certainRefusal(m.Ask)); err != nil {
+	if err := cmp.Or(s.c.authoriseCommand(m.Ask), s.c.checkNumber(m.Ask), s.certainRefusal(m.Ask)); err != nil {
 		s.refuse(m.Request, err)
 		return
 	}

@@ -92,6 +92,11 @@ func (s *Server) execute(ctx context.Context, q *request, steps []*fsmpb.KeyedRe
 	for _, c := range steps {
 		if r := c.GetRequest(); r != nil {
 			r.Destination = q.client.NumberToDial(q.v, q.sw, r.Destination)
+			if refusal := q.client.CheckNumber(q.v, q.sw, r.Destination); refusal != nil {
+				p = fail(http.StatusConflict, "rejected", "the request was rejected: %s", refusal.Text)
+				p.CSTAError = refusal.Category + "/" + refusal.Value
+				return nil, p
+			}
 		}
 		if p = q.allow(c); p == nil {
 			p = s.limitData(q, c)
