@@ -47,6 +47,7 @@ func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 	refuse := func(category, value string) state.Result { return t.reject(a, r, category, value) }
 	t.resolve(sw, r)
 	t.resolveCalls(sw, r)
+	isOvertaken := t.hasChangedSince(a.SentMS, in.First, r.First) || t.hasChangedSince(a.SentMS, in.Second, r.Second)
 	check := t.check
 	if relayed {
 		check = t.relay.CheckRequest
@@ -56,6 +57,8 @@ func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 		return refuse("operation", state.RefusedOnTrial)
 	case wrong != "":
 		return refuse("operation", wrong)
+	case isOvertaken:
+		return refuse("operation", "invalidConnectionID")
 	case t.Level >= state.LevelRequestAge && a.SentMS != 0 && a.SentMS+t.Settings.IntentMs <= t.TimeMS:
 		// It waited too long for a leader: its client has given up or repeated it.
 		return refuse("performanceManagement", "generic")
@@ -329,6 +332,15 @@ func (t *Intents) resolveCalls(sw string, r *fsmpb.Request) {
 	if c := r.Second; c.GetCall() == 0 && c.GetDevice() != "" {
 		c.Call = Meant(t.Data, sw, c.Device, fsmpb.ConnectionState_HOLD)
 	}
+}
+
+// hasChangedSince reports whether a connection ID that named only a device has resolved to a connection whose
+// state is newer than the request. A request that has waited for a leader could otherwise act on the next call.
+func (t *Intents) hasChangedSince(sentMS int64, named, resolved *fsmpb.Conn) bool {
+	if t.Level < state.LevelLateResolution || sentMS == 0 || named.GetCall() != 0 {
+		return false
+	}
+	return state.ConnOf(t.Calls.At(resolved.GetCall()), resolved.GetDevice()).GetSinceMs() > sentMS
 }
 
 // Meant returns the device's only call in one of the states, or else its only call, which the switch

@@ -89,6 +89,36 @@ func TestRequestErrors(t *testing.T) {
 	}
 }
 
+func TestRequestThatNamesOnlyADeviceSparesACallThatArrivedWhileItWaited(t *testing.T) {
+	for _, c := range []struct {
+		level      uint32
+		sentFirst  bool
+		wantRefuse bool
+	}{{fsm.MaxLevel, true, true}, {fsm.MaxLevel, false, false}, {18, true, false}} {
+		r := fsmtest.NewStand(t)
+		fsmtest.Data(r.M).Level = c.level
+		client := r.Connect("ts1", "n")
+		r.Wait(1000)
+		sentMS := r.Now
+		r.Wait(2000)
+		ringing := fsmtest.Part("1000", fsmtest.Ringing)
+		ringing.SinceMs = r.Now
+		r.Call("A", ringing, fsmtest.Part("1001", fsmtest.Talking))
+		if !c.sentFirst {
+			sentMS = r.Now
+		}
+		r.Take()
+		hangUp := &fsmpb.Request{Service: fsmpb.Service_CLEAR_CONNECTION, First: &fsmpb.Conn{Device: "1000"}}
+		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_Client{Client: &fsmpb.ClientCommand{
+			Session: client.Session, Attachment: client.Attachment, Ordinal: client.Ordinal + 1, AskedMs: sentMS,
+			Body: &fsmpb.ClientCommand_Request{Request: hangUp},
+		}}})
+		if replies := r.Replies(); (len(replies) > 0) != c.wantRefuse {
+			t.Errorf("%+v: the replies are %v", c, replies)
+		}
+	}
+}
+
 // A connection ID may give the device alone.
 func TestWhichCallIsMeant(t *testing.T) {
 	r := fsmtest.NewStand(t)

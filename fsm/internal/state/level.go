@@ -14,6 +14,9 @@ const (
 
 	// LevelExpiredNamesakes: a client that may have taken a namesake's session after its own expired receives a report.
 	LevelExpiredNamesakes = 19
+
+	// LevelLateResolution: a request that names only a device is rejected if that connection has changed since.
+	LevelLateResolution = 19
 )
 
 // Each constant is the feature level from which one behaviour applies. Below it the old behaviour
