@@ -219,7 +219,7 @@ release-linkd: $(OLD)
 release-check: release-linkd test-programs ## a rolling upgrade from the last release under calls, in each of ORDERS
 	$(PROGRAMS) HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
 
-record-release: $(OLD) ## record the last release's Raft logs and a data directory, once: 15 minutes
+record-release: $(OLD) ## record the last release's Raft logs, a data directory and a backup, once: 15 minutes
 	fsm/testdata/recorder/record.sh $(OLD) bin/record-$(RELEASE)
 	cd $(OLD) && go build -o ../programs-$(RELEASE)/ ./cmd/linkd ./cmd/linkctl
 	RECORD_PROGRAMS=$(CURDIR)/bin/programs-$(RELEASE) RECORD_LEVEL=$$(sed -n 's/^const MaxLevel = //p' $(OLD)/fsm/internal/state/level.go) \
