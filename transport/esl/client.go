@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"regexp"
 	"slices"
@@ -63,12 +64,14 @@ type Client struct {
 	mu      sync.Mutex
 	pending []func(string, error) // of the commands without a response, in order
 	fences  fences
+	jobs    jobs
 }
 
 // Open logs in, subscribes, and returns once a fence has come back. It closes conn if it fails.
 func Open(ctx context.Context, conn net.Conn, o Options) (*Client, error) {
 	c := &Client{o: o, conn: conn, out: make(chan string, maxPending), fences: fences{prefix: rand.Text()[:10] + "-"}}
 	c.ctx, c.end = context.WithCancelCause(context.Background())
+	c.jobs = jobs{prefix: c.fences.prefix + "job", waiting: make(map[string]func(string, error))}
 	c.fences.judge = &beatCounter{end: c.end}
 	greeted := make(chan struct{})
 	c.tasks.Go(func() { c.read(greeted) })
@@ -150,6 +153,9 @@ func (c *Client) subscribe(ctx context.Context) error {
 		if *list = Phrase("%s %s", *list, ID(i.Name)); i.Header != "" {
 			header, values = i.Header, i.Values
 		}
+		if i.Name == jobEvent {
+			commands = append(commands, c.jobs.filter())
+		}
 		for _, value := range values {
 			if filter := (Command{Phrase("filter %s %s", Name(header), ID(value))}); !slices.Contains(commands, filter) {
 				commands = append(commands, filter)
@@ -197,8 +203,9 @@ func (c *Client) read(greeted chan<- struct{}) {
 		}
 	}
 	c.mu.Lock()
-	pending, fences := c.pending, slices.Concat(c.fences.outstanding, c.fences.next)
+	pending, fences := slices.AppendSeq(c.pending, maps.Values(c.jobs.waiting)), slices.Concat(c.fences.outstanding, c.fences.next)
 	c.pending, c.fences.outstanding, c.fences.next = nil, nil, nil
+	clear(c.jobs.waiting)
 	c.mu.Unlock()
 	for _, done := range pending {
 		done("", c.Err())
@@ -212,7 +219,9 @@ func (c *Client) take(m message) error {
 	switch m.contentType {
 	case typeEvent:
 		if len(c.o.Interests) > 0 {
-			return c.takeEvent(c.o.Headers().Parse(m.body))
+			e := c.o.Headers().Parse(m.body)
+			c.takeResult(e, m.body)
+			return c.takeEvent(e)
 		}
 	case typeReply:
 		return c.respond(m.replyText)
@@ -238,12 +247,16 @@ func (c *Client) respond(text string) error {
 		c.fences.judge.Awaited()
 	}
 	c.mu.Unlock()
-	if strings.HasPrefix(text, "-ERR") || strings.HasPrefix(text, "-USAGE") {
-		done("", fmt.Errorf("%w: %.200s", ErrRefused, strings.TrimSpace(text)))
-	} else {
-		done(text, nil)
-	}
+	done(resultOf(text))
 	return nil
+}
+
+// resultOf returns a command's output, or the refusal that it is.
+func resultOf(text string) (string, error) {
+	if strings.HasPrefix(text, "-ERR") || strings.HasPrefix(text, "-USAGE") {
+		return "", fmt.Errorf("%w: %.200s", ErrRefused, strings.TrimSpace(text))
+	}
+	return text, nil
 }
 
 func (c *Client) write() {

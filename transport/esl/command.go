@@ -64,6 +64,14 @@ func Data(s string) Word {
 	return Word{encoded.String(), len(s) <= maxValue}
 }
 
+// Quote returns an expression that the server expands to any text, without expanding the text itself.
+func Quote(s string) Word {
+	return Word{"${url_decode(" + Data(s).text + ")}", len(s) <= maxQuoted}
+}
+
+// maxQuoted is the length of the longest text for Quote.
+const maxQuoted = 16 << 10
+
 // Phrase replaces each %s of a format by a word.
 func Phrase(format constant, words ...Word) Word {
 	parts := strings.Split(string(format), "%s")

@@ -24,7 +24,7 @@ type Headers map[string]string
 // NewHeaders returns the set of some names and of those that this package interprets.
 func NewHeaders(names ...string) Headers {
 	set := make(Headers)
-	for _, name := range append([]string{"Event-Name", "Event-Subclass", "Core-UUID", "Event-Sequence", "Event-Date-Timestamp", fenceHeader, tagsHeader}, names...) {
+	for _, name := range append([]string{"Event-Name", "Event-Subclass", "Core-UUID", "Event-Sequence", "Event-Date-Timestamp", fenceHeader, tagsHeader, jobHeader}, names...) {
 		set[name] = name
 	}
 	return set

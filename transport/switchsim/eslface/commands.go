@@ -42,6 +42,8 @@ func output(err error) string {
 	return "+OK\n"
 }
 
+var userQuery = regexp.MustCompile(`\$\{user_data\(.*?\)\}`)
+
 // query returns the output of a command that changes nothing; empty: it is no such command.
 func (f *Face) query(name, arguments string) string {
 	switch line := strings.TrimSpace(name + " " + arguments); {
@@ -65,6 +67,8 @@ func (f *Face) query(name, arguments string) string {
 		return f.listUsers(strings.TrimPrefix(arguments, "domain "))
 	case name == "user_data", name == "global_getvar": // there are no such variables
 		return "-ERR no reply\n"
+	case name == "eval" && strings.HasPrefix(arguments, "${user_data("):
+		return userQuery.ReplaceAllString(arguments, "")
 	case name == "xml_locate":
 		return f.dialplan()
 	case name == "uuid_dump":

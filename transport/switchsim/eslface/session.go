@@ -193,7 +193,11 @@ func (s *session) execute(c command) (response string, last bool) {
 		return reply("+OK event listener enabled plain"), false
 	case "filter":
 		name, value, _ := strings.Cut(c.arguments, " ")
-		s.filters = append(s.filters, plain(name, value))
+		line := plain(name, value)
+		if prefix, ok := strings.CutPrefix(value, "/^"); ok { // the only regular expression that is simulated
+			line = name + ": " + strings.TrimSuffix(prefix, "/")
+		}
+		s.filters = append(s.filters, line)
 		return reply("+OK filter added. [" + name + "]=[" + value + "]"), false
 	case "sendevent":
 		id, kind := s.f.uuid(), c.arguments
