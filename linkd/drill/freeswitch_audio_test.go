@@ -3,6 +3,7 @@ package drill
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -22,13 +23,26 @@ func TestRealFreeSWITCHAudio(t *testing.T) {
 		_, err := x.pbx.API("global_setvar " + assignment)
 		must(t, err)
 	}
-	onChannels := func(t *testing.T, format string) {
-		list, err := x.pbx.API("show channels")
-		must(t, err)
-		for _, id := range regexp.MustCompile(`(?m)^[0-9a-f-]{36}`).FindAllString(list, -1) {
-			_, err = x.pbx.API(fmt.Sprintf(format, id))
+	// onChannels runs a command for each channel of a call, and returns the outputs by direction. The list lags.
+	onChannels := func(t *testing.T, format string, directions ...string) map[string]string {
+		var rows [][]string
+		for limit := time.Now().Add(audioLimit); len(rows) < 2; time.Sleep(20 * time.Millisecond) {
+			list, err := x.pbx.API("show channels")
 			must(t, err)
+			if time.Now().After(limit) {
+				t.Fatalf("the call is not in %s", list)
+			}
+			rows = regexp.MustCompile(`(?m)^([0-9a-f-]{36}),(\w+)`).FindAllStringSubmatch(list, -1)
 		}
+		outputs := make(map[string]string)
+		for _, row := range rows {
+			if len(directions) == 0 || slices.Contains(directions, row[2]) {
+				output, err := x.pbx.API(fmt.Sprintf(format, row[1]))
+				must(t, err)
+				outputs[row[2]] = output
+			}
+		}
+		return outputs
 	}
 	setGlobal(t, fmt.Sprintf("us-ring=%%(5000,0,%d)", ringbackTone))
 	hold := func(t *testing.T, music ...float64) (call string, far, own *asterisk.Leg) {
@@ -68,6 +82,54 @@ func TestRealFreeSWITCHAudio(t *testing.T) {
 		hearsOnly(t, agent)
 		own.Hold(false)
 		retrieved(t)
+	})
+	x.run(t, "no request ends a hold by a phone that ignores the NOTIFY", func(t *testing.T) {
+		call, _, own := x.talk()
+		hearsOnly(t, caller, agentTone)
+		own.Hold(true)
+		d.next("<HeldEvent")
+		d.refused("invalidConnectionState", "RetrieveCall", connection("callToBeRetrieved", call, "1020"))
+		d.refused("invalidConnectionState", "ConsultationCall", connection("existingCall", call, "1020")+"<consultedDevice>1021</consultedDevice>")
+		hearsOnly(t, caller, asterisk.MusicTone)
+		own.Hold(false)
+		retrieved(t)
+	})
+	x.run(t, "a feature code is audible in a hold", func(t *testing.T) {
+		call, _, _ := hold(t, asterisk.MusicTone)
+		onChannels(t, "uuid_broadcast %s "+fmt.Sprintf("playback::tone_stream://%%%%(4000,0,%d) aleg,holdb", ringbackTone), "outbound")
+		hearsOnly(t, agent, ringbackTone)
+		time.Sleep(4 * time.Second) // beyond the feature's end, which must not end the hold
+		hearsOnly(t, caller, asterisk.MusicTone)
+		d.do("RetrieveCall", connection("callToBeRetrieved", call, "1020"))
+		retrieved(t)
+	})
+	x.run(t, "the caller holds first and resumes", func(t *testing.T) {
+		call, far, _ := x.talk()
+		hearsOnly(t, caller, agentTone)
+		far.Hold(true)
+		hearsOnly(t, agent, asterisk.MusicTone)
+		d.do("HoldCall", connection("callToBeHeld", call, "1020"))
+		hearsOnly(t, agent)
+		far.Hold(false)
+		hearsOnly(t, caller, asterisk.MusicTone)
+		d.do("RetrieveCall", connection("callToBeRetrieved", call, "1020"))
+		retrieved(t)
+	})
+	x.run(t, "a held caller keeps its dialled number", func(t *testing.T) {
+		agent.Call("1021")
+		third.Rings().Take()
+		call := first(d.next("<EstablishedEvent", "<answeringDevice>1021"), "callID")
+		d.do("HoldCall", connection("callToBeHeld", call, "1021"))
+		if got := onChannels(t, "uuid_getvar %s destination_number")["inbound"]; got != "1021" {
+			t.Errorf("a transfer would give the caller's CDR row the number %q", got)
+		}
+	})
+	x.run(t, "a consultation plays a list of music", func(t *testing.T) {
+		call, _, _ := x.talk()
+		onChannels(t, "uuid_setvar %s hold_music "+fmt.Sprintf("%%%%[playback_delimiter=&]missing.wav&tone_stream://%%%%(60000,0,%d)", ringbackTone))
+		d.do("ConsultationCall", connection("existingCall", call, "1020")+"<consultedDevice>1021</consultedDevice>")
+		third.Rings().Take()
+		hearsOnly(t, caller, ringbackTone)
 	})
 	x.run(t, "another program ends a hold", func(t *testing.T) {
 		hold(t, asterisk.MusicTone)

@@ -10,9 +10,13 @@ import (
 	"github.com/holdline/holdline/transport/esl"
 )
 
-var dumpHeaders = esl.NewHeaders(slices.Concat([]string{channelID, "Call-Direction", "Caller-Caller-ID-Number", "Channel-Call-State", bridgedAt, scoped + heldBy},
+// otherType is the role of a channel's last peer: originator or originatee.
+const otherType = "Other-Type"
+
+var dumpHeaders = esl.NewHeaders(slices.Concat([]string{channelID, "Call-Direction", "Channel-Call-State", bridgedAt, scoped + heldBy},
+	[]string{"Caller-Caller-ID-Number", "Caller-Caller-ID-Name", "Caller-Orig-Caller-ID-Name", otherType},
 	variables(rights...),
-	variables(bowsOut, bowOutHook, heldHangup, followsTransfer, dialplanHangupHook, callLimit, callDirection,
+	variables(bowsOut, bowOutHook, heldHangup, followsTransfer, dialplanHangupHook, callLimit, callDirection, effectiveName, leads,
 		"bridge_uuid bridge_to bridge_channel signal_bridge_to cc_agent cc_agent_type cc_queue soft_holding_uuid current_application current_application_data"))...)
 
 // dump returns the headers of a channel that requests need; none if it has ended.

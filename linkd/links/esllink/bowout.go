@@ -48,7 +48,7 @@ func mayLeave(near leg, domain esl.Word) esl.Word {
 	far := near.otherHalf()
 	target := far.peer()
 	obstacles := batch{
-		target.get("sip_gateway_name"), target.get("loopback_leg"), // the call is billed
+		target.get("sip_gateway_name"), target.get("other_loopback_leg_uuid"), // the call is billed
 		target.get(holds), near.peer().get(holds), // a consultation's instructions name the loopback
 		far.get("limit_backend"), // it counts for a limit that the route has not shown
 		far.get(afterBridge),     // the dialplan continues, as with a survey

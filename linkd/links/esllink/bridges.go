@@ -40,8 +40,19 @@ func (p *picture) bridged(a, b *callgraph.Channel, e esl.Event) {
 	if a != nil && b != nil && a != b && !rings(a) && !rings(b) && e.Sequence() >= max(a.MoveEvent, b.MoveEvent) {
 		a.MoveEvent, b.MoveEvent = e.Sequence(), e.Sequence()
 		p.beforeBridge(a, b, e)
+		p.connectDiallerAgent(a, b, e)
 		p.bridge(a, b)
 	}
+}
+
+// connectDiallerAgent precedes the bridge of two channels. A dialler keeps its agent's channel parked, and bridges
+// one customer after another to it. The event has the variables of only one channel.
+func (p *picture) connectDiallerAgent(a, b *callgraph.Channel, e esl.Event) {
+	isParked := func(c *callgraph.Channel) bool {
+		return e[channelID] == c.ID && e[variable+"park_after_bridge"] == "true" && e[variable+consultsBy] == ""
+	}
+	p.ConnectToLine(a, b, isParked(a))
+	p.ConnectToLine(b, a, isParked(b))
 }
 
 func (p *picture) bridge(a, b *callgraph.Channel) {

@@ -38,7 +38,7 @@ func (r *request) consult() error {
 		return err
 	}
 	var phone callgraph.Channel // a copy, for use out of turn
-	var first string
+	var first, caller string
 	var k consultation
 	err = r.inPicture(func(p *picture) error {
 		c, err := r.phone(p)
@@ -48,14 +48,22 @@ func (r *request) consult() error {
 		if p.HeldCall(c) != nil || p.peer(c) == nil {
 			return graphlink.ErrWrongState
 		}
-		phone, first, k = *c, c.Call.Name, r.newConsultation(c, p.peer(c), r.jobID())
+		phone, first, caller = *c, c.Call.Name, p.peer(c).ID
+		k, r.pins = r.newConsultation(c, p.peer(c), r.jobID()), pinned(c, p.peer(c))
 		return nil
 	})
 	if err != nil {
 		return err
 	}
+	k.music, err = r.musicOf(dump, caller)
+	if err != nil {
+		return err
+	}
 	command, err := r.consultCommand(k, &phone, dump, to)
 	if err != nil {
+		return err
+	}
+	if err := r.endKeyHold(dump); err != nil {
 		return err
 	}
 	return r.until(func(p *picture) bool {
@@ -73,9 +81,20 @@ func (r *request) consult() error {
 	}, command)
 }
 
+// endKeyHold precedes a consultation, in which a phone that still held by its own key would hear nothing.
+func (r *request) endKeyHold(dump esl.Event) error {
+	byKey, err := r.holdsByKey(dump)
+	if err != nil || !byKey {
+		return err
+	}
+	return r.resumeOnPhone(dump[channelID])
+}
+
 func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump esl.Event, to target) (esl.Command, error) {
 	v := r.dialVariables()
-	v.Set("origination_caller_id_name", esl.Data(phone.Device))
+	if !r.tenant.names.SteersBridges() {
+		v.Set("origination_caller_id_name", esl.Data(phone.Device))
+	}
 	v.Set("origination_caller_id_number", esl.Data(phone.Device))
 	granted, err := r.rightsOf(dump, phone.Endpoint)
 	if err != nil {
@@ -86,7 +105,7 @@ func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump 
 		return attXferCommand(phone, dial)
 	}
 	r.limitEffects(&dial, dump, r.readRoute(phone.ID, phone.Device, k.crosses, to))
-	k.recorders = recordedBy(dump)
+	k.recorders, k.phoneLeads = recordedBy(dump), dump[otherType] == "originatee"
 	reserve, err := r.reserveStandby(dump)
 	if err != nil {
 		return esl.Command{}, err
@@ -94,7 +113,11 @@ func (r *request) consultCommand(k consultation, phone *callgraph.Channel, dump 
 	if err := r.addRingback(v); err != nil {
 		return esl.Command{}, err
 	}
-	steps := reserve.then(r.presentPhone(v, phone.Endpoint, dump)...)
+	present, err := r.presentCallerID(&dial, phone, dump)
+	if err != nil {
+		return esl.Command{}, err
+	}
+	steps := reserve.then(present...).then(r.presentPhone(v, phone.Endpoint, dump)...)
 	if phone.IsHeld() {
 		steps = steps.then(k.beginFromHold(dial)...)
 	} else {
@@ -116,6 +139,8 @@ type twoCalls struct {
 	heldDump     esl.Event          // of heldLine; set by planTwoCalls
 	runner       runner             // of phone; set by planTwoCalls
 }
+
+func (t twoCalls) pins() pins { return pinned(t.phone, t.heldLine, t.peer, t.waiting) }
 
 func (r *request) twoCalls(p *picture) (twoCalls, error) {
 	c, err := r.phone(p)
@@ -141,12 +166,15 @@ func (r *request) twoCalls(p *picture) (twoCalls, error) {
 
 // consultationOf needs an answered active call, and must be called in turn.
 func (r *request) consultationOf(t twoCalls) consultation {
+	caller, target := t.waiting, t.peer
 	if t.heldLine == nil && t.phone.IsSwapped() {
-		return r.newConsultation(t.phone, t.peer, t.waiting.ID)
+		caller, target = target, caller
 	}
-	k := r.newConsultation(t.phone, t.waiting, t.peer.ID)
+	k := r.newConsultation(t.phone, caller, target.ID)
 	if t.heldLine != nil {
 		k.recorders = recordedBy(t.dump, t.heldDump)
+	} else {
+		k.phoneLeads = t.dump[variable+leads] == "true"
 	}
 	return k
 }
@@ -193,7 +221,7 @@ func (r *request) reconnect() error {
 }
 
 func (r *request) alternate() error {
-	var command esl.Command
+	var k consultation
 	t, err := r.planTwoCalls(func(t twoCalls, attXfer bool) error {
 		switch {
 		case attXfer || t.heldLine != nil:
@@ -201,13 +229,17 @@ func (r *request) alternate() error {
 		case t.peer == nil || t.phone.IsHeld():
 			return graphlink.ErrWrongState
 		}
-		k := r.consultationOf(t)
-		command = t.runner.command(k.whileLive(k.alternate(legOf(t.peer.ID), legOf(t.waiting.ID))))
+		k, r.pins = r.consultationOf(t), t.pins()
 		return nil
 	})
 	if err != nil {
 		return err
 	}
+	k.music, err = r.musicOf(t.dump, t.peer.ID)
+	if err != nil {
+		return err
+	}
+	command := t.runner.command(k.whileLive(k.alternate(legOf(t.peer.ID), legOf(t.waiting.ID))))
 	return r.until(func(p *picture) bool {
 		switch c := p.Channels[t.phone.ID]; {
 		case c.InCall() && c.Call.Name == t.held.Name:
@@ -235,7 +267,7 @@ func (r *request) transfer() error {
 				return graphlink.ErrWrongState
 			}
 			redial = new(r.blindTransfer(t.heldLine, to.word))
-			commands = hangUp([]*callgraph.Channel{t.phone}, nil)
+			commands, r.pins = hangUp([]*callgraph.Channel{t.phone}, nil), t.pins()
 		case attXfer && t.peer == nil, t.phone.IsHeld(): // FreeSWITCH would drop a party
 			return graphlink.ErrWrongState
 		case attXfer:
@@ -285,7 +317,7 @@ func (r *request) conference() error {
 			r.o.Logger.Warn("conference refused: FreeSWITCH has not loaded mod_conference; add it to modules.conf.xml", "link", r.o.Name, "intent", r.Intent)
 			return graphlink.ErrNotSupported
 		}
-		k = r.consultationOf(t)
+		k, r.pins = r.consultationOf(t), t.pins()
 		room := roomName(t.phone, t.peer, t.waiting)
 		steps = k.confer(room, legOf(t.peer.ID), legOf(t.waiting.ID))
 		if t.heldLine != nil {

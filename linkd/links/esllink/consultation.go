@@ -1,6 +1,10 @@
 package esllink
 
-import "github.com/holdline/holdline/transport/esl"
+import (
+	"strconv"
+
+	"github.com/holdline/holdline/transport/esl"
+)
 
 // A consultation has three channels: the phone, the caller, and a loopback that dials the target. The phone
 // is bridged to one of the others, and the third hears music. Each request leaves instructions for every
@@ -16,11 +20,13 @@ import "github.com/holdline/holdline/transport/esl"
 type consultation struct {
 	phone, caller, target leg
 	outbound              bool     // the caller is an external party that was dialled
+	phoneLeads            bool     // the phone's channel has originated the first bridge, and so has the call's CDR row
 	callerNumber          esl.Word // as the target may see it
 	home                  extension
 	domain                esl.Word
 	crosses               bool // the first call has a party at another tenant
 	recorders             recorders
+	music                 playlist // for the channel that a request holds
 }
 
 // The variables from which every node reads the state of a consultation (steered.go).
@@ -34,6 +40,9 @@ const (
 	// joins is on both channels of a phone whose calls are transferred, and has their IDs, the held one first.
 	joins = "holdline_joins"
 )
+
+// leads is on the phone's channel, and keeps phoneLeads for the consultation's later requests.
+const leads = "holdline_leads"
 
 const (
 	// outlivesPhone keeps the phone's peer until the phone's hangupHook has run.
@@ -58,6 +67,7 @@ func (k consultation) begin(first inline, d loopbackDial) batch {
 	dial := first.then(unbindKeys()...).then(esl.Phrase("set:hangup_after_bridge=false")).then(d.inline()...)
 	mark := esl.Phrase(consultsBy+"=%s;"+bridgeHook, k.target.id)
 	steps := batch{k.phone.set(mark), k.caller.set(mark), k.phone.onHangup(k.handOver())}
+	steps = steps.then(k.phone.store(leads, esl.Name(strconv.FormatBool(k.phoneLeads))))
 	if k.outbound { // uuid_bridge gives it the phone's caller ID
 		steps = steps.then(k.caller.set(esl.Phrase("effective_caller_id_number=%s;effective_caller_id_name=%s", k.callerNumber, k.callerNumber)))
 	}
@@ -72,12 +82,10 @@ func (k consultation) nameTenant() batch {
 	return batch{k.caller.set(esl.Phrase("domain_name=%s", k.domain))}
 }
 
-// beginFromHold ends the phone's hold, whether a request or its own key has begun it. The NOTIFY is for the
-// latter. It waits, or the phone's re-INVITE would cross FreeSWITCH's.
+// beginFromHold continues a hold by request, or replaces a uuid_hold. The pause is for the latter's re-INVITE.
 func (k consultation) beginFromHold(d loopbackDial) batch {
-	notify := inline{esl.Phrase("sleep:300"), esl.Phrase("eval:${uuid_phone_event(%s talk)}", k.phone.id)}
 	retrieve := batch{k.phone.set(esl.Phrase(holds+"=%s", k.caller.id)), esl.Phrase("${uuid_hold(off %s)}", k.phone.id)}
-	return retrieve.then(k.begin(notify, d)...)
+	return retrieve.then(k.begin(inline{esl.Phrase("sleep:300")}, d)...)
 }
 
 // alternate holds the phone's peer, and bridges the phone to the waiting channel.
@@ -90,26 +98,44 @@ func (k consultation) alternate(peer, waiting leg) batch {
 func (k consultation) hold(peer leg, next inline) batch {
 	// A slow CDR can delay the peer's hook until the phone's next consultation.
 	isCurrent := esl.Phrase("${uuid_getvar(%s "+consultsBy+")} == %s", k.phone.id, k.target.id)
+	wait := inline{batch{peer.hangUpWithout(k.phone)}.application()} // the phone has hung up just before the request
+	if k.phoneLeads && peer == k.caller {
+		wait = wait.then(keepCalleeID()...)
+	}
 	return batch{
 		k.phone.set(esl.Phrase(holds+"=%s;"+survivesSetUp+"=true;"+endsWithPeer+";"+freshTransfers, peer.id)),
 		k.phone.runAfterBridge(next.then(k.resume(peer)...)),
 		peer.set(esl.Phrase(survivesSetUp + ";" + freshTransfers)),
+		k.music.storeOn(peer),
 		peer.onHangup(afterMoves(k.release().onlyIf(isCurrent))),
-		k.recorders.run(peer, inline{
-			batch{peer.hangUpWithout(k.phone)}.application(), // the phone has hung up just before the request
-			esl.Phrase("endless_playback:%[" + ownPlayback + "]${hold_music}"),
-			esl.Phrase("endless_playback:%[" + ownPlayback + "]" + endlessSilence),
-		}),
+		k.recorders.run(peer, wait.then(
+			esl.Phrase("endless_playback:%["+ownPlayback+"]%s", k.music.once()),
+			esl.Phrase("endless_playback:%["+ownPlayback+"]"+endlessSilence),
+		)),
 	}
+}
+
+// keepCalleeID follows the transfer of a dialled channel, which has swapped its caller ID and callee ID. Its next
+// bridge restores only the former, so later CDR rows would give it the phone's number.
+func keepCalleeID() inline {
+	return inline{esl.Phrase("set_profile_var:callee_id_number=${caller_id_number}"), esl.Phrase("set_profile_var:callee_id_name=${caller_id_name}")}
 }
 
 // resume is the phone's return to the waiting channel. It pauses as afterMoves does, but ends with the phone.
 func (k consultation) resume(waiting leg) inline {
-	a, b := waiting, k.phone
-	if k.outbound || waiting == k.target {
-		a, b = b, a
+	a, b := k.firstBridge()
+	if waiting == k.target {
+		a, b = k.phone, k.target
 	}
 	return inline{esl.Phrase("sleep:100"), k.connect(a, b).application()}
+}
+
+// firstBridge returns the phone and the caller, the originator first. The other order would move the CDR row.
+func (k consultation) firstBridge() (a, b leg) {
+	if k.phoneLeads {
+		return k.phone, k.caller
+	}
+	return k.caller, k.phone
 }
 
 // connect ends the consultation with a bridge of two channels, the calling one first.
@@ -163,7 +189,8 @@ func (k consultation) confer(room esl.Word, peer, waiting leg) batch {
 	enter := unbindKeys().then(esl.Phrase("conference:%s+flags{nomoh}", room))
 	steps := k.release().then(k.presentCaller())
 	members := []leg{k.phone, k.caller, k.target}
-	for i, stay := range [][2]leg{{k.caller, k.target}, {k.phone, k.target}, {k.caller, k.phone}} {
+	first, second := k.firstBridge()
+	for i, stay := range [][2]leg{{k.caller, k.target}, {k.phone, k.target}, {first, second}} {
 		a, b := stay[0], stay[1]
 		rejoin := batch{a.endSwitchHold(), b.endSwitchHold()}.then(k.connect(a, b)...)
 		steps = steps.then(

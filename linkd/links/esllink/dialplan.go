@@ -1,11 +1,13 @@
 package esllink
 
 import (
+	"errors"
 	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/esl"
 )
 
@@ -13,6 +15,9 @@ import (
 
 // locatePause is how long a context that FreeSWITCH has not found is not requested again.
 const locatePause = time.Hour
+
+// locateWait is how long a request waits for the dialplan. It then continues as for one that cannot be read.
+const locateWait = 2 * time.Second
 
 // bindsFusionPBX matches a lua.conf in which FusionPBX's script serves the dialplan.
 var bindsFusionPBX = regexp.MustCompile(`(?s)app\.lua xml_handler.*"xml-handler-bindings"[^>]*dialplan`).MatchString
@@ -23,11 +28,21 @@ type dialplanSource struct {
 	missedAt    atomic.Pointer[time.Time] // when FreeSWITCH last found no context
 }
 
-// readDialplan returns the XML of the tenant's context; empty if it cannot be read.
+// readDialplan returns the XML of the tenant's context; empty if it cannot be read, or not within locateWait.
 func (r *request) readDialplan() (string, error) {
+	context, err := r.locateContext(time.Now().Add(locateWait))
+	if errors.Is(err, graphlink.ErrLate) {
+		r.o.Logger.Info("destination not checked: FreeSWITCH's dialplan source is slow", "link", r.o.Name, "intent", r.Intent)
+		return "", nil
+	}
+	return context, err
+}
+
+func (r *request) locateContext(deadline time.Time) (string, error) {
+	receive := func(result <-chan error) error { return r.ReceiveWithin(time.Until(deadline), result) }
 	source := &r.dialplanSource
 	if source.isFusionPBX.Load() == nil {
-		scripts, err := r.query(esl.API("xml_locate configuration configuration name lua.conf"))
+		scripts, err := r.lookUp(esl.API("xml_locate configuration configuration name lua.conf"), receive)
 		if err != nil {
 			return "", err
 		}
@@ -38,7 +53,7 @@ func (r *request) readDialplan() (string, error) {
 	if *source.isFusionPBX.Load() || missed != nil && time.Since(*missed) < locatePause {
 		return "", nil
 	}
-	context, err := r.query(esl.LocateContext(r.own.Context))
+	context, err := r.lookUp(esl.LocateContext(r.own.Context), receive)
 	if err == nil && !strings.Contains(context, "<context") {
 		source.missedAt.Store(new(time.Now()))
 	}

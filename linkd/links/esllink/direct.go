@@ -96,17 +96,15 @@ func (r *request) assumedRoute(p parties, to target) (esl.Route, error) {
 	case names.Kind(to.number) == fsmpb.DeviceKind_ACD:
 		return esl.Route{}, nil
 	}
-	id, err := r.userData(to.word, "attr", "id")
-	if err != nil || id == "" { // it may be a group with external members
+	attributes, err := r.userData(to.word, "attr", "id")
+	if err != nil || attributes["id"] == "" { // it may be a group with external members
 		return loopback, err
 	}
-	for _, name := range forwardings {
-		value, err := r.userData(to.word, "var", name)
-		if err != nil || value == "true" {
-			return loopback, err
-		}
+	listed, err := r.userData(to.word, "var", append(slices.Clone(forwardings), callLimit)...)
+	if err != nil || slices.ContainsFunc(forwardings, func(name string) bool { return listed[name] == "true" }) {
+		return loopback, err
 	}
-	isNear, err := r.isNearLimit(p, to)
+	isNear, err := r.isNearLimit(to, listed[callLimit], p.caller[variable+callLimit])
 	if err != nil || isNear {
 		return loopback, err
 	}
@@ -118,12 +116,8 @@ const callLimit = "limit_max"
 
 // isNearLimit reports whether a user lacks room for the caller and for one call that overtakes it. The dialplan
 // applies the caller's own limit unless it loads the user's.
-func (r *request) isNearLimit(p parties, to target) (bool, error) {
-	listed, err := r.userData(to.word, "var", callLimit)
-	if err != nil {
-		return false, err
-	}
-	for _, limit := range []string{listed, p.caller[variable+callLimit]} {
+func (r *request) isNearLimit(to target, limits ...string) (bool, error) {
+	for _, limit := range limits {
 		if limit == "" || strings.HasPrefix(limit, "-") {
 			continue
 		}
@@ -140,12 +134,6 @@ func hasRoomForTwo(usage, limit string) bool {
 	calls, usageErr := strconv.Atoi(strings.TrimSpace(usage))
 	maximum, limitErr := strconv.Atoi(limit)
 	return usageErr == nil && limitErr == nil && calls+2 <= maximum
-}
-
-// userData returns a user's attribute or variable in the directory; empty if it has none.
-func (r *request) userData(user esl.Word, kind, name string) (string, error) {
-	value, err := r.query(esl.API("user_data %s@%s %s %s", user, esl.Name(r.own.Domain), esl.Name(kind), esl.Name(name)))
-	return strings.TrimSpace(value), err
 }
 
 // fallback is on the caller's channel until the end of its first dial, and has the inline of byLoopback.

@@ -54,7 +54,7 @@ var headers = slices.Concat([]string{nextState, scoped + marksMusic, scoped + he
 	dialed_user dialed_domain sip_gateway_name sip_req_user sip_term_status sip_hangup_disposition originator ent_originate_aleg_uuid
 	other_loopback_leg_uuid group_confirm_key endpoint_disposition originate_disposition transfer_destination transfer_disposition transfer_to refer_uuid
 	att_xfer_kill_uuid soft_holding_uuid bridge_uuid last_bridge_hangup_cause current_application current_application_data
-	recovered cc_member_session_uuid cc_queue cc_agent cc_agent_type cc_side transfer_history loopback_hangup_cause`))
+	recovered cc_member_session_uuid cc_queue cc_agent cc_agent_type cc_side transfer_history loopback_hangup_cause park_after_bridge`))
 
 func variables(names ...string) (list []string) {
 	for _, name := range strings.Fields(strings.Join(names, " ")) {

@@ -10,11 +10,13 @@ import (
 // uuid_hold makes the phone respond with recvonly. If FreeSWITCH has called that phone, it copies the mode to the
 // peer, which then receives no audio. So a request plays music to the peer instead (holdplayback.go), which suspends
 // their bridge. The hold lasts exactly as long as that playback (holdmusic.go), and the phone's own retrieval also ends it.
+// A hold by the phone's key is in keyhold.go.
 
 // holdPair is the phone of a HoldCall or RetrieveCall, and its peer.
 type holdPair struct {
-	phone, peer string // the IDs of their channels; peer is empty if only uuid_hold can hold the call
-	playsMusic  bool   // a request of this phone holds the peer
+	phone, peer string    // the IDs of their channels; peer is empty if only uuid_hold can hold the call
+	playsMusic  bool      // a request of this phone holds the peer
+	dump        esl.Event // of the phone
 	// isOnItsWay is true in a dial, a queue, a menu or another phone's consultation. The phone's arrival at a party
 	// would reset the channel's state but not a uuid_hold, which nothing can end then.
 	isOnItsWay bool
@@ -31,6 +33,7 @@ func (r *request) holdPair() (h holdPair, err error) {
 		if p.HeldCall(c) != nil {
 			return graphlink.ErrIncompatible
 		}
+		r.pins = pinned(c)
 		h.phone, isConference = c.ID, c.InRoom() || len(p.Bridges[c.Bridge]) > 2
 		if x := p.peer(c); x != nil {
 			// A peer that consults runs att_xfer, whose bridge no playback suspends.
@@ -38,14 +41,18 @@ func (r *request) holdPair() (h holdPair, err error) {
 		}
 		return nil
 	})
-	if err != nil || isConference {
+	if err != nil {
 		return h, err
 	}
 	phone, err := r.dump(h.phone)
+	h.dump = phone
+	if err != nil || isConference {
+		return h, err
+	}
 	isBridged := peer != "" && cmp.Or(bypassPeer(phone), phone[variable+"bridge_uuid"]) == peer
 	h.isOnItsWay = !isBridged && !runsMailbox(phone)
-	if err != nil || !isBridged || !allowsMusic || isHeld(phone) {
-		return h, err
+	if !isBridged || !allowsMusic || isHeld(phone) {
+		return h, nil
 	}
 	dump, err := r.dump(peer)
 	h.peer, h.playsMusic = peer, holderOf(dump) == h.phone
@@ -71,10 +78,14 @@ func (r *request) hold() error {
 	case h.peer == "":
 		return r.finish(esl.API("uuid_hold %s", esl.ID(h.phone)))
 	}
-	if err := r.awaitMusic(h, musicStarts, h.play()); err != nil {
+	files, err := r.musicOf(h.dump, h.peer)
+	if err != nil {
 		return err
 	}
-	r.refusal = nil // the phone has hung up in its hold
+	if err := r.awaitMusic(h, musicStarts, h.play(files)); err != nil {
+		return err
+	}
+	r.refusal, r.pins = nil, nil // the hold has begun, even if a party has left since
 	return r.finish(h.playSilence())
 }
 
@@ -84,17 +95,16 @@ func (r *request) retrieve() error {
 	if err != nil {
 		return err
 	}
-	if !h.playsMusic {
+	byKey, err := r.holdsByKey(h.dump)
+	switch {
+	case err != nil:
+		return err
+	case byKey:
+		return r.resumeOnPhone(h.phone)
+	case !h.playsMusic:
 		return r.finish(esl.API("uuid_hold off %s", esl.ID(h.phone)))
 	}
 	return r.awaitMusic(h, musicEnds, esl.API("uuid_break %s", esl.ID(h.peer)))
-}
-
-// endSwitchHold ends a uuid_hold, which cannot be ended once its channel has a new bridge. A hold by the phone's
-// own key stays: FreeSWITCH has responded to that with recvonly.
-func (l leg) endSwitchHold() esl.Word {
-	offersHold := matches(l.get("rtp_local_sdp_str"), esl.Phrase("sendonly"))
-	return esl.Phrase("${uuid_hold(off ${cond(%s == true ? %s : none)})}", offersHold, l.id)
 }
 
 // awaitMusic writes a command, and waits for an event of the music. It fails if a party leaves before that.

@@ -94,6 +94,14 @@ func (l leg) store(name string, value esl.Word) esl.Word {
 	return esl.Phrase("${uuid_setvar(%s %s %s)}", l.id, esl.Name(name), value)
 }
 
+// storeText sets one variable to any text, or unsets it if that is empty.
+func (l leg) storeText(name, text string) esl.Word {
+	if text == "" {
+		return l.set(esl.Name(name))
+	}
+	return l.store(name, esl.Quote(text))
+}
+
 // setHook stores a batch in a variable that FreeSWITCH runs as a command.
 func (l leg) setHook(name string, b batch) esl.Word {
 	return l.store(name, esl.Phrase("eval %s", esl.Literal(b.text())))
@@ -130,6 +138,13 @@ func (l leg) endTogether(peer leg) batch {
 		l.set(esl.Phrase("hangup_after_bridge=true;"+hangupHook+"=uuid_kill %s", peer.id)),
 		esl.Phrase("${uuid_setvar(%s "+bridgeHook+" uuid_setvar_multi %s "+hangupHook+";"+survivesSetUp+";"+bridgeHook+")}", l.id, l.id),
 	}
+}
+
+func (l leg) stopPlayback() esl.Word { return esl.Phrase("${uuid_break(%s)}", l.id) }
+
+// queue has the channel run a batch after any exclusive application, without a trace in its CDR.
+func (l leg) queue(b batch) esl.Word {
+	return esl.Phrase("${uuid_broadcast(%s %s aleg)}", l.id, esl.Literal(esl.Phrase("'eval::%["+unlogged+"]%s'", b.text())))
 }
 
 func (l leg) hangUp() esl.Word { return esl.Phrase("${uuid_kill(%s)}", l.id) }

@@ -25,17 +25,17 @@ var rights = append(strings.Fields(outsideAccess), "accountcode", outboundNumber
 // rightsOf returns a dump's rights by name. A phone that a group has dialled by its contact address has none
 // on its channel, so those of a called phone come from the directory.
 func (r *request) rightsOf(dump esl.Event, user string) (map[string]string, error) {
-	values := make(map[string]string)
-	for _, name := range rights {
-		values[name] = dump[variable+name]
-		if !isOutbound(dump) || user == "" {
-			continue
-		}
-		listed, err := r.userData(esl.Name(user), "var", name)
+	var listed map[string]string
+	if isOutbound(dump) && user != "" {
+		var err error
+		listed, err = r.userData(esl.Name(user), "var", rights...)
 		if err != nil {
 			return nil, err
 		}
-		values[name] = cmp.Or(listed, values[name])
+	}
+	values := make(map[string]string)
+	for _, name := range rights {
+		values[name] = cmp.Or(listed[name], dump[variable+name])
 	}
 	return values, r.checkRights(values)
 }
@@ -55,11 +55,15 @@ func (r *request) checkRights(values map[string]string) error {
 	return nil
 }
 
+// calleeID are the variables by which a dial names its target to the dialling channel.
+const calleeID = "origination_callee_id_number origination_callee_id_name"
+
 // loopbackDial is a call into the dialplan. Both halves of the loopback receive its variables.
 type loopbackDial struct {
 	to        extension
 	variables *esl.Variables
 	before    inline // precedes the dial
+	arrival   inline // precedes the dialplan, on the half that runs it
 	after     batch  // runs at its answer, early media or failure
 }
 
@@ -73,6 +77,9 @@ func (r *request) dial(to esl.Word, granted map[string]string, v *esl.Variables)
 	d := loopbackDial{to: extension{to, esl.Name(r.own.Context)}, variables: v}
 	if !r.tenant.names.SteersBridges() {
 		return d
+	}
+	for _, name := range strings.Fields(calleeID) { // the default is the end of the dial string
+		v.Set(name, to)
 	}
 	v.Set("ignore_early_media", esl.Phrase("false"))
 	v.Set("execute_on_originate_rights", esl.Phrase("multiunset "+outsideAccess+" accountcode"))
@@ -120,7 +127,15 @@ func (d loopbackDial) inline() inline {
 	if len(d.after) > 0 {
 		steps = steps.then(afterNextDial(d.after))
 	}
-	return steps.then(esl.Phrase("bridge:%sloopback/%s/%s/XML", d.variables.Word(), d.to.number, d.to.context))
+	return steps.then(esl.Phrase("bridge:%sloopback/%s/%s/%s", d.variables.Word(), d.to.number, d.to.context, d.dialplan()))
+}
+
+// dialplan is the inline that leads the loopback to its extension. It hides the loopback from rules that take one
+// for a forwarded call, as FusionPBX's rule for the default caller ID does. The dial string reserves the usual
+// separators.
+func (d loopbackDial) dialplan() esl.Word {
+	steps := inline{esl.Phrase("multiunset:loopback_leg " + calleeID)}.then(d.arrival...).then(esl.Phrase("transfer:%s XML %s", d.to.number, d.to.context))
+	return esl.Phrase("inline:m:!:%s", joinWords(esl.Phrase("!"), steps))
 }
 
 // isChannelState matches the variables that describe one channel, its user or its last application.

@@ -17,6 +17,9 @@ import (
 	"github.com/holdline/holdline/transport/esl"
 )
 
+const diallerRecords = `101 answered [101] by=699 hangup=; 5559004 answered [101] by=101 hangup=5559004; ` +
+	`5559005 answered [101] by=101 hangup=5559005; 5559006 answered [101] by=101 hangup=5559006`
+
 // recordFlows has the records of the calls in testdata/records. Their dialplan behaves like FusionPBX's.
 var recordFlows = map[string]string{
 	"agent-leaves-during-the-announcement":  `5559001 answered [600 101 102] by=102 hangup=102 (answered)`,
@@ -24,6 +27,8 @@ var recordFlows = map[string]string{
 	"caller-leaves-during-the-announcement": `5559001 abandoned [600 101] by= hangup=5559001 (abandoned)`,
 	"client-clears-callee":                  `5559001 answered [101] by=101 hangup=101`,
 	"cut-off-caller-is-not-blamed":          `5559001 answered [101] by=101 hangup=`,
+	"dialler":                               diallerRecords,
+	"dialler-names-customer-first":          diallerRecords,
 	"mailbox-after-queue":                   `5559001 voicemail [602 101] by= hangup=5559001 (timed_out)`,
 	"mailbox-after-ringing":                 `5559001 voicemail [104] by= hangup=5559001`,
 	"mailbox-behind-loopback":               `5559001 voicemail [] by= hangup=`,
@@ -187,6 +192,21 @@ func TestScriptThatReturnsAtOnceIsNoMailbox(t *testing.T) {
 		end["Event-Name"] = mailboxEnds.Name
 		if got := recordsOf(t, slices.Insert(events, start+1, end)); got == "" || strings.Contains(got, "voicemail") {
 			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestLevel18KeepsADiallersAgentInOneCall(t *testing.T) {
+	for level, want := range map[uint32]bool{18: true, 19: false} {
+		k := newCluster()
+		k.level = level
+		p := pictureOf(k, "acme.test")
+		events := parseEvents(load(t, "records/dialler"))
+		for _, e := range events[:len(events)-1] { // the last is the agent's hang-up
+			p.Take(e)
+		}
+		if got := p.ChannelsOf("101")[0].InCall(); got != want {
+			t.Errorf("level %d: after its customers, the agent is in a call: %t", level, got)
 		}
 	}
 }

@@ -19,6 +19,7 @@ type request struct {
 	*Conn
 	*graphlink.Task
 	refusal error // for a command that FreeSWITCH refuses
+	pins    pins  // are checked before each write
 }
 
 // scripts are the supported services. Route points, recording and listening in are not among them.
@@ -84,6 +85,9 @@ func (r *request) write(settles bool, commands ...esl.Command) error {
 	if len(commands) == 0 {
 		return nil
 	}
+	if err := r.inPicture(r.pins.check); err != nil {
+		return err
+	}
 	if err := r.BeforeWrite(); err != nil {
 		return err
 	}
@@ -120,24 +124,6 @@ func (r *request) finish(commands ...esl.Command) error { return r.write(true, c
 // until writes commands, and settles the request at the event after which shows reports true.
 func (r *request) until(shows func(p *picture) bool, commands ...esl.Command) error {
 	return r.Until(func() error { return r.write(false, commands...) }, func() bool { return shows(r.Picture) })
-}
-
-// query returns the output of a command that changes no call; empty if FreeSWITCH refuses it.
-func (r *request) query(command esl.Command) (output string, err error) {
-	r.Count()
-	texts, result := make(chan string, 1), make(chan error, 1)
-	if err = r.server.client.Send(command, func(text string, err error) {
-		texts <- text
-		result <- err
-	}); err == nil {
-		if err = r.Receive(result); err == nil {
-			return <-texts, nil
-		}
-	}
-	if errors.Is(err, esl.ErrRefused) || errors.Is(err, esl.ErrUnsafe) {
-		return "", nil
-	}
-	return "", err
 }
 
 // target is a number or DN that a request dials.

@@ -55,6 +55,7 @@ type pbx struct {
 	t        *testing.T
 	greeting string
 	delay    time.Duration // of each command
+	jobDelay time.Duration // of each query in the background
 
 	mu       sync.Mutex
 	core     int
@@ -108,15 +109,25 @@ func frame(contentType, body string) string {
 	return fmt.Sprintf("Content-Length: %d\nContent-Type: %s\n\n%s", len(body), contentType, body)
 }
 
+var userQuery = regexp.MustCompile(`\$\{user_data\((.*?)\)\}`)
+
 func (p *pbx) obey(peer net.Conn, out chan string, command string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	verb, rest, _ := strings.Cut(command, " ")
+	job := header(command, "Job-UUID")
+	if rest = strings.TrimSuffix(rest, "\nJob-UUID: "+job); !strings.Contains(job, "-job") {
+		job = ""
+	}
 	answer, known := p.answers[rest]
 	switch {
 	case known && strings.HasPrefix(rest, "uuid_dump"):
 		answer = p.stamp(answer, 0)
-	case known, strings.HasPrefix(rest, "user_data"), strings.HasPrefix(rest, "global_getvar"), strings.HasSuffix(rest, "lua.conf"), rest == "module_exists mod_conference":
+	case strings.HasPrefix(rest, "eval ${user_data"):
+		answer = userQuery.ReplaceAllStringFunc(strings.TrimPrefix(rest, "eval "), func(query string) string {
+			return p.answers[userQuery.ReplaceAllString(query, "user_data $1")]
+		})
+	case known, strings.HasPrefix(rest, "global_getvar"), strings.HasSuffix(rest, "lua.conf"), rest == "module_exists mod_conference":
 	case strings.HasPrefix(rest, "uuid_dump"):
 		answer = "-ERR No such channel!"
 	case strings.HasPrefix(rest, "uuid_getvar"):
@@ -130,7 +141,18 @@ func (p *pbx) obey(peer net.Conn, out chan string, command string) {
 	case verb != "auth" && verb != "filter":
 		p.commands = append(p.commands, strings.TrimPrefix(command, "api "))
 	}
+	if job != "" {
+		go p.finishJob(job, answer, p.jobDelay)
+		answer = "+OK"
+	}
 	out <- frame("api/response", answer)
+}
+
+func (p *pbx) finishJob(job, output string, delay time.Duration) {
+	time.Sleep(delay)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.fire(p.stamp("Event-Name: BACKGROUND_JOB\nJob-UUID: "+job, 0) + "\n" + output)
 }
 
 var stamps = regexp.MustCompile(`(?m)^(Core-UUID|Event-Sequence|Event-Date-Timestamp): .*\n?`)

@@ -59,7 +59,7 @@ func TestSteeredRequestsSendTheirBatchesAndSettle(t *testing.T) {
 		})
 	}
 	hold := holdPair{phone: "PHONE", peer: "PEER"}
-	fmt.Fprintf(&got, "== HOLD_CALL\n%s\n%s\n", unfold(hold.play().String(), ""), unfold(hold.playSilence().String(), ""))
+	fmt.Fprintf(&got, "== HOLD_CALL\n%s\n%s\n", unfold(hold.play(playlist{"MUSIC"}).String(), ""), unfold(hold.playSilence().String(), ""))
 	const file = "testdata/steered/batches.txt"
 	if *updateBatches {
 		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
@@ -94,7 +94,7 @@ func TestOnlyTheLoopbackGetsThePhonesRights(t *testing.T) {
 			d.answers["user_data 101@acme.test var accountcode"] = "Büro R&D/2"
 			sent := unfold(d.start(d.order("101", &fsmpb.Request{Service: service, Destination: "0044"})), "")
 			_, dial, _ := strings.Cut(sent, "bridge:{")
-			dial, _, _ = strings.Cut(dial, "}loopback/0044/acme.test/XML")
+			dial, _, _ = strings.Cut(dial, "}loopback/0044/acme.test/")
 			for _, want := range []string{"toll_allow=local:abroad", "accountcode=Büro R&D/2", "=multiunset " + outsideAccess + ";", "=unbind_meta_app"} {
 				if !strings.Contains(dial, want) || strings.Count(sent, want) != 1 {
 					t.Errorf("%s: want %q once, in the dial string:\n%s", service, want, sent)
@@ -116,10 +116,19 @@ func TestRequestIsRefusedIfARightCannotBeCopied(t *testing.T) {
 	}
 }
 
+func TestRequestIsRefusedIfTheDirectorysValuesCannotBeSeparated(t *testing.T) {
+	atMark(t, "inbound-hold", "talking", func(d *desk) {
+		d.answers["user_data 101@acme.test var toll_allow"] = "local" + valueEnd + "abroad"
+		if sent := d.ask(fsmpb.Service_CONSULTATION_CALL, "0044"); sent != "" || d.outcome().GetValue() != "serviceNotSupported" {
+			t.Errorf("sent %q, outcome %v", sent, d.outcome())
+		}
+	})
+}
+
 func TestCallerReturnsToTheQueueThatDeflectsIt(t *testing.T) {
 	atMark(t, "queue-answer", "waiting", func(d *desk) {
 		sent := d.start(d.order("600", &fsmpb.Request{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}))
-		for _, want := range []string{"uuid_transfer(<5559001>", "loopback/102/acme.test/XML", "transfer:600 XML acme.test"} {
+		for _, want := range []string{"uuid_transfer(<5559001>", "loopback/102/acme.test/", "transfer:600 XML acme.test"} {
 			if !strings.Contains(sent, want) {
 				t.Errorf("no %q in %s", want, sent)
 			}

@@ -62,11 +62,12 @@ type redirection struct {
 	crosses  bool // the call has a party at another tenant
 }
 
-// newRedirection must be called in turn. from is the device's channel, or the caller's if it has none.
+// newRedirection pins its channels, and must be called in turn. from is the device's channel, or the caller's if it has none.
 func (r *request) newRedirection(caller, from *callgraph.Channel) redirection {
 	device := r.Picture.Resolve(r.First.Device)
 	d := redirection{caller: caller.ID, back: r.extensionOf(device).recall(), before: r.setData(caller.Call), data: r.keptData(caller.Call)}
 	d.device = r.extensionOf(device).number
+	r.pins = pinned(caller, from)
 	d.external, d.crosses = !caller.IsPhone(), caller.Call.Crosses()
 	if caller.Queue == device && !callgraph.IsNumber(device) { // its name need not be an extension
 		d.back = requeue()
@@ -185,7 +186,8 @@ func (r *request) byLoopback(d redirection, p parties, to target, route esl.Rout
 	if !d.crosses { // its variables may be the other tenant's
 		dial.pass(p.variables, p.granted)
 	}
-	// The destination's own timeout applies.
+	// The destination's own timeout applies, but not to the caller's later dials.
+	dial.after = dial.after.then(self().set(esl.Phrase("call_timeout")))
 	steps := inline{esl.Phrase("multiset:hangup_after_bridge=true loopback_no_pre_answer=true call_timeout=3600")}
 	return steps.then(dial.inline()...).then(d.back...)
 }
@@ -259,6 +261,7 @@ func (r *request) untilMoved(d redirection, command esl.Command) error {
 	if err := r.write(false, commands...); err != nil {
 		return err
 	}
+	r.pins = nil // the channels are marked, so only their end may stop the move
 	return r.until(func(*picture) bool {
 		switch e := r.last; {
 		case !slices.Contains(ids, e[channelID]):

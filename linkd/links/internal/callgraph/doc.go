@@ -9,7 +9,7 @@
 //	Dials       BeginDial, Originate, EarlyMedia, EndDial
 //	Bridges     EnterBridge, SwapIntoBridge, BridgeTwo, LeaveBridge, MergeBridges
 //	Transfers   BlindTransfer, AttendedTransfer, Conference, PickUp, Park, Unpark
-//	Queues      JoinQueue, GiveUpQueue, LeaveQueue, ExplainExit, KeepLine, OfferToLine, FreeLine
+//	Queues      JoinQueue, GiveUpQueue, LeaveQueue, ExplainExit, KeepLine, OfferToLine, ConnectToLine, FreeLine
 //	Agents      PutMember, RemoveMember, SetMembers, ConnectAgent, CompleteAgent
 //	Dialplan    SetData, AddressTo, Voicemail, RouteStep, Collect, Record, Listen
 //	Phones      SetEndpoint, SetEndpointSoon

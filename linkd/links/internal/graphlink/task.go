@@ -154,12 +154,29 @@ func (t *Task) BeforeWrite() error {
 func (t *Task) Sending() (answered func()) { return t.of.silence.Sent(t.Deadline) }
 
 // Receive waits for a result, until the script's deadline or the end of the connection.
-func (t *Task) Receive(result <-chan error) error {
+func (t *Task) Receive(result <-chan error) error { return t.receive(result, nil) }
+
+// ErrLate ends a wait that has a limit of its own, before the script's deadline.
+var ErrLate = errors.New("the switch did not respond in time")
+
+// ReceiveWithin is Receive, and fails with ErrLate after a time.
+func (t *Task) ReceiveWithin(limit time.Duration, result <-chan error) error {
+	return t.receive(result, t.lateAfter(limit))
+}
+
+// lateAfter leaves the script at least half of its remaining time.
+func (t *Task) lateAfter(limit time.Duration) <-chan time.Time {
+	return time.After(min(limit, time.Until(t.deadline)/2))
+}
+
+func (t *Task) receive(result <-chan error, late <-chan time.Time) error {
 	limit := time.NewTimer(time.Until(t.deadline))
 	defer limit.Stop()
 	select {
 	case err := <-result:
 		return err
+	case <-late:
+		return ErrLate
 	case <-limit.C:
 		return driver.ErrTimeout
 	case <-t.of.line.Done():
@@ -176,6 +193,15 @@ type watcher struct {
 // Await calls write, and waits for an event after which shows reports true. shows runs in turn. Without
 // write, the picture may show it already.
 func (t *Task) Await(write func() error, shows func() bool) error {
+	return t.await(write, shows, t.Receive)
+}
+
+// AwaitWithin is Await, and fails with ErrLate if the event has not come some time after the write.
+func (t *Task) AwaitWithin(limit time.Duration, write func() error, shows func() bool) error {
+	return t.await(write, shows, func(seen <-chan error) error { return t.ReceiveWithin(limit, seen) })
+}
+
+func (t *Task) await(write func() error, shows func() bool, receive func(<-chan error) error) error {
 	ts, w := t.of, &watcher{seen: make(chan error, 1), shows: shows}
 	ts.line.InTurn(func() {
 		if write == nil && shows() {
@@ -190,7 +216,7 @@ func (t *Task) Await(write func() error, shows func() bool) error {
 			return err
 		}
 	}
-	return t.Receive(w.seen)
+	return receive(w.seen)
 }
 
 // Until is Await for the last command, and settles the request in the place of that event. shows may fill
