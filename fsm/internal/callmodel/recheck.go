@@ -90,7 +90,12 @@ func (r *resync) isRoutine() bool {
 // HasCompleteStream reports whether a device's relayed stream has no gap. The model may need a
 // snapshot nevertheless, for example because one monitor lags behind another.
 func (src *Source) HasCompleteStream(d *fsmpb.Device) bool {
-	return src.TracksGaps() && src.Relayed(src.Switch) && d.GetCompared() && !d.EventsLost && !d.Gap
+	return src.HasUnbrokenStream(d) && !d.Gap
+}
+
+// HasUnbrokenStream is HasCompleteStream, but also holds while an operator's resync is due.
+func (src *Source) HasUnbrokenStream(d *fsmpb.Device) bool {
+	return src.TracksGaps() && src.Relayed(src.Switch) && d.GetCompared() && !d.EventsLost
 }
 
 // postpone handles a routine snapshot whose calls differ from the model, and reports whether it did.
@@ -100,7 +105,7 @@ func (r *resync) postpone(s *fsmpb.DeviceSnapshot) bool {
 	if !s.CallsKnown || s.Error != "" || !r.isRoutine() {
 		return false
 	}
-	diff := r.lastingDifferences(s.Calls)
+	diff := r.differences(s.Calls, r.persists)
 	if r.stuckAt != "" && !diff.own {
 		r.clearStuckCalls(diff.absent)
 	} else if len(diff.absent) > 0 {
@@ -116,9 +121,45 @@ func (r *resync) postpone(s *fsmpb.DeviceSnapshot) bool {
 	case len(r.doubts) == 0:
 		return false
 	default:
+		if r.Level >= state.LevelSnapshotGaps {
+			r.storeDoubts() // the outcomes of pending requests wait for them
+		}
 		r.conclude()
 	}
 	return true
+}
+
+// revealsGap handles any other snapshot that would change the device's own connection state although no event
+// explains that. It begins a gap, which the next snapshot repairs, and reports whether it did.
+func (r *resync) revealsGap(s *fsmpb.DeviceSnapshot) bool {
+	if r.Level < state.LevelSnapshotGaps || !s.CallsKnown || s.Error != "" || !r.expectsNoChange() {
+		return false
+	}
+	diff := r.differences(s.Calls, func(string, uint64, uint64) bool { return true })
+	if !diff.own && len(diff.absent) == 0 || r.calls.notify.Streams.Agrees(r.Source, r.device, s.Calls) {
+		return false
+	}
+	r.BeginGap(r.device)
+	r.beginGapsAtMonitorsOf(diff.lackingParties)
+	return true
+}
+
+// expectsNoChange reports whether the device's clients are assumed to have received all of its events.
+func (r *resync) expectsNoChange() bool {
+	d := r.current()
+	switch {
+	case !r.TracksGaps(), !r.HasNoGap(d.Id), !r.HasClients(d), r.Verified(d):
+		return false
+	case !d.Compared: // its calls predate its monitor
+		return false
+	case r.GapLists.At(r.Switch).GetChange() != nil: // the resync after a claim has its own gap
+		return false
+	case d.Audit, d.Unrepaired, r.isRoutine(): // these have rules of their own
+		return false
+	case d.DeferredOrdinal != 0, len(d.HeldEvents) > 0: // the model has left an event's effect to the snapshot
+		return false
+	}
+	return len(r.unidentifiedCalls(d.Id)) == 0
 }
 
 // beginGapsAtMonitorsOf begins a gap at each monitored party of some calls. A link that has lost one device's events
@@ -144,7 +185,7 @@ func (r *resync) clearStuckCalls(calls []*fsmpb.Call) {
 	}
 }
 
-// differences says where a snapshot has kept differing from the model.
+// differences says where a snapshot differs from the model.
 type differences struct {
 	own         bool          // in the device's connection in a listed call
 	inKnownCall bool          // in any connection of a listed call that the model has
@@ -153,14 +194,15 @@ type differences struct {
 	lackingParties []*fsmpb.Call
 }
 
-// lastingDifferences compares a snapshot with the model. Events inside the span explain a difference.
-func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (diff differences) {
+// differences compares a snapshot with the model. Events inside the span explain a difference, and counts
+// decides on each of the others.
+func (r *resync) differences(list []*fsmpb.SnapshotCall, counts func(object string, epoch, ordinal uint64) bool) (diff differences) {
 	differs := func(c *fsmpb.Call, device string, reported fsmpb.ConnectionState) bool {
 		x := cmp.Or(state.ConnOf(c, device), state.ConnIn(c.Gone, device))
 		if reported == x.GetState() || reported == fsmpb.ConnectionState_STATE_UNKNOWN || touchedSince(r.Source, x, r.began) {
 			return false
 		}
-		return r.persists(state.Decimal(c.Id)+state.Sep+device, x.GetEpoch(), x.GetOrdinal())
+		return counts(state.Decimal(c.Id)+state.Sep+device, x.GetEpoch(), x.GetOrdinal())
 	}
 	compare := func(c *fsmpb.Call, device string, reported fsmpb.ConnectionState) {
 		if differs(c, device, reported) {
@@ -177,7 +219,7 @@ func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (diff difference
 			continue
 		case !live:
 			if !touchedSince(r.Source, state.ConnIn(r.Tombstones.At(id).GetGone(), r.device), r.began) {
-				diff.own = r.persists(s.Call, 0, 0) || diff.own
+				diff.own = counts(s.Call, 0, 0) || diff.own
 			}
 			continue
 		}

@@ -45,7 +45,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 		defer r.storeDoubts()
 	}
 	r.learnFromSnapshot(s.Calls)
-	if r.postpone(s) {
+	if r.postpone(s) || r.revealsGap(s) {
 		return
 	}
 	if s.CallsKnown && len(src.overtaking(d.Id)) > 0 {
@@ -395,6 +395,9 @@ func (r *resync) conclude() {
 	if r.Reported(d) {
 		d.VerifiedEpoch = r.Epoch
 		d.Compared = r.Level >= state.LevelFirstSnapshot
+	}
+	if r.Level >= state.LevelSnapshotGaps && r.TracksGaps() && !r.conflict {
+		d.DeferredOrdinal = 0 // a deferred event explains no later difference
 	}
 	r.devices.Put(d)
 	for _, id := range d.Calls {

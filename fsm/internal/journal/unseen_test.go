@@ -143,7 +143,7 @@ func TestConsultationHasTheGapOfAHeldCallThatWasFoundLate(t *testing.T) {
 	r := compared(t, true)
 	r.Say("A: Originated y/A calling=A called=B\nA: Established y/B calling=A called=B")
 	r.Pass(state.Second)
-	r.Change("A", func(d *fsmpb.Device) { d.VerifiedEpoch = 0 })
+	r.Change("A", func(d *fsmpb.Device) { d.VerifiedEpoch, d.DeferredOrdinal = 0, r.Ordinal })
 	r.Snapshot("A", r.Ordinal, "y:connected", "x:hold")
 	r.Say("A: " + conference)
 	wantGaps(r, true)

@@ -58,12 +58,13 @@ func (t *Intents) settleByState(i *fsmpb.Intent, last bool) {
 	if t.effects.verified(i) {
 		what = t.effects.of(i)
 	}
+	isFinal := t.effects.verified(i) && !t.effects.doubted(i)
 	switch {
 	case what == visible:
 		t.settle(i, fsmpb.OutcomeResult_DONE, "", "", &fsmpb.RequestDone{Connection: t.effects.madeConn(i)})
-	case what == absent && t.provedByClosing(i):
+	case what == absent && isFinal && t.provedByClosing(i):
 		t.settle(i, fsmpb.OutcomeResult_NOT_DONE, "systemResourceAvailibility", "networkOutOfService", nil)
-	case last, i.Overdue && t.effects.verified(i):
+	case last, i.Overdue && isFinal:
 		t.settle(i, fsmpb.OutcomeResult_OUTCOME_UNKNOWN, "", "", nil)
 	}
 }
@@ -136,10 +137,15 @@ func (t effects) discountPresentEffect(i *fsmpb.Intent) {
 	}
 }
 
-// unverify asks for snapshots of an intent's devices.
+// unverify asks for snapshots of an intent's devices. A missing response casts no doubt on a CSTA device's
+// events, which a standby may yet deliver.
 func (t *Intents) unverify(i *fsmpb.Intent) {
 	for _, id := range t.effects.devices(i) {
-		if d, ok := t.DeviceByID(i.Switch, id); ok && t.Verified(d) {
+		switch d, ok := t.DeviceByID(i.Switch, id); {
+		case !ok || !t.Verified(d):
+		case t.Level >= state.LevelSnapshotGaps && t.StillVerified(d):
+			t.devices.Edit(d, callmodel.MarkForRecheck)
+		default:
 			t.devices.Edit(d, callmodel.MarkForResync)
 		}
 	}
@@ -180,6 +186,15 @@ func (t effects) verified(i *fsmpb.Intent) bool {
 	return !slices.ContainsFunc(t.devices(i), func(id string) bool {
 		d, ok := t.DeviceByID(i.Switch, id)
 		return !ok || !t.Verified(d)
+	})
+}
+
+// doubted reports whether a snapshot of one of an intent's devices has differed from its events. The intent's
+// effect may then be among the events that are still to come.
+func (t effects) doubted(i *fsmpb.Intent) bool {
+	return t.Level >= state.LevelSnapshotGaps && slices.ContainsFunc(t.devices(i), func(id string) bool {
+		d, _ := t.DeviceByID(i.Switch, id)
+		return len(d.GetDoubts()) > 0
 	})
 }
 

@@ -451,6 +451,31 @@ func TestOverdueIntentOfThePresentTerm(t *testing.T) {
 	}
 }
 
+// The link has stopped its events, and a standby may still bring the one that the snapshot shows.
+func TestSnapshotForAnOverdueIntentWaitsForTheEvent(t *testing.T) {
+	r := fsmtest.NewStand(t)
+	fsmtest.Data(r.M).Level = fsm.MaxLevel
+	r.Monitored("1000")
+	r.Verify("1000")
+	call := r.Call("A", fsmtest.Part("1000", fsmtest.Talking))
+	c := r.Connect("ts1", "n")
+	c.Request(&fsmpb.Request{Service: fsmpb.Service_HOLD_CALL, First: &fsmpb.Conn{Call: call, Device: "1000"}})
+	r.Wait(10_000)
+	r.Take()
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
+		Device: "1000", Began: r.Link().LastOrdinal, CallsKnown: true, Calls: []*fsmpb.SnapshotCall{{Call: "A", State: fsmtest.Held}},
+	}}})
+	if got := r.Take(); len(got) != 0 {
+		t.Fatalf("the snapshot has emitted %v, want nothing", got)
+	}
+	held := &fsmpb.CallEvent{Type: fsmpb.EventType_HELD, Via: "1000", Subject: &fsmpb.SwitchConn{Call: "A", Device: "1000"}}
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: held}})
+	r.Wait(requests.VerifyMS)
+	if got := r.Replies(); len(got) != 1 || got[0].GetDone().GetResult() != fsmpb.OutcomeResult_DONE {
+		t.Errorf("responses %v, want one that is done", got)
+	}
+}
+
 func TestNoTraceIsUnknownAtTheDeadline(t *testing.T) {
 	r := fsmtest.NewStand(t)
 	c := r.Connect("ts1", "n")

@@ -486,6 +486,10 @@ const (
 
 	// LevelCarriedExits: in a gap, an event that has its device in a call is not about one that its stream has left.
 	LevelCarriedExits = 18
+
+	// LevelSnapshotGaps: a CSTA snapshot that changes a device's own connection state begins a gap, whoever
+	// has requested it.
+	LevelSnapshotGaps = 19
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

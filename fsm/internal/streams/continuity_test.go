@@ -211,7 +211,9 @@ func TestPartyThatAMergerListsWithoutANewConnectionIsCleared(t *testing.T) {
 
 func TestCompleteStreamIsRepairedOnlyByALastingDifference(t *testing.T) {
 	r := newGapRig(t, inbound)
-	r.Change("100", func(d *fsmpb.Device) { d.Compared, d.VerifiedEpoch = true, 0 }) // the model needs a snapshot
+	r.Change("100", func(d *fsmpb.Device) { // the model has deferred an event
+		d.Compared, d.VerifiedEpoch, d.DeferredEpoch, d.DeferredOrdinal = true, 0, r.Epoch, r.Ordinal
+	})
 	r.Snapshot("100", r.Ordinal, "x:hold").Pass(4 * state.Second)
 	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: "100", Began: r.Ordinal, DndKnown: true}}})
 	r.want()

@@ -106,7 +106,7 @@ func (t *Relay) differs(d *fsmpb.Device, calls []*fsmpb.SnapshotCall) bool {
 // Agrees implements callmodel.Observers.
 func (t *Relay) Agrees(src *callmodel.Source, device string, calls []*fsmpb.SnapshotCall) bool {
 	d, _ := t.DeviceByID(src.Switch, device)
-	return src.RanksCalls && src.HasCompleteStream(d) && !t.streamDiffers(d, calls)
+	return src.RanksCalls && src.HasUnbrokenStream(d) && !t.streamDiffers(d, calls)
 }
 
 func (t *Relay) streamDiffers(d *fsmpb.Device, calls []*fsmpb.SnapshotCall) bool {
