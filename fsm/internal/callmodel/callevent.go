@@ -20,6 +20,7 @@ func (src *Source) CallEvent(e *fsmpb.CallEvent) Verdict {
 	if src.leavesUnknownCall(e) { // a snapshot that is under way may still list it
 		src.RequestSnapshots(src.via)
 	}
+	src.noteGapOfPeer(e)
 	v := src.callEvent(e)
 	src.beginGapIfUnidentified(src.via, v.Class)
 	if src.Level >= state.LevelRelay && e.GetCalling().GetKind() == fsmpb.Party_RESTRICTED {

@@ -232,6 +232,7 @@ func (r *resync) report(d *fsmpb.Device) {
 		r.devices.Edit(d, func(d *fsmpb.Device) { d.EventsLost = false })
 	default:
 		r.ReportGap(d, "the events of device "+d.Id+" had a gap")
+		r.reportToPeers()
 	}
 }
 

@@ -20,6 +20,7 @@ type resync struct {
 	began     uint64
 	outdated  map[string]bool // see Comparison
 	doubts    []*fsmpb.Doubt
+	peers     []string        // the other parties of the device's calls before a snapshot in a gap
 	conflict  bool            // this snapshot cannot settle everything
 	detailed  map[uint64]bool // calls whose parties the snapshot lists; never ranged over
 	ambiguous map[uint64]bool // calls that match several of the snapshot's; never ranged over
@@ -43,6 +44,9 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	if s.CallsKnown {
 		defer r.checkLaterReturn()
 		defer r.storeDoubts()
+	}
+	if d.EventsLost {
+		r.peers = src.peersOf(d)
 	}
 	r.learnFromSnapshot(s.Calls)
 	if r.postpone(s) || r.revealsGap(s) {

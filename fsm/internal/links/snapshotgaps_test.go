@@ -73,3 +73,37 @@ func TestSnapshotThatChangesAnOwnConnectionBeginsAGap(t *testing.T) {
 		})
 	}
 }
+
+func TestGapIsReportedToTheOtherPartiesOfItsCalls(t *testing.T) {
+	lose := func(r *fsmtest.Rig, device string) {
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: device, Missed: true}}})
+	}
+	const ringing = "A: Originated x/A calling=A called=B\nB: Delivered x/B calling=A called=B"
+	for _, protocol := range []string{"csta", "broadworks"} {
+		t.Run(protocol+" callee", func(t *testing.T) {
+			r := monitoredRig(t, state.LevelPartyGaps, protocol).Say(ringing)
+			lose(r, "B")
+			r.Snapshot("B", r.Ordinal, "x:connected")
+			wantReports(r, "B", "A")
+		})
+		t.Run(protocol+" level 18", func(t *testing.T) {
+			r := monitoredRig(t, state.LevelPartyGaps-1, protocol).Say(ringing)
+			lose(r, "B")
+			r.Snapshot("B", r.Ordinal, "x:connected")
+			wantReports(r, "B")
+		})
+		t.Run(protocol+" all devices", func(t *testing.T) {
+			r := monitoredRig(t, state.LevelPartyGaps, protocol).Say(ringing)
+			lose(r, "")
+			r.Snapshot("A", r.Ordinal, "x:connected calling=A called=B").Snapshot("B", r.Ordinal, "x:alerting calling=A called=B")
+			wantReports(r, "A", "B")
+		})
+	}
+	t.Run("call within the gap", func(t *testing.T) {
+		r := monitoredRig(t, state.LevelPartyGaps, "broadworks")
+		lose(r, "B")
+		sequenced(r, "C: Originated y/C calling=C called=+55", "C: ConnectionCleared y/C")
+		sequenced(r, "A: Originated x/A calling=A called=B", "A: ConnectionCleared x/A")
+		wantReports(r, "A")
+	})
+}

@@ -490,6 +490,9 @@ const (
 	// LevelSnapshotGaps: a CSTA snapshot that changes a device's own connection state begins a gap, whoever
 	// has requested it.
 	LevelSnapshotGaps = 19
+
+	// LevelPartyGaps: a device's gap is also reported to the other parties of its calls.
+	LevelPartyGaps = 19
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

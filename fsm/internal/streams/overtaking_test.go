@@ -83,7 +83,11 @@ func TestTurningTheRelayOnRepairsADeviceWhoseEventsWait(t *testing.T) {
 	r.Say("200: Transferred x/100 second=y/100 other=300 list=y/200<x/200,y/300<y/300\n200: ConnectionCleared y/200").Want("")
 	r.SetRelay(true)
 	r.Snapshot("200", r.Ordinal)
-	r.want("200: connectioncleared* 1/200", "200: messagesLost")
+	want := []string{"200: connectioncleared* 1/200", "200: messagesLost"}
+	if fsmtest.AtHighest() {
+		want = append(want, "100: messagesLost") // the other party of its call
+	}
+	r.want(want...)
 	if d, _ := r.M.View().Device("pbx", "200"); len(d.HeldEvents) > 0 {
 		t.Errorf("%d events still wait", len(d.HeldEvents))
 	}

@@ -58,7 +58,7 @@ func newApplication(w *world, name, station string, number int) *ciscoClient {
 		o.Desktop, o.Devices = station, []string{station}
 	}
 	c.observed.name, c.observed.formerNodes = name, c.formerNodes
-	c.observed.conduct = func() conduct { return conduct{noReplay: c.away.Load(), isDesktop: station != ""} }
+	c.observed.conduct = func() conduct { return conduct{noReplay: c.away.Load()} }
 	if w.control != nil && w.lag == 0 { // its events are the model's
 		counterpart := o
 		o.Tap = newCiscoTranscriber(&c.observed.Transcript, station == "").add

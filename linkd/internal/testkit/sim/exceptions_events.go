@@ -104,13 +104,6 @@ var comparisons = []exception{
 		reason: knownFault("If one user's events fall behind another's"),
 	},
 	{
-		name: "broadworks-callee-in-a-gap", check: promise.SameMessages, reach: fromFirstFault,
-		when: func(s *situation) bool {
-			return s.o.Protocol == BroadWorks && s.gap && s.client.isDesktop && !s.client.reported
-		},
-		reason: knownFault("If only the callee of an internal call has a gap"),
-	},
-	{
 		name: "broadworks-swaps-users", check: promise.SameOrder,
 		when:   (*situation).maySwapUsers,
 		reason: withheld("guarantees.md", "a failover can swap two users' events"),

@@ -54,7 +54,6 @@ type conduct struct {
 	expired      bool          // its session or monitors may have expired, or it has confirmed nothing
 	noReplay     bool          // its listener promises no replay, or it is a Cisco client that has reset its connection
 	namesake     bool          // a second session has its name
-	isDesktop    bool          // it is a Cisco client of one station
 }
 
 // situation is all that an exception may consider.
