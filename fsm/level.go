@@ -31,6 +31,7 @@ const (
 
 	LevelRecentEvents = state.LevelRecentEvents // a client without probes receives a report if its node was lost soon after an event
 
+	LevelStoppedLinks   = state.LevelStoppedLinks   // an active link that omits events is left within seconds, or its loss is reported
 	LevelEventlessLinks = state.LevelEventlessLinks // a link is marked if it sends no events while another does
 	LevelNotes          = state.LevelNotes          // a link driver can replicate notes
 	LevelUserViews      = state.LevelUserViews      // the BroadWorks driver replicates each user's calls and event order

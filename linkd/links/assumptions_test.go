@@ -1,11 +1,13 @@
 package links_test
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
@@ -16,20 +18,25 @@ func TestBrokenAssumptionsAreReported(t *testing.T) {
 	for name, test := range map[string]struct {
 		variety  cstaface.Variety
 		settings []string
+		level    uint32
 		lose     bool
 		want     map[string]string // a part of the remedy, by assumption
 	}{
-		"none":                    {},
-		"a lag within the limit":  {variety: cstaface.Variety{LateMonitors: 100 * time.Millisecond}},
-		"a link that lags":        {variety: cstaface.Variety{LinkLag: 400 * time.Millisecond}},
-		"late monitors":           {variety: late, want: map[string]string{"monitor_lag": `monitor_lag = "2s" and relay = true`, "response_order": "set monitor_lag"}},
+		"none":                   {},
+		"a lag within the limit": {variety: cstaface.Variety{LateMonitors: 100 * time.Millisecond}},
+		"a link that lags":       {variety: cstaface.Variety{LinkLag: 400 * time.Millisecond}},
+		"late monitors":          {variety: late, want: map[string]string{"monitor_lag": "set relay = true"}},
+		"late monitors, level 18": {variety: late, level: fsm.LevelStoppedLinks - 1, want: map[string]string{
+			"monitor_lag": `monitor_lag = "2s" and relay = true`, "response_order": "set monitor_lag",
+		}},
+		"late monitors, relayed":  {variety: late, settings: []string{"relay", "true"}},
 		"late monitors, declared": {variety: late, settings: []string{"monitor_lag", "2s"}, want: map[string]string{"monitor_lag": "set relay = true"}},
 		"late monitors, remedied": {variety: late, settings: []string{"monitor_lag", "2s", "relay", "true"}},
 		"links that differ":       {lose: true, want: map[string]string{"event_order": "linkctl trace"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := linktest.NewUnstarted(t, func(o *switchsim.Options) { o.Agents, o.CSTA.Variety = 2, test.variety }, "a", "b")
+				r := linktest.NewUnstartedAt(t, cmp.Or(test.level, fsm.MaxLevel), func(o *switchsim.Options) { o.Agents, o.CSTA.Variety = 2, test.variety }, "a", "b")
 				defer r.Close()
 				for i := 0; i < len(test.settings); i += 2 {
 					r.Configure(test.settings[i], test.settings[i+1])

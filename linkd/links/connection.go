@@ -65,7 +65,7 @@ func newConnection(l *link, opened driver.Conn, cfg *config, via string, source 
 	c.duty.Store(&duty{state: StandingBy, since: time.Now()})
 	c.proof = standbyproof.New(standbyproof.Link{
 		Name: l.name, Switch: cfg.Switch, Conn: c.conn, Limit: cfg.settings.HandoverEvents, MonitorLag: cfg.settings.MonitorLag,
-		Surveys: l.m.o.Survey != nil, Record: &l.evidence, Node: proofNode{l, c},
+		Surveys: l.m.o.Survey != nil, Record: &l.evidence, Node: proofNode{l, c}, Reporter: proofNode{l, c},
 	})
 	c.health = health.New(health.Options{Switch: cfg.Switch, Conn: c.conn, Proof: c.proof, History: &l.history, Owner: healthOwner{c}})
 	return c

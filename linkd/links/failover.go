@@ -13,6 +13,7 @@ import (
 	"github.com/holdline/holdline/linkd/links/internal/factsink"
 	"github.com/holdline/holdline/linkd/links/internal/health"
 	"github.com/holdline/holdline/linkd/links/internal/phase"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
@@ -61,7 +62,8 @@ type earlierEpoch struct {
 // newTenure takes a connection from its hot standby, from its draining tenure, or from neither.
 func newTenure(s *switchLeader, c *connection, standby *hotStandby, draining *tenure) *tenure {
 	settings := c.link.config.Load().settings
-	setup := phase.Setup{Origin: phase.Standby, Exclusive: settings.Standby == Cold, ConnectTimeout: settings.ConnectTimeout, MonitorLag: settings.MonitorLag}
+	lag := max(settings.MonitorLag, standbyproof.MeasuredLag(s.m.o.Replica.View(), s.sw))
+	setup := phase.Setup{Origin: phase.Standby, Exclusive: settings.Standby == Cold, ConnectTimeout: settings.ConnectTimeout, MonitorLag: lag}
 	t := &tenure{
 		m: s.m, leader: s, c: c, standby: standby, settings: settings,
 		mailbox:    work.NewMailbox(),

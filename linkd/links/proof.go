@@ -105,14 +105,29 @@ func (n proofNode) afterProbeTimeout(timeout time.Duration, expire func()) (stop
 
 // requestProbe asks the node with the active link for probe L, and reports whether it was asked.
 func (m *Manager) requestProbe(ctx context.Context, node string, r *placement.Round) bool {
+	return m.requestOfActive(ctx, node, placement.Survey{Round: r})
+}
+
+// requestOfActive sends a standby's request to the node with the active link, and reports whether it did.
+func (m *Manager) requestOfActive(ctx context.Context, node string, s placement.Survey) bool {
 	if node == m.o.NodeID {
-		m.logProbe(r)
+		m.serveStandby(s)
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(m.patience())*placement.SurveyLimit)
 	defer cancel()
-	_, err := m.placer.Request(ctx, node, placement.Survey{Round: r})
+	_, err := m.placer.Request(ctx, node, s)
 	return err == nil
+}
+
+// serveStandby carries out the parts of a survey that come from a standby.
+func (m *Manager) serveStandby(s placement.Survey) {
+	if s.Round != nil {
+		m.logProbe(s.Round)
+	}
+	if s.Finding != nil {
+		m.applyFinding(s.Finding)
+	}
 }
 
 // logProbe sends probe L on the switch's active link, if this node reads it. A former leader does

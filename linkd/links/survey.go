@@ -90,9 +90,7 @@ func (m localLinks) Apply(s placement.Survey) {
 	if s.LogMS != 0 && m.o.LogTime != nil {
 		m.o.LogTime.LeaderTime(s.LogMS)
 	}
-	if s.Round != nil {
-		m.logProbe(s.Round)
-	}
+	m.serveStandby(s)
 	if s.Release != nil {
 		m.released.add(s.Release)
 	}

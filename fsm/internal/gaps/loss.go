@@ -77,6 +77,9 @@ func (t *Lists) faultOf(first loss, f *fsmpb.Fact) *fsmpb.Outage {
 		d, _ := t.Device(sw, f.GetMonitor().Device)
 		g.Cause = causeMonitor
 		g.FromMs = cmp.Or(d.GetUnmonitoredMs(), now.WallMS-t.unnoticedMS(sw))
+	case t.isOmission(sw, f.GetLost()):
+		g.Cause = causeEvents
+		g.FromMs = now.WallMS - defaultUnnoticedMS
 	case f.GetStatus() != nil:
 		g.Detail = "the switch reported " + truncate(f.GetStatus().Status)
 		fallthrough
@@ -88,6 +91,12 @@ func (t *Lists) faultOf(first loss, f *fsmpb.Fact) *fsmpb.Outage {
 		g.FromMs = now.WallMS - defaultUnnoticedMS
 	}
 	return g
+}
+
+// isOmission reports whether a standby has found events that a CSTA link has omitted. That link's later events
+// do not date the loss.
+func (t *Lists) isOmission(sw string, lost *fsmpb.EventsLost) bool {
+	return t.Level >= state.LevelStoppedLinks && lost.GetMissed() && state.SpeaksCSTA(t.Switches.At(sw))
 }
 
 // openFor has a list end with an open gap that is not provisional.

@@ -487,6 +487,10 @@ const (
 	// LevelCarriedExits: in a gap, an event that has its device in a call is not about one that its stream has left.
 	LevelCarriedExits = 18
 
+	// LevelStoppedLinks: a CSTA link that lacks a standby's events is left within seconds, and a standby reports
+	// the events that the Raft log never receives.
+	LevelStoppedLinks = 19
+
 	// LevelSnapshotGaps: a CSTA snapshot that changes a device's own connection state begins a gap, whoever
 	// has requested it.
 	LevelSnapshotGaps = 19

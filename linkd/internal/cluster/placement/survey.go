@@ -35,6 +35,8 @@ type Survey struct {
 	Driven map[string]time.Duration `json:",omitempty"`
 	// Round is sent by a standby to the node with the active link.
 	Round *Round `json:",omitempty"`
+	// Finding is sent in the same way.
+	Finding *Finding `json:",omitempty"`
 	// Release is sent by the leader when the switch refuses a monitor for a limit.
 	Release *Release `json:",omitempty"`
 	// Yield names a switch whose links the recipient should close, because the leader cannot open one.
@@ -59,6 +61,18 @@ type Round struct {
 	Number uint64
 	// Devices are those whose fences a standby on BroadWorks needs. A CSTA probe serves all.
 	Devices []string `json:",omitempty"`
+}
+
+// Finding is what a standby has found out about a switch, from feature level 19 on.
+type Finding struct {
+	Switch string
+	// Lost is true if the active link has omitted events of Devices, or of any device if that is empty.
+	Lost    bool     `json:",omitempty"`
+	Devices []string `json:",omitempty"`
+	// Lag is how far the switch's monitors have been measured to lag.
+	Lag time.Duration `json:",omitempty"`
+	// Omits names a link that has omitted events, and has not only delivered them late.
+	Omits string `json:",omitempty"`
 }
 
 // Release asks hot standbys to stop their monitors on some devices of a switch, or on all.

@@ -77,7 +77,7 @@ func (s *situation) replacesEveryKeeper() bool {
 func (s *situation) refutesEveryKeeper() bool {
 	mature := s.plan
 	mature.links = s.matureLinks
-	mayFallBehind := s.e.has(LinkStopsEvents) || s.lag > 0 && s.failures() > 0
+	mayFallBehind := s.e.has(LinkStopsEvents, LinkHole) || s.lag > 0 && s.failures() > 0
 	return mayFallBehind && s.keepers() > 0 && mature.keepers() == 0
 }
 
@@ -122,6 +122,13 @@ func (s *situation) outlastsRedelivery() bool {
 // cutsPathToSwitch reports whether a node's connections to the switch may fall silent.
 func (s *situation) cutsPathToSwitch() bool {
 	return s.e.has(SwitchCut, LinkMute, Isolation, Cut, CutLine, Blip, ProcessStall, TornWrite, Firewall)
+}
+
+// mayHideHole reports whether no standby may receive the events of a hole, or live to report them. The link stays
+// open, so a client on a direct link would not notice it either.
+func (s *situation) mayHideHole() bool {
+	mayLoseStandbys := s.strikes(0) && s.strikes(1) || len(s.harmed()) > 1 || s.moves() > 0 || s.e.silencesSwitch() || s.e.has(SwitchRestart)
+	return s.e.has(LinkHole) && (mayLoseStandbys || !s.o.hot() || s.o.Island || s.o.Witness)
 }
 
 // endangersMajority reports whether a fault that is survived only by a minority meets a loss of the quorum.

@@ -100,6 +100,9 @@ func (o *Options) Kinds() []Kind {
 	if o.links() > 1 {
 		all = append(all, LinkDrop, LinkMute, LinkRefuses, LinkStopsEvents)
 	}
+	if o.links() > 1 && o.speaksCSTA() && o.hot() {
+		all = append(all, LinkHole)
+	}
 	if o.has(Sites) {
 		all = append(all, SiteReset, SiteReset, SiteSilent, SiteSilent)
 	}

@@ -54,7 +54,7 @@ func (w *world) open(e Episode) *episodeRun {
 	leader := max(0, slices.Index(w.machines, w.leader()))
 	for _, d := range w.domains {
 		ep.plans[d] = plan{
-			o: d.o, e: e, leader: leader, lag: d.lag, tunnels: d.tunnellingVoters(),
+			o: d.o, e: e, leader: leader, lag: d.lag, tunnels: d.tunnellingVoters(), assumesLateLink: d.assumesLateLink(),
 			links: d.linksOfVoters(standbyTime), matureLinks: d.linksOfVoters(provisionalFor),
 		}
 	}

@@ -108,6 +108,13 @@ var lossExceptions = []exception{
 		reason: knownFault("a route point can have a gap"),
 	},
 	{
+		name: "short-hole", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
+		when: func(s *situation) bool {
+			return s.e.has(LinkHole) && (!s.isSingle() || s.e.lengthOf(LinkHole) < s.leftAfter())
+		},
+		reason: withheld("links.md", "If the link resumes before that, its omitted events are a gap"),
+	},
+	{
 		name: "client-gets-no-probes", check: promise.NoLoss, reach: fromFirstFault, despiteStatus: true,
 		when: func(s *situation) bool {
 			return s.o.spacesProbes() && (s.e.has(Reconnect, Drain) || len(s.harmed()) > 0)

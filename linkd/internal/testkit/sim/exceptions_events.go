@@ -54,6 +54,11 @@ var streamsAndCalls = []exception{
 		reason: knownFault("Events can repeat or contradict reconstructed ones"),
 	},
 	{
+		name: "events-precede-the-report-of-a-hole", check: promise.LegalNearRepair,
+		when: (*situation).mayResumeAfterHole, by: (*situation).holeReportedAfter,
+		reason: withheld("links.md", "Until then, events can skip a state"),
+	},
+	{
 		name: "island-restates-calls", check: promise.LegalOnConnecting,
 		when:   mayHaveBeenIsland,
 		reason: withheld("../guides/sites.md", "find the island's calls on reconnecting"),

@@ -59,14 +59,23 @@ var pauses = []exception{
 	},
 	{
 		name: "link-without-events", check: promise.ShortPause,
-		when: always, by: func(s *situation) time.Duration { return min(s.e.lengthOf(LinkStopsEvents), stoppedEventsGap) },
-		reason: withheld("links.md", "takes over with the missed events after 15 s"),
+		when: func(s *situation) bool { return s.o.Protocol != Asterisk },
+		by: func(s *situation) time.Duration {
+			return min(s.e.lengthOf(LinkStopsEvents), s.leftAfter()+nextCalls)
+		},
+		reason: withheld("links.md", "takes over with the missed events"),
+	},
+	{
+		name: "link-with-a-hole", check: promise.ShortPause,
+		when:   hasFault(LinkHole),
+		by:     func(s *situation) time.Duration { return s.leftAfter() + nextCalls + reportedAfter },
+		reason: withheld("links.md", "takes over with the missed events"),
 	},
 	{
 		name: "no-standby-notices-missing-events", check: promise.ShortPause,
 		when:   func(s *situation) bool { return s.o.speaksCSTA() && !s.o.hot() },
 		by:     func(s *situation) time.Duration { return s.e.lengthOf(LinkStopsEvents) },
-		reason: withheld("links.md", "if a hot standby has meanwhile received events for at least three devices"),
+		reason: withheld("links.md", "Only a hot standby can notice that"),
 	},
 	{
 		name: "asterisk-without-events", check: promise.ShortPause,
@@ -213,14 +222,9 @@ var service = []exception{
 // undrawn are the episodes that random runs leave out, because no check could tell a fault from a documented result.
 var undrawn = []exception{
 	{
-		name: "no-link-has-the-events", check: promise.Drawn,
-		when:   func(s *situation) bool { return s.e.has(LinkStopsEvents) && s.strikes(0) && s.strikes(1) },
-		reason: knownFault("If the active link's server omits events"),
-	},
-	{
-		name: "ids-reused-without-events", check: promise.Drawn,
-		when:   func(s *situation) bool { return s.e.has(LinkStopsEvents) && len(s.e) > 1 && s.o.has(LowestIDs) },
-		reason: knownFault("A failover takes a link that has just stopped its events, and the switch reuses IDs"),
+		name: "hole-without-a-standby", check: promise.Drawn,
+		when:   (*situation).mayHideHole,
+		reason: withheld("links.md", "Only a hot standby can notice that"),
 	},
 	{
 		name: "majority-loses-data-or-time", check: promise.Drawn,

@@ -130,6 +130,7 @@ var kinds = map[Kind]kind{
 	PacketLoss:   {inject: losePackets, maxPause: detected, harmless: true, apart: true},
 
 	LinkStopsEvents: {inject: stopEvents, maxPause: detected, harmless: true, apart: true},
+	LinkHole:        {inject: omitEvents, maxPause: detected, harmless: true, apart: true},
 	SlowResponse:    {inject: slowResponse, maxPause: planned, harmless: true, apart: true},
 	QuorumLoss:      {inject: loseQuorum, shared: true, apart: true},
 

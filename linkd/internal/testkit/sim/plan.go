@@ -20,6 +20,8 @@ type plan struct {
 	lag         time.Duration // of late monitors
 	// tunnels has the voters through which an active link runs at the start. It is known only without hot standby.
 	tunnels []int
+	// assumesLateLink is true if the cluster has left a link for missing events, which may only have been late.
+	assumesLateLink bool
 }
 
 // isPromised reports whether no event may be lost, whatever status says.
@@ -86,7 +88,7 @@ func (p plan) strikesAnyLink(f Fault) bool { return p.faultStrikes(f, 0) || p.fa
 
 func (p plan) faultStrikes(f Fault, link int) bool {
 	switch f.Kind {
-	case LinkDrop, LinkRefuses, LinkStopsEvents:
+	case LinkDrop, LinkRefuses, LinkStopsEvents, LinkHole:
 		return link == f.Variant%2
 	case LinkMute:
 		return link == 0

@@ -76,7 +76,7 @@ func (w *world) lossesOf(f Fault, m, leader *machine) []loss {
 	switch f.Kind {
 	case SiteReset, SiteSilent:
 		return []loss{{"site", m.site()}}
-	case LinkDrop, LinkRefuses, LinkStopsEvents:
+	case LinkDrop, LinkRefuses, LinkStopsEvents, LinkHole:
 		return []loss{{"link", w.linkName(f.Variant % 2)}}
 	case LinkMute:
 		return []loss{{"link", w.linkName(0)}}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
 // A switch may stop an association's events without notice, and go on responding. Only the hot standbys
@@ -15,11 +16,12 @@ import (
 const (
 	// MonitorsLost is the reason of that LinkReport. Other releases compare it, so it never changes.
 	MonitorsLost = "a hot standby hears events that this link doesn't bring"
-	// MissedAfter is the age from which a standby's event counts as missed by the active link.
-	MissedAfter = 10 * time.Second
+	// confirmedAfter is how long the link must have had no event for that report to be true. The standby has
+	// waited for longer.
+	confirmedAfter = time.Second
 	// copiesWait is how long after its claim a link may deliver the copies of the previous link's events. A gap
 	// removes the standbys' anchors, so their report must have time to come first.
-	copiesWait = 2 * MissedAfter
+	copiesWait = standbyproof.LeaveLateAfter + 5*time.Second
 )
 
 // ErrMissesEvents ends an active link that has confirmed the report.
@@ -45,13 +47,25 @@ func (m *missedEvents) step(ctx context.Context, v *fsm.State) error {
 	switch {
 	case stored.GetReason() != MonitorsLost:
 		m.denied = false
-	case l.c.Sink.Quiet() >= MissedAfter && !l.c.Sink.Backlogged(): // a link that is not being read proves nothing
+	case m.confirms(v):
+		if v.Level() >= fsm.LevelStoppedLinks {
+			l.c.Sink.FactIfOpen(standbyproof.LeavingFact(v, l.c.Name))
+		}
 		return ErrMissesEvents
 	case !m.denied:
 		m.denied = true
 		m.report(ctx, &fsmpb.LinkReport{Link: l.c.Name, Epoch: l.epoch, Up: true})
 	}
 	return nil
+}
+
+// confirms reports whether the link has had no event for long enough. One that is not being read proves nothing.
+func (m *missedEvents) confirms(v *fsm.State) bool {
+	sink, least := m.link.c.Sink, confirmedAfter
+	if v.Level() < fsm.LevelStoppedLinks {
+		least = MissedAfter
+	}
+	return sink.Quiet() >= least && !sink.Backlogged()
 }
 
 // clearMark commits that a link which was the last resort delivers events again.

@@ -13,6 +13,18 @@ import (
 // gets what the switch last reported, well before a T-Server's time-out.
 const snapshotWait = 2 * time.Second
 
+const (
+	// copyLag is how much later than the active link a standby usually receives the same event, at most.
+	copyLag = time.Second
+	// stoppedWait leaves the standbys time to report a link without events.
+	stoppedWait = copiesWait
+)
+
+// lacksEvents reports whether a standby has received an event well after this link's last one.
+func (l *Link) lacksEvents() bool {
+	return time.Since(l.node.LastEvent(l.sw)) <= l.c.Sink.Quiet()-copyLag
+}
+
 func isSnapshot(i *fsm.Intent) bool { return i.Request.Relay.GetName() == "SnapshotDevice" }
 
 // awaitsNames reports whether a client's SnapshotDevice must follow the device's resync.
@@ -22,10 +34,10 @@ func awaitsNames(v *fsm.State, i *fsm.Intent) bool {
 
 // overtakesBacklog reports whether the response to a client's SnapshotDevice could list calls whose events only
 // standbys have. Those events may come under other IDs, and the client would keep the listed calls for good.
-// It gets the calls of the device's stream instead. A link that outlasts recheckWait has not stopped.
+// It gets the calls of the device's stream instead. A link that outlasts stoppedWait has not stopped.
 func (r *requests) overtakesBacklog(v *fsm.State, i *fsm.Intent) bool {
 	l := r.link
-	if !isSnapshot(i) || !l.lacksEvents() || time.Since(l.node.LastEvent(l.sw)) >= recheckWait {
+	if !isSnapshot(i) || !l.lacksEvents() || time.Since(l.node.LastEvent(l.sw)) >= stoppedWait {
 		return false
 	}
 	d, _ := v.Device(l.sw, i.Request.Device)

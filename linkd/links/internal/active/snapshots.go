@@ -149,12 +149,6 @@ func (s *snapshots) ofRequests(v *fsm.State) (w worklist) {
 	return w
 }
 
-// canWait reports whether a request leaves its device's recheck postponed.
-func (s *snapshots) canWait(v *fsm.State, i *fsm.Intent, device string) bool {
-	d, ok := v.Device(s.link.sw, device)
-	return ok && s.link.postponesRecheck(v, d) && !s.link.needsSnapshot(v, i)
-}
-
 // ofMonitors lists up to n devices whose snapshots MonitorStarts await.
 func (s *snapshots) ofMonitors(v *fsm.State, n int) (ids []string) {
 	for d := range fsm.AwaitedDevices(v, s.link.sw) {

@@ -24,3 +24,13 @@ func (b *Buffer) noteWrongOffset(device string, agreed time.Duration) {
 		b.overtaken = Anomaly{At: time.Now(), Device: device, Lag: agreed}
 	}
 }
+
+// Delayed is Overtaken for an event that has certainly arrived late. An omitted event also moves an offset.
+func (b *Buffer) Delayed() Anomaly { return b.delayed }
+
+// noteIfDelayed takes a stream's right offset. If that pairs all its events from the first on, none was omitted.
+func (b *Buffer) noteIfDelayed(device string, s *stream, offset int) {
+	if agreed := s.search.agreedBeside(offset); agreed >= b.lag && offset == 0 && s.consistent(offset, b.callIDs()) {
+		b.delayed = Anomaly{At: time.Now(), Device: device, Lag: agreed}
+	}
+}

@@ -20,6 +20,8 @@ const maxSpareTexts = 1024
 type Buffer struct {
 	// Record counts the committed events by their copies. It may be nil.
 	Record *evidence.Record
+	// Omissions receives the events that have no copy. It may be nil. The caller gives it the committed facts.
+	Omissions *Omissions
 
 	sw, link string
 	limit    int           // of size
@@ -51,7 +53,7 @@ type Buffer struct {
 	// activeLacked is for how long rounds have shown the active link to lack an event. Its next event resets it.
 	activeLacked time.Duration
 
-	reordered, overtaken Anomaly
+	reordered, overtaken, delayed Anomaly
 }
 
 // stamps describe the connection whose facts were last committed: its epoch and link, and the
@@ -71,6 +73,16 @@ func New(sw *fsm.Switch, link string, limit int, lag time.Duration) *Buffer {
 	}
 	b.follow(sw)
 	return b
+}
+
+// SetLag replaces the lag of New. A longer one voids the bounds that rest on the shorter.
+func (b *Buffer) SetLag(lag time.Duration) {
+	if lag > b.lag {
+		for _, s := range b.searching {
+			s.search.bounds, s.search.witnessed = lagBounds{}, nil
+		}
+	}
+	b.lag = max(lag, MinAgreement)
 }
 
 func (b *Buffer) follow(sw *fsm.Switch) {
@@ -126,6 +138,7 @@ func (b *Buffer) addEvent(e event) {
 		b.noteBacklog(s)
 		b.size++
 		b.advance(e.Device, s, e.fact)
+		b.recordIfIsolated(s)
 	}
 }
 
@@ -204,6 +217,7 @@ func (b *Buffer) commitEvent(f *fsmpb.Fact) {
 	b.expectCopy(s, f)
 	if s.overdue {
 		b.Record.Mismatch(f, nil)
+		s.keepUnpaired(f)
 		return
 	}
 	s.logged = append(s.logged, f)
@@ -219,6 +233,7 @@ func (b *Buffer) advance(device string, s *stream, f *fsmpb.Fact) {
 		return
 	}
 	if own, logged, ok := s.uniquePair(f, ids); ok {
+		b.noteIfDelayed(device, s, logged-own)
 		b.settle(device, s, logged-own)
 		return
 	}
@@ -241,7 +256,7 @@ func (b *Buffer) settle(device string, s *stream, offset int) {
 	}
 	b.recordUnpaired(s.own[:from], s.logged[:from+offset])
 	b.discard(s, from, from+offset)
-	s.search = nil
+	s.search, s.unpaired, s.settledAt = nil, nil, time.Now()
 	delete(b.searching, device)
 	b.pair(device, s)
 }
@@ -260,6 +275,8 @@ func (b *Buffer) pair(device string, s *stream) {
 				b.mismatches++
 				b.Record.Mismatch(logged, own)
 				b.noteReordered(device)
+				b.recordMismatch(s)
+				s.keepUnpaired(logged)
 				ids.forget(logged.GetCall().GetSubject().GetCall())
 				b.discard(s, 1, 1)
 				b.startSearch(device, s)
@@ -325,6 +342,7 @@ func (b *Buffer) startSearch(device string, s *stream) {
 func (b *Buffer) restart(device string) {
 	if s := b.streams[device]; s != nil {
 		s.started = time.Now()
+		s.keepUnpaired(s.logged...)
 		b.discard(s, len(s.own), len(s.logged))
 		b.startSearch(device, s)
 	}

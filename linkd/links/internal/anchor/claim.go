@@ -35,7 +35,7 @@ func (b *Buffer) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, mo
 		s.gap, differ[device] = true, true
 		b.discard(s, 0, len(s.logged))
 	}
-	b.markUnobserved(differ)
+	b.markUnobserved(v, differ)
 	b.dropSuperseded(differ)
 	events = b.takeBacklog()
 	h = new(fsmpb.Inheritance)

@@ -20,5 +20,7 @@
 // longer than a monitor is assumed to lag, or until an event that occurs only once is found in
 // both sequences. Two rounds that are further apart than the lag also bound the offset (lagbounds.go).
 //
+// The same pairing shows the events that the active link omits, which Omissions records.
+//
 // The package never sends a probe or starts a timer itself.
 package anchor

@@ -99,7 +99,7 @@ func (b *Buffer) noteArrival(device string, s *stream) {
 	switch {
 	case d.eventless: // that explains each device's missing copies
 		d.eventless = false
-		b.reordered = Anomaly{}
+		b.reordered, b.overtaken = Anomaly{}, Anomaly{}
 		for _, other := range b.streams {
 			other.overdue = false
 		}

@@ -62,8 +62,7 @@ func (b *Buffer) Begin() *Round {
 }
 
 func (b *Buffer) probed(number uint64) {
-	r := b.round
-	if r == nil || r.Number != number || r.logged {
+	if !b.round.noteLogged(number) {
 		return
 	}
 	for _, s := range b.searching {
@@ -71,8 +70,16 @@ func (b *Buffer) probed(number uint64) {
 			at.logged = len(s.logged)
 		}
 	}
+}
+
+// noteLogged takes a committed probe, and reports whether it is the awaited probe L of r, which may be nil.
+func (r *Round) noteLogged(number uint64) bool {
+	if r == nil || r.Number != number || r.logged {
+		return false
+	}
 	r.logged = true
 	close(r.Logged)
+	return true
 }
 
 // Finish ends a round in the place of the response to probe B. v is the state after probe L.
@@ -97,7 +104,7 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 			continue
 		}
 		b.witness(s, now)
-		if b.restoreWitnessed(device, s) {
+		if b.activeLacked >= b.patience() && b.restoreWitnessed(device, s) {
 			continue
 		}
 		b.narrowBounds(s, r.began, now)
@@ -107,6 +114,7 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 		switch q := s.search; {
 		case q.agreed < MaxLag, behind && q.disputed:
 		case q.found:
+			b.noteIfDelayed(device, s, q.offset)
 			b.settle(device, s, q.offset)
 		case q.bounds.found: // a copy was on its way in every round
 			b.settle(device, s, q.bounds.offset)

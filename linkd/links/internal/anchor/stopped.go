@@ -59,11 +59,20 @@ func (b *Buffer) witness(s *stream, now time.Time) {
 	q.lastRound = now
 }
 
-// restoreWitnessed makes the witnessed offset final once the active link has stopped, and reports whether it
-// did. The later rounds have refuted it only because that link lacks events.
+// AssumeStopped restores the cover that rounds have refuted since the active link's last event.
+func (b *Buffer) AssumeStopped() {
+	for device, s := range b.searching {
+		if s.search.disputed {
+			b.restoreWitnessed(device, s)
+		}
+	}
+}
+
+// restoreWitnessed makes the witnessed offset final, and reports whether it did. The later rounds have refuted it
+// only because the active link has stopped.
 func (b *Buffer) restoreWitnessed(device string, s *stream) bool {
 	offset := s.search.witnessed
-	if b.activeLacked < b.patience() || offset == nil || !s.consistent(*offset, b.callIDs()) {
+	if offset == nil || !s.consistent(*offset, b.callIDs()) {
 		return false
 	}
 	b.settle(device, s, *offset)
@@ -73,8 +82,8 @@ func (b *Buffer) restoreWitnessed(device string, s *stream) bool {
 // markUnobserved gives a gap to the streams that began after a stopped link's last event, and adds them to differ.
 // Even a silent one may have had events in between, which neither connection has received. Their anchors rest
 // only on probes, so one probe that has overtaken an event by more than the lag is enough.
-func (b *Buffer) markUnobserved(differ map[string]bool) {
-	if b.activeLacked < b.lag {
+func (b *Buffer) markUnobserved(v *fsm.State, differ map[string]bool) {
+	if b.activeLacked < b.lag && !b.followsLastResort(v) {
 		return
 	}
 	for device, s := range b.streams {
@@ -83,4 +92,11 @@ func (b *Buffer) markUnobserved(differ map[string]bool) {
 			differ[device] = true
 		}
 	}
+}
+
+// followsLastResort reports whether the last active link was claimed despite its mark, and has sent no event since.
+func (b *Buffer) followsLastResort(v *fsm.State) bool {
+	previous, _ := v.Link(b.stamps.link)
+	mark := previous.GetEventless()
+	return v.Level() >= fsm.LevelStoppedLinks && mark != nil && mark.Epoch < b.stamps.epoch
 }

@@ -39,6 +39,10 @@ type stream struct {
 	listed  bool // it is in Buffer.backlogged
 	gap     bool // after the claim: the device was not covered, so logged is a guess
 
+	// unpaired has the last committed events that were discarded without a copy since the anchor was last final.
+	unpaired  []*fsmpb.Fact
+	settledAt time.Time // when the anchor last became final
+
 	started  time.Time // when its events were last discarded
 	missedAt time.Time // of the last copy that it has missed, if it is overdue
 	dueSince time.Time // when the oldest copy became due that has not arrived; zero: none is due

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/evidence"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/work"
 )
 
 // anchors is the proof for a switch whose events have no IDs. Package anchor pairs the events of the
@@ -30,6 +31,11 @@ type anchors struct {
 	claimed    bool
 	mismatches uint64 // of buffer, at the last Sweep
 	lags       lagMeter
+	// lagReportedAt is when this connection last reported a measured lag.
+	lagReportedAt time.Time
+	// omissions are those of a hot standby. omitted is raised while it has any.
+	omissions anchor.Omissions
+	omitted   work.Signal
 }
 
 // buffer holds a connection's facts while another connection is active. *anchor.Buffer documents
@@ -62,7 +68,9 @@ type buffer interface {
 // Trusted is the age from which a hot standby has received all that an active link can still bring.
 const Trusted = anchor.MaxLag
 
-func newAnchors(l Link) *anchors { return &anchors{link: l, stop: func() {}} }
+func newAnchors(l Link) *anchors {
+	return &anchors{link: l, stop: func() {}, omitted: work.NewSignal()}
+}
 
 // beforeClaim runs f under the lock, if there is a buffer and the link has not been claimed.
 func (a *anchors) beforeClaim(f func(buffer)) {
@@ -107,11 +115,14 @@ func (a *anchors) Start(ctx context.Context, hot bool) { a.start(ctx, hot, a.sta
 
 // start watches the Raft log for the buffer that begin makes under the lock.
 func (a *anchors) start(ctx context.Context, hot bool, begin func(*fsm.State)) {
-	unwatch := a.link.Watch(func(f *fsmpb.Fact) { a.beforeClaim(func(b buffer) { b.Commit(f) }) })
+	unwatch := a.link.Watch(a.commit)
 	standing, stop := context.WithCancel(ctx)
 	a.link.Go(func() {
+		defer unwatch()
+		if hot && a.link.Reporter != nil {
+			a.watchOmissions(standing)
+		}
 		<-standing.Done()
-		unwatch()
 	})
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -119,11 +130,26 @@ func (a *anchors) start(ctx context.Context, hot bool, begin func(*fsm.State)) {
 	begin(a.link.View())
 }
 
+// commit takes an applied fact.
+func (a *anchors) commit(f *fsmpb.Fact) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.omissions.Commit(f)
+	if a.buffer != nil && !a.claimed {
+		a.buffer.Commit(f)
+		a.wakeIfOmitted()
+	}
+}
+
 // startAnchoring makes a new buffer and runs its rounds. The caller holds mu.
 func (a *anchors) startAnchoring(v *fsm.State) {
 	sw, _ := v.Switch(a.link.Switch)
-	a.anchored = anchor.New(sw, a.link.Name, a.link.Limit, a.link.MonitorLag)
+	a.anchored = anchor.New(sw, a.link.Name, a.link.Limit, a.link.lag(v))
 	a.anchored.Record = a.link.Record
+	if a.hot && a.link.Reporter != nil {
+		a.omissions = anchor.NewOmissions(sw)
+		a.anchored.Omissions = &a.omissions
+	}
 	a.buffer, a.mismatches = a.anchored, 0
 	a.link.Go(func() { a.runRounds(a.standing) })
 }
@@ -137,12 +163,16 @@ func (a *anchors) Keep(f *fsmpb.Fact) (kept, full bool) {
 			full = false
 		}
 		b.Add(f)
+		a.wakeIfOmitted()
 	})
 	return kept, full
 }
 
 func (a *anchors) KeepUnread(u driver.Unread) (kept bool) {
-	a.beforeClaim(func(b buffer) { kept = !b.Full() && b.AddUnread(u) })
+	a.beforeClaim(func(b buffer) {
+		kept = !b.Full() && b.AddUnread(u)
+		a.wakeIfOmitted()
+	})
 	return kept
 }
 
@@ -159,6 +189,10 @@ func (a *anchors) Sweep(v *fsm.State) (mismatches uint64) {
 		b.Sweep(v)
 		mismatches, a.mismatches = b.Mismatches()-a.mismatches, b.Mismatches()
 	})
+	if mismatches > 0 {
+		a.noteOwnOmission(v)
+	}
+	a.reportDelay(v)
 	return mismatches
 }
 
@@ -208,7 +242,9 @@ func wantedMonitors(v *fsm.State, name string) (n int) {
 func (a *anchors) Judge(f *fsmpb.Fact) (before, fact *fsmpb.Fact) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.lags.observe(f.GetCall())
+	if lags := a.lags.observe(f.GetCall()); lags {
+		a.reportLag(a.link.View(), a.lags.last.Lag)
+	}
 	if a.buffer != nil && a.buffer.Drained() {
 		a.buffer, a.anchored = nil, nil
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
 )
 
@@ -23,8 +24,12 @@ const reportedFor = time.Hour
 func (a *anchors) Violations(v *fsm.State) (all []Violation) {
 	var reordered, overtaken anchor.Anomaly
 	a.beforeClaim(func(buffer) {
-		if a.anchored != nil {
-			reordered, overtaken = a.anchored.Reordered(), a.anchored.Overtaken()
+		if a.anchored == nil {
+			return
+		}
+		reordered = a.anchored.Reordered()
+		if !a.anchored.Eventless(v) { // its missing events move offsets too
+			overtaken = a.anchored.Overtaken()
 		}
 	})
 	a.mu.Lock()
@@ -36,7 +41,8 @@ func (a *anchors) Violations(v *fsm.State) (all []Violation) {
 			"event_order", fmt.Sprintf("sent the events of device %s differently on two links: a failover can cause messagesLost", reordered.Device),
 			"compare the links with linkctl trace link, and ask the switch's vendor why they differ",
 		})
-	case time.Since(overtaken.At) < reportedFor: // omitted events also move an offset, so it counts only while the links agree
+	case time.Since(overtaken.At) >= reportedFor: // omitted events also move an offset, so it counts only while the links agree
+	case overtaken.Lag >= MeasuredLag(v, a.link.Switch):
 		all = append(all, Violation{
 			"response_order", fmt.Sprintf("let responses overtake an event of device %s by at least %v: a failover to a young standby can lose or duplicate events",
 				overtaken.Device, overtaken.Lag.Round(10*time.Millisecond)),
@@ -56,7 +62,7 @@ func (a *anchors) Violations(v *fsm.State) (all []Violation) {
 func (a *anchors) lagRemedy(v *fsm.State, lag time.Duration) string {
 	const relay = "relay = true, which protects CSTA clients"
 	sw, _ := v.Switch(a.link.Switch)
-	switch declared := min(lag, anchor.MaxLag) <= max(a.link.MonitorLag, anchor.MinAgreement); {
+	switch declared := v.Level() >= fsm.LevelStoppedLinks || !a.exceedsDeclared(lag); {
 	case declared && sw.GetRelayed():
 		return ""
 	case declared:
@@ -67,8 +73,35 @@ func (a *anchors) lagRemedy(v *fsm.State, lag time.Duration) string {
 	return setLag(lag) + " and " + relay
 }
 
-func setLag(lag time.Duration) string {
-	return fmt.Sprintf("set monitor_lag = %q", min(lag.Truncate(time.Second)+time.Second, anchor.MaxLag))
+func setLag(lag time.Duration) string { return fmt.Sprintf("set monitor_lag = %q", withMargin(lag)) }
+
+// withMargin returns the lag that a proof must assume after a measurement.
+func withMargin(lag time.Duration) time.Duration {
+	return min(lag.Truncate(time.Second)+time.Second, anchor.MaxLag)
+}
+
+func (a *anchors) exceedsDeclared(lag time.Duration) bool {
+	return min(lag, anchor.MaxLag) > max(a.link.MonitorLag, anchor.MinAgreement)
+}
+
+// reportLag has all nodes use a measured lag. The caller holds mu.
+func (a *anchors) reportLag(v *fsm.State, measured time.Duration) {
+	if v.Level() < fsm.LevelStoppedLinks || !a.exceedsDeclared(measured) || time.Since(a.lagReportedAt) < reportGap {
+		return
+	}
+	if lag := withMargin(measured); isNewLag(v, a.link.Switch, lag) {
+		a.lagReportedAt = time.Now()
+		a.report(placement.Finding{Switch: a.link.Switch, Lag: lag})
+	}
+}
+
+// reportDelay reports the lag of an event that this standby's probes have just overtaken.
+func (a *anchors) reportDelay(v *fsm.State) {
+	a.withAnchors(func(b *anchor.Buffer) {
+		if delayed := b.Delayed(); time.Since(delayed.At) < copiesWithin {
+			a.reportLag(v, delayed.Lag+slowRoundGap)
+		}
+	})
 }
 
 const (
@@ -100,15 +133,16 @@ type copies struct {
 }
 
 type lateness struct {
-	at    time.Time
-	count int
-	worst time.Duration
+	at, countedAt time.Time
+	count         int
+	worst         time.Duration
 }
 
-// observe takes a fact of the active link. Only events that seldom repeat within a call are compared.
-func (m *lagMeter) observe(e *fsmpb.CallEvent) {
+// observe takes a fact of the active link, and reports whether that has renewed last. Only events that seldom
+// repeat within a call are compared.
+func (m *lagMeter) observe(e *fsmpb.CallEvent) bool {
 	if e.GetType() != fsmpb.EventType_DELIVERED && e.GetType() != fsmpb.EventType_ESTABLISHED {
-		return
+		return false
 	}
 	now := time.Now()
 	if now.Sub(m.rotated) > copiesWithin {
@@ -121,11 +155,14 @@ func (m *lagMeter) observe(e *fsmpb.CallEvent) {
 	}
 	if c == nil || now.Sub(c.first) > copiesWithin || slices.Contains(c.monitors, e.Via) {
 		m.recent[key] = &copies{first: now, monitors: []string{e.Via}}
-		return
+		return false
 	}
-	if c.monitors = append(c.monitors, e.Via); now.Sub(c.first) > tolerableLag {
-		m.noteLate(e.Via, c.first, now)
+	c.monitors = append(c.monitors, e.Via)
+	if now.Sub(c.first) <= tolerableLag {
+		return false
 	}
+	m.noteLate(e.Via, c.first, now)
+	return m.last.At.Equal(now)
 }
 
 func (m *lagMeter) noteLate(device string, first, now time.Time) {
@@ -133,8 +170,8 @@ func (m *lagMeter) noteLate(device string, first, now time.Time) {
 	if now.Sub(l.at) > reportedFor {
 		l = lateness{}
 	}
-	if first.After(l.at) { // otherwise one stall may explain both
-		l.count++
+	if first.After(l.countedAt) { // otherwise one stall may explain both
+		l.count, l.countedAt = l.count+1, now
 	}
 	l.at, l.worst = now, max(l.worst, now.Sub(first))
 	if m.late == nil {

@@ -129,6 +129,7 @@ type Link struct {
 	MonitorLag   time.Duration    // the setting monitor_lag
 	Surveys      bool             // nodes exchange surveys, which also carry requests for probes
 	Record       *evidence.Record // counts the events that anchors compare; may be nil
+	Reporter     Reporter         // nil: the proof keeps its findings to itself
 	Node
 }
 

@@ -32,7 +32,10 @@ func (a *anchors) runRounds(ctx context.Context) {
 	for clock.Sleep(ctx, quickRoundGap); ctx.Err() == nil; clock.Sleep(ctx, quickRoundGap) {
 		a.checkCopies(ctx)
 		v := a.link.View()
-		a.beforeClaim(func(buffer) { a.anchored.ReviewSnapshots(v) })
+		a.beforeClaim(func(buffer) {
+			a.anchored.SetLag(a.link.lag(v))
+			a.anchored.ReviewSnapshots(v)
+		})
 		provisional, uncovered := 0, 0
 		a.beforeClaim(func(buffer) { provisional, uncovered = a.anchored.Searching() })
 		sw, _ := v.Switch(a.link.Switch)

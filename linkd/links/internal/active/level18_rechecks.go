@@ -9,24 +9,19 @@ import (
 )
 
 // A recheck is the snapshot that confirms a device's difference, which the state machine then repairs. If the
-// active link has stopped its events, a standby's backlog explains the difference without a gap.
+// active link has stopped its events, a standby's backlog explains the difference without a gap. From
+// fsm.LevelStoppedLinks on, that link is left before the recheck is due.
 
-const (
-	// copyLag is how much later than the active link a standby usually receives the same event, at most.
-	copyLag = time.Second
-	// recheckWait leaves the standbys time to report a link without events.
-	recheckWait = 2 * MissedAfter
-)
-
-// lacksEvents reports whether a standby has received an event well after this link's last one.
-func (l *Link) lacksEvents() bool {
-	return time.Since(l.node.LastEvent(l.sw)) <= l.c.Sink.Quiet()-copyLag
-}
+// MissedAfter is the age from which a standby's event counts as missed by the active link, below
+// fsm.LevelStoppedLinks.
+const MissedAfter = 10 * time.Second
 
 // postponesRecheck reports whether a device's snapshot is a recheck that must wait, because standbys receive
 // events that this link lacks. No client or operator waits for a postponed one.
 func (l *Link) postponesRecheck(v *fsm.State, d *fsm.Device) bool {
 	switch {
+	case v.Level() >= fsm.LevelStoppedLinks:
+		return false
 	case len(d.Doubts) == 0, d.EventsLost, !v.StillVerified(d):
 		return false
 	case !l.lacksEvents():
@@ -35,9 +30,9 @@ func (l *Link) postponesRecheck(v *fsm.State, d *fsm.Device) bool {
 		return false
 	}
 	nowMS := l.offset + l.node.Clock.Boottime().Milliseconds()
-	left := recheckWait
+	left := stoppedWait
 	for _, doubt := range d.Doubts {
-		left = min(left, recheckWait-time.Duration(nowMS-doubt.SinceMs)*time.Millisecond)
+		left = min(left, stoppedWait-time.Duration(nowMS-doubt.SinceMs)*time.Millisecond)
 	}
 	if left > 0 {
 		l.wakeAt(time.Now().Add(left))
@@ -68,4 +63,10 @@ func (l *Link) needsSnapshot(v *fsm.State, i *fsm.Intent) bool {
 	}
 	namesCall := q.First.GetCall() != 0 || len(q.Relay.GetCalls()) > 0
 	return namesCall && (i.Overdue || i.Epoch < l.epoch)
+}
+
+// canWait reports whether a request leaves its device's recheck postponed.
+func (s *snapshots) canWait(v *fsm.State, i *fsm.Intent, device string) bool {
+	d, ok := v.Device(s.link.sw, device)
+	return ok && s.link.postponesRecheck(v, d) && !s.link.needsSnapshot(v, i)
 }

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/internal/linktest"
@@ -32,10 +33,18 @@ func forwardTo(n int) *fsmpb.Request {
 
 // The stopped link still carries out requests and returns snapshots, which are ahead of its events.
 func TestRequestsOnAStoppedLinkCauseNoGap(t *testing.T) {
-	for name, unanswered := range map[string]int{"all answered": -1, "one unanswered": 5} {
+	for name, c := range map[string]struct {
+		level      uint32
+		unanswered int
+	}{
+		"all answered":             {fsm.MaxLevel, -1},
+		"one unanswered":           {fsm.MaxLevel, 1},
+		"level 18, all answered":   {fsm.LevelStoppedLinks - 1, -1},
+		"level 18, one unanswered": {fsm.LevelStoppedLinks - 1, 5},
+	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := linktest.NewUnstarted(t, nil, "a", "b", "c")
+				r := linktest.NewUnstartedAt(t, c.level, nil, "a", "b", "c")
 				defer r.Close()
 				r.Configure("resync_rate", "100")
 				r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
@@ -45,7 +54,7 @@ func TestRequestsOnAStoppedLinkCauseNoGap(t *testing.T) {
 					r.Do(switchsim.Move{Action: "inbound", Device: fmt.Sprint("+1900555100", n), To: device})
 				}
 				for n := range 40 {
-					if n == unanswered {
+					if n == c.unanswered {
 						r.Fault(switchsim.Fault{Kind: "mute", Services: []string{"SetForwarding"}, Execute: true, Count: 1})
 					}
 					r.Request(forwardTo(n))
@@ -63,7 +72,7 @@ func TestRequestsOnAStoppedLinkCauseNoGap(t *testing.T) {
 // The caller has hung up unnoticed, and a client sends a request on that call while its recheck is postponed.
 func TestRequestOnADoubtedCallDoesNotHastenItsRecheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := linktest.NewUnstarted(t, nil, "a", "b", "c")
+		r := linktest.NewUnstartedAt(t, fsm.LevelStoppedLinks-1, nil, "a", "b", "c")
 		defer r.Close()
 		r.Configure("resync_rate", "100")
 		r.LeadWithSurveys(func(*linktest.Node, *links.Options) {})
