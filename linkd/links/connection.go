@@ -30,6 +30,8 @@ type connection struct {
 	silence *silence.Watch
 	// byID is used only on a softswitch: see comparisons.go.
 	byID evidence.ByID
+	// ahead is used only on Asterisk: see ahead.go.
+	ahead aheadReports
 	// config is the configuration with which it was opened.
 	config *config
 	// via is the node that tunnels it; empty: none does.

@@ -69,6 +69,9 @@ func (m *Manager) applyFinding(f *placement.Finding) {
 		if t == nil || c.config.Switch != f.Switch || c.duty.Load().state != Active {
 			continue
 		}
+		if tester := c.conn.Abilities().EventTester; f.Ahead && tester != nil {
+			tester.TestEvents()
+		}
 		if f.Lag > standbyproof.MeasuredLag(v, f.Switch) {
 			m.log.Info("the switch's monitors lag: standbys allow for that", "switch", f.Switch, "lag", f.Lag.String())
 		}

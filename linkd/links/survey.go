@@ -107,6 +107,7 @@ func (c *connection) applySurvey(s placement.Survey) {
 		return
 	}
 	c.compareSilence(s)
+	c.reportIfAhead()
 	if others, ok := s.Switches[sw]; ok {
 		c.compare(others)
 	}

@@ -42,6 +42,8 @@ type Conn struct {
 
 	// fencedDespitePing is true if the server rejects only Ping, as a filtering proxy may.
 	fencedDespitePing bool
+	// testsEvents is true while TestEvents is under way.
+	testsEvents atomic.Bool
 
 	enforced chan struct{} // closed when the last actions of enforce are written
 
@@ -159,7 +161,9 @@ func (c *Conn) ask(a ami.Action, answered func(ami.Answer, error)) error {
 
 // Abilities names the optional interfaces of the connection, for package links.
 func (c *Conn) Abilities() contract.Abilities {
-	return contract.Abilities{Conn: c, Adviser: c, Arrivals: graphlink.ArrivalsOf(c.link), Keeper: c, Server: c, Silence: graphlink.SilenceOf(c.link)}
+	return contract.Abilities{
+		Conn: c, Adviser: c, Arrivals: graphlink.ArrivalsOf(c.link), EventTester: c, Keeper: c, Server: c, Silence: graphlink.SilenceOf(c.link),
+	}
 }
 
 // Close implements driver.Conn.

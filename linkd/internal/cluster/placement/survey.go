@@ -73,6 +73,8 @@ type Finding struct {
 	Lag time.Duration `json:",omitempty"`
 	// Omits names a link that has omitted events, and has not only delivered them late.
 	Omits string `json:",omitempty"`
+	// Ahead is true if the standby of a softswitch has events that the Raft log should have by now.
+	Ahead bool `json:",omitempty"`
 }
 
 // Release asks hot standbys to stop their monitors on some devices of a switch, or on all.

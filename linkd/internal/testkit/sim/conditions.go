@@ -25,6 +25,8 @@ const (
 	noticedSilence = 3 * time.Second
 	// asteriskQuiet is how long Asterisk may send no event before the leader tests the connection with one.
 	asteriskQuiet = 30 * time.Second
+	// asteriskFence covers the time from a standby's first lone event to the end of the active connection.
+	asteriskFence = 3500 * time.Millisecond
 	// together is the time within which two sessions of one name both resume from the older position.
 	together = 10 * time.Second
 )

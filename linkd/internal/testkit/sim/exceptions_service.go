@@ -81,9 +81,12 @@ var pauses = []exception{
 		name: "asterisk-without-events", check: promise.ShortPause,
 		when: func(s *situation) bool { return s.o.Protocol == Asterisk },
 		by: func(s *situation) time.Duration {
+			if s.isSingle() && s.o.hot() && !s.o.has(Servers) && !s.o.Island {
+				return min(s.e.lengthOf(LinkStopsEvents), asteriskFence+nextCalls)
+			}
 			return min(s.e.lengthOf(LinkStopsEvents), softswitchTolerance+asteriskQuiet)
 		},
-		reason: knownFault("stops its events but still responds to Ping"),
+		reason: withheld("links.md", "Without a standby, and with separate servers, that takes about 35 s"),
 	},
 	{
 		name: "mute-link-without-csta", check: promise.ShortPause,

@@ -45,7 +45,7 @@ func TestActiveLinkThatOmitsEventsLosesNoneSilently(t *testing.T) {
 }
 
 func TestLinkThatStopsForGoodPausesEventsForSeconds(t *testing.T) {
-	for _, protocol := range []Protocol{XML} {
+	for _, protocol := range []Protocol{XML, Asterisk} {
 		r := mustHold(t, Options{Seed: 1, Protocol: protocol, Traits: []Trait{Sites}, Episodes: []Episode{{{LinkStopsEvents, 0, 0, 40000, 0}}}})
 		if pause := r.LongestPause[LinkStopsEvents]; pause > 5*time.Second || pause < time.Second || r.Gaps > 0 {
 			t.Errorf("%s: a pause of %v and %d gaps, want 1 to 5 s and none", protocol, pause, r.Gaps)

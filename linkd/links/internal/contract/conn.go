@@ -26,15 +26,16 @@ type Abilities struct {
 	// Conn is the value that the driver's Open returned. It is never nil.
 	Conn driver.Conn
 
-	Adviser    driver.Adviser
-	Arrivals   Arrivals
-	Keeper     driver.Keeper
-	OwnSet     OwnSet
-	Querier    driver.Querier
-	Readier    driver.Readier
-	Server     Server
-	Silence    *silence.Watch
-	TickReader TickReader
+	Adviser     driver.Adviser
+	Arrivals    Arrivals
+	EventTester EventTester
+	Keeper      driver.Keeper
+	OwnSet      OwnSet
+	Querier     driver.Querier
+	Readier     driver.Readier
+	Server      Server
+	Silence     *silence.Watch
+	TickReader  TickReader
 
 	// ReportsGaps is true for a Keeper that reports its own gaps, for less than the whole switch.
 	ReportsGaps bool
@@ -59,6 +60,12 @@ type Arrivals interface {
 	Last() time.Time
 	// Watch calls f with each fact that it keeps from now on. f must not wait.
 	Watch(f func(*fsmpb.Fact))
+}
+
+// EventTester is a connection whose heartbeat does not show that it still receives events.
+type EventTester interface {
+	// TestEvents has the switch send an event, and ends the connection if none arrives. It does not wait.
+	TestEvents()
 }
 
 // TickReader is a connection that can save CPU time by reading at intervals.
