@@ -34,7 +34,7 @@ func (a ACD) Queue(ctx context.Context) ([]QueueEntry, error) {
 
 // Release ends a queued call (§3.5.10.2).
 func (a ACD) Release(ctx context.Context, callID string) error {
-	return a.server.tell(ctx, request{method: http.MethodDelete, path: a.calls + "/" + url.PathEscape(callID)})
+	return a.server.tell(ctx, request{method: http.MethodDelete, path: a.calls + "/" + url.PathEscape(callID), setsState: true})
 }
 
 // BlindTransfer sends a queued call to a number (§3.5.10.3).

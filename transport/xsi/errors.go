@@ -16,6 +16,9 @@ var (
 	ErrNotFound = errors.New("not found")
 	// ErrOverload: the server has no time (503, 429). See RetryAfter.
 	ErrOverload = errors.New("overload")
+	// ErrRepeated is joined to the error of a request that was sent again although an earlier attempt may have been
+	// carried out. A refusal can then mean that the requested state has been reached. See WithResend.
+	ErrRepeated = errors.New("an earlier attempt may have been carried out")
 	// ErrChannelSetGone: the server doesn't know the channel set any more, and
 	// with it its subscriptions (error code 110842).
 	ErrChannelSetGone = errors.New("the channel set no longer exists")
@@ -85,11 +88,17 @@ func (e *RequestError) Error() string { return fmt.Sprintf("%s %s: %v", e.Method
 // Unwrap returns e.Err.
 func (e *RequestError) Unwrap() error { return e.Err }
 
-// NotObeyed reports whether a request that failed surely had no effect: it
-// wasn't sent, or the server refused it. Otherwise it may have been obeyed.
+// NotObeyed reports whether a request that failed surely had no effect: it was not sent, or the server refused it.
+// A 503 shows that only if it has Xsi's ErrorInfo, because a proxy can send one after it has forwarded the request.
 func NotObeyed(err error) bool {
+	if errors.Is(err, ErrRepeated) {
+		return false
+	}
 	if status, ok := errors.AsType[*StatusError](err); ok {
-		return status.Status >= 300 && status.Status < 500 || status.Is(ErrOverload)
+		if status.Status == http.StatusServiceUnavailable {
+			return status.Info != nil || status.withheld
+		}
+		return status.Status >= 300 && status.Status < 500
 	}
 	if request, ok := errors.AsType[*RequestError](err); ok {
 		return !request.Sent

@@ -30,6 +30,8 @@ type request struct {
 	method, path string // path as it is sent, escaped
 	query        url.Values
 	body         Document
+	// setsState is true if carrying it out twice has the same effect as once.
+	setsState bool
 }
 
 // send sends a request, follows redirects with the same method and body, and
@@ -143,17 +145,28 @@ func redirected(from *url.URL, r *http.Response) (*url.URL, error) {
 	return to, nil
 }
 
-// do is doOnce, repeated for as long as the function of WithResend permits.
+// do is doOnce, repeated as WithResend describes.
 func (s *server) do(ctx context.Context, q request) (Document, error) {
 	again, _ := ctx.Value(resend{}).(func(error) bool)
+	isQuery, inDoubt := q.method == http.MethodGet, false
 	for {
 		d, err := s.doOnce(ctx, q)
-		if note, ok := ctx.Value(obeyed{}).(func()); ok && err == nil && q.method != http.MethodGet {
-			note()
+		if err == nil {
+			if note, ok := ctx.Value(obeyed{}).(func()); ok && !isQuery {
+				note()
+			}
+			return d, nil
 		}
-		if again == nil || !errors.Is(err, ErrOverload) || !again(err) {
-			return d, err
+		hadNoEffect := isQuery || NotObeyed(err)
+		mayRepeat := errors.Is(err, ErrOverload) && (hadNoEffect || q.setsState)
+		if mayRepeat && again != nil && again(err) {
+			inDoubt = inDoubt || !hadNoEffect
+			continue
 		}
+		if inDoubt {
+			err = fmt.Errorf("%w: %w", ErrRepeated, err)
+		}
+		return nil, err
 	}
 }
 

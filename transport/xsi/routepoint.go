@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// RoutePoint controls the calls that wait at one route point (Xsi-Actions, §3.5.12). Like User, it
-// never sends a request again that may have been obeyed.
+// RoutePoint controls the calls that wait at one route point (Xsi-Actions, §3.5.12). It repeats requests
+// as User does.
 type RoutePoint struct {
 	server *server
 	calls  string // path
@@ -81,7 +81,7 @@ func (p RoutePoint) Act(ctx context.Context, callID string, action Document) err
 
 // Release ends a queued call (§3.5.12.3).
 func (p RoutePoint) Release(ctx context.Context, callID string) error {
-	return p.server.tell(ctx, request{method: http.MethodDelete, path: p.calls + "/" + url.PathEscape(callID)})
+	return p.server.tell(ctx, request{method: http.MethodDelete, path: p.calls + "/" + url.PathEscape(callID), setsState: true})
 }
 
 // Fail applies the route point's failure policy to a call.
@@ -112,5 +112,5 @@ func (u User) SetHotelingHost(ctx context.Context, host string) error {
 	if host == "" {
 		guest = &HotelingGuest{NoHost: new(Nil)}
 	}
-	return u.server.tell(ctx, request{method: http.MethodPut, path: u.services + rootOf(guest), body: guest})
+	return u.server.tell(ctx, request{method: http.MethodPut, path: u.services + rootOf(guest), body: guest, setsState: true})
 }

@@ -43,10 +43,10 @@ func (u User) Service(ctx context.Context, name ServiceName) (*Service, error) {
 
 // SetService changes how a service of the user is set.
 func (u User) SetService(ctx context.Context, s Service) error {
-	return u.server.tell(ctx, request{method: http.MethodPut, path: u.services + string(s.Name), body: &s})
+	return u.server.tell(ctx, request{method: http.MethodPut, path: u.services + string(s.Name), body: &s, setsState: true})
 }
 
 // SetAgent changes the state of the agent that the user is.
 func (u User) SetAgent(ctx context.Context, to CallCenter) error {
-	return u.server.tell(ctx, request{method: http.MethodPut, path: u.services + rootOf(&to), body: &to})
+	return u.server.tell(ctx, request{method: http.MethodPut, path: u.services + rootOf(&to), body: &to, setsState: true})
 }

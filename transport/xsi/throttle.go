@@ -145,8 +145,9 @@ func ForCallControl(ctx context.Context) context.Context {
 // single request that undoes the first half of a refused operation.
 func Unthrottled(ctx context.Context) context.Context { return context.WithValue(ctx, exempt{}, true) }
 
-// WithResend returns a context whose requests are sent again after an ErrOverload, which is taken to show that they
-// were not carried out. again receives that error. It must wait for the back-off, or return false.
+// WithResend returns a context whose requests are sent again after an ErrOverload. If that error leaves open whether
+// the request was carried out (NotObeyed), only a query or a request that sets a state is repeated. again receives
+// the error. It must wait for the back-off, or return false.
 func WithResend(ctx context.Context, again func(overload error) bool) context.Context {
 	return context.WithValue(ctx, resend{}, again)
 }

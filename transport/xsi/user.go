@@ -6,9 +6,8 @@ import (
 	"net/url"
 )
 
-// User controls the calls of one user (Xsi-Actions, §3.5.4) and sets their services. None of its
-// methods sends a request again that may have been obeyed: if one fails,
-// NotObeyed says whether it is sure that nothing happened.
+// User controls the calls of one user (Xsi-Actions, §3.5.4) and sets their services. Its methods send a request
+// once, except under WithResend. If one fails, NotObeyed reports whether it is sure that nothing happened.
 type User struct {
 	server          *server
 	calls, services string // paths
@@ -67,10 +66,10 @@ func (u User) BargeIn(ctx context.Context, address string) (*CallStartInfo, erro
 
 // Talk answers a call that has AllowAnswer, or retrieves one that has
 // AllowRetrieve.
-func (u User) Talk(ctx context.Context, callID string) error { return u.put(ctx, callID, "Talk") }
+func (u User) Talk(ctx context.Context, callID string) error { return u.setState(ctx, callID, "Talk") }
 
 // Hold puts a call on hold.
-func (u User) Hold(ctx context.Context, callID string) error { return u.put(ctx, callID, "Hold") }
+func (u User) Hold(ctx context.Context, callID string) error { return u.setState(ctx, callID, "Hold") }
 
 // Reconnect retrieves a call and releases all others. Application Servers only.
 func (u User) Reconnect(ctx context.Context, callID string) error {
@@ -80,7 +79,7 @@ func (u User) Reconnect(ctx context.Context, callID string) error {
 // Release ends the user's part in a call. One that alerts goes on alerting
 // elsewhere: see Decline.
 func (u User) Release(ctx context.Context, callID string) error {
-	return u.server.tell(ctx, request{method: http.MethodDelete, path: u.call(callID)})
+	return u.server.tell(ctx, request{method: http.MethodDelete, path: u.call(callID), setsState: true})
 }
 
 // DeclineReason says why a call is declined, such as "TemporarilyUnavailable".
@@ -94,7 +93,7 @@ const DeclineBusy DeclineReason = "Busy"
 func (u User) Decline(ctx context.Context, callID string, reason DeclineReason) error {
 	q := query("declineReason", string(reason))
 	q.Set("decline", "true")
-	return u.server.tell(ctx, request{method: http.MethodDelete, path: u.call(callID), query: q})
+	return u.server.tell(ctx, request{method: http.MethodDelete, path: u.call(callID), query: q, setsState: true})
 }
 
 // BlindTransfer sends a call to an address.
@@ -124,21 +123,23 @@ func (u User) TransmitDTMF(ctx context.Context, callID, digits string) error {
 }
 
 // Record starts to record a call.
-func (u User) Record(ctx context.Context, callID string) error { return u.put(ctx, callID, "Record") }
+func (u User) Record(ctx context.Context, callID string) error {
+	return u.setState(ctx, callID, "Record")
+}
 
 // PauseRecording interrupts the recording of a call.
 func (u User) PauseRecording(ctx context.Context, callID string) error {
-	return u.put(ctx, callID, "PauseRecording")
+	return u.setState(ctx, callID, "PauseRecording")
 }
 
 // ResumeRecording goes on with the recording of a call.
 func (u User) ResumeRecording(ctx context.Context, callID string) error {
-	return u.put(ctx, callID, "ResumeRecording")
+	return u.setState(ctx, callID, "ResumeRecording")
 }
 
 // StopRecording ends the recording of a call.
 func (u User) StopRecording(ctx context.Context, callID string) error {
-	return u.put(ctx, callID, "StopRecording")
+	return u.setState(ctx, callID, "StopRecording")
 }
 
 func (u User) call(id string) string { return u.calls + "/" + url.PathEscape(id) }
@@ -148,6 +149,11 @@ func (u User) put(ctx context.Context, callID, action string, parameter ...strin
 	return u.server.tell(ctx, request{
 		method: http.MethodPut, path: u.call(callID) + "/" + action, query: query(parameter...),
 	})
+}
+
+// setState is put for an action that has the same effect if it is carried out twice.
+func (u User) setState(ctx context.Context, callID, action string) error {
+	return u.server.tell(ctx, request{method: http.MethodPut, path: u.call(callID) + "/" + action, setsState: true})
 }
 
 // begin asks for something that begins a call.

@@ -22,7 +22,7 @@ func (u User) Conference(ctx context.Context) (*Conference, error) {
 
 // EndConference releases all its calls, so it also disconnects the other parties (§3.5.4.32).
 func (u User) EndConference(ctx context.Context) error {
-	return u.server.tell(ctx, request{method: http.MethodDelete, path: u.calls + "/Conference"})
+	return u.server.tell(ctx, request{method: http.MethodDelete, path: u.calls + "/Conference", setsState: true})
 }
 
 // AddToConference takes another call into the conference.
@@ -47,6 +47,7 @@ func (u User) DeafenParticipant(ctx context.Context, callID string) error {
 	return u.confer(ctx, url.PathEscape(callID)+"/Deaf")
 }
 
+// confer sets a state of the conference, or of one of its calls.
 func (u User) confer(ctx context.Context, action string) error {
-	return u.server.tell(ctx, request{method: http.MethodPut, path: u.calls + "/Conference/" + action})
+	return u.server.tell(ctx, request{method: http.MethodPut, path: u.calls + "/Conference/" + action, setsState: true})
 }

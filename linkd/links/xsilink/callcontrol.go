@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/xsiviews"
+	"github.com/holdline/holdline/linkd/links/internal/xsp"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -19,18 +21,55 @@ func (r *request) dial(ctx context.Context) error {
 	return err
 }
 
-func (r *request) talk(ctx context.Context) error {
-	if r.inConference {
-		return r.user.TalkConference(ctx)
+// answer sends Talk, which would also retrieve a call that has been answered and put on hold.
+func (r *request) answer(ctx context.Context) error {
+	isNotHeld := r.stateCheck(r.first, "noCallToAnswer", func(h xsiviews.Half) bool { return h.Local != fsmpb.ConnectionState_HOLD })
+	if err := isNotHeld(ctx); err != nil {
+		return err
 	}
-	return r.user.Talk(ctx, r.first.ID)
+	return r.talkTo(r.recheckResends(ctx, isNotHeld), r.first, false)
+}
+
+// retrieve sends Talk, which would also answer a ringing call.
+func (r *request) retrieve(ctx context.Context) error {
+	isAnswered := r.stateCheck(r.first, "noHeldCall", func(h xsiviews.Half) bool { return !h.Rings })
+	if err := isAnswered(ctx); err != nil {
+		return err
+	}
+	return r.talk(ctx)
+}
+
+func (r *request) talk(ctx context.Context) error { return r.talkTo(ctx, r.first, r.inConference) }
+
+func (r *request) talkToSecond(ctx context.Context) error {
+	return r.talkTo(ctx, r.second, r.secondInConference)
+}
+
+func (r *request) talkTo(ctx context.Context, h xsiviews.Half, inConference bool) error {
+	if inConference {
+		return r.onConferenceOf(ctx, h, r.user.TalkConference)
+	}
+	return r.resolveRepeat(ctx, r.user.Talk(ctx, h.ID), h, fsmpb.ConnectionState_CONNECTED)
 }
 
 func (r *request) hold(ctx context.Context) error {
 	if r.inConference {
-		return r.user.HoldConference(ctx)
+		return r.onConferenceOf(ctx, r.first, r.user.HoldConference)
 	}
-	return r.user.Hold(ctx, r.first.ID)
+	return r.resolveRepeat(ctx, r.user.Hold(ctx, r.first.ID), r.first, fsmpb.ConnectionState_HOLD)
+}
+
+// resolveRepeat returns the result of a step that puts a half into a state. The server refuses a repeated step if the
+// first attempt has succeeded, so the half's state then decides.
+func (r *request) resolveRepeat(ctx context.Context, result error, h xsiviews.Half, want fsmpb.ConnectionState) error {
+	if !errors.Is(result, xsi.ErrRepeated) || !xsp.Refused(result) {
+		return result
+	}
+	if call, err := r.user.Call(ctx, h.ID, false); err != nil || xsiviews.HalfOf(call).Local != want {
+		return result
+	}
+	r.changed.Store(true)
+	return nil
 }
 
 func (r *request) clear(ctx context.Context) error {
@@ -39,31 +78,70 @@ func (r *request) clear(ctx context.Context) error {
 			return err
 		}
 	}
-	switch {
-	case r.inConference && (r.Request.Service == fsmpb.Service_CLEAR_CALL || r.Request.First.GetDevice() == r.device):
-		return r.user.EndConference(ctx)
-	case r.first.Rings:
-		return r.user.Decline(ctx, r.first.ID, xsi.DeclineBusy) // without it the phone would only stop ringing
+	if r.inConference && (r.Request.Service == fsmpb.Service_CLEAR_CALL || r.Request.First.GetDevice() == r.device) {
+		return r.onConferenceOf(ctx, r.first, r.user.EndConference)
 	}
-	return r.user.Release(ctx, r.first.ID)
+	return r.release(ctx, r.first)
+}
+
+// release ends one half. That of a click-to-dial gets another callId when the user's own phone answers.
+func (r *request) release(ctx context.Context, h xsiviews.Half) (err error) {
+	if h.Rings {
+		err = r.user.Decline(ctx, h.ID, xsi.DeclineBusy) // without it the phone would only stop ringing
+	} else {
+		err = r.user.Release(ctx, h.ID)
+	}
+	if !errors.Is(err, xsi.ErrNotFound) {
+		return err
+	}
+	if h.Local == fsmpb.ConnectionState_INITIATED {
+		switch next, lookup := r.queryHalf(ctx, r.device, h.Tracking); {
+		case lookup == nil && next.ID != h.ID:
+			return r.release(ctx, next)
+		case lookup != nil && !errors.Is(lookup, xsi.ErrNotFound):
+			return lookupFailed(lookup, nil)
+		}
+	}
+	if errors.Is(err, xsi.ErrRepeated) { // the half is gone, as requested
+		r.changed.Store(true)
+		return nil
+	}
+	return err
+}
+
+// reconnect releases the active call, and then retrieves the held one. Xsi's Reconnect would release all of the
+// user's other calls (§3.5.4.21). A release cannot be undone, so the held call is checked first.
+func (r *request) reconnect(ctx context.Context) error {
+	if r.inConference || r.first.ID == r.second.ID { // its release would disconnect parties that must stay
+		return reject("stateIncompatibility", "invalidObjectState")
+	}
+	isHeld := r.stateCheck(r.second, "noHeldCall", func(h xsiviews.Half) bool {
+		return h.Local == fsmpb.ConnectionState_HOLD || r.secondInConference // the conference is held, and not its calls
+	})
+	if err := isHeld(ctx); err != nil {
+		return err
+	}
+	if err := r.release(r.recheckResends(ctx, isHeld), r.first); err != nil && !errors.Is(err, xsi.ErrNotFound) {
+		return err
+	}
+	r.still = func() error { return nil } // the order would now fail, because its active call has ended
+	return r.talkToSecond(ctx)
 }
 
 func (r *request) sendOn(ctx context.Context) error {
 	return r.user.BlindTransfer(ctx, r.first.ID, r.Request.Destination)
 }
 
-func (r *request) talkToSecond(ctx context.Context) error { return r.user.Talk(ctx, r.second.ID) }
-
 func (r *request) confer(ctx context.Context) error {
-	grows := false
-	r.conn.InTurn(func() { grows = r.views.InConference(r.device, r.second) })
+	member, joining := r.first, r.second
 	switch {
 	case r.inConference:
-		return r.user.AddToConference(ctx, r.second.ID)
-	case grows:
-		return r.user.AddToConference(ctx, r.first.ID)
+	case r.secondInConference:
+		member, joining = joining, member
+	default:
+		return r.user.Confer(ctx, r.second.ID, r.first.ID)
 	}
-	return r.user.Confer(ctx, r.second.ID, r.first.ID)
+	return r.onConferenceOf(ctx, member, func(ctx context.Context) error { return r.user.AddToConference(ctx, joining.ID) })
 }
 
 // errNotHeld is why another call was neither begun nor taken up.
@@ -81,7 +159,7 @@ func (r *request) aside(ctx context.Context, other act) error {
 	}
 	err := r.still()
 	if err == nil {
-		if err = other(r, ctx); !xsi.NotObeyed(err) {
+		if err = other(r, ctx); !hadNoEffect(err) {
 			return err
 		}
 	}

@@ -16,7 +16,9 @@ func TestOnlyARequestRefusedForOverloadIsSentAgain(t *testing.T) {
 		attempts uint64
 		calls    int
 	}{
-		"503":                  {switchsim.Fault{HTTPStatus: 503, Count: 3}, 3, 1},
+		"503 with ErrorInfo":   {switchsim.Fault{HTTPStatus: 503, Reason: "Overload", Count: 3}, 3, 1},
+		"503 of a proxy":       {switchsim.Fault{HTTPStatus: 503, Count: 3}, 1, 0},
+		"503 after forwarding": {switchsim.Fault{HTTPStatus: 503, Execute: true, Count: 3}, 1, 1},
 		"429 with Retry-After": {switchsim.Fault{HTTPStatus: 429, RetryAfter: 1, Count: 2}, 2, 1},
 		"beyond the deadline":  {switchsim.Fault{HTTPStatus: 429, RetryAfter: 60, Count: 2}, 1, 0},
 		"500":                  {switchsim.Fault{HTTPStatus: 500, Count: 2}, 1, 0},
@@ -52,7 +54,7 @@ func TestOverloadRepeatsOnlyTheRefusedStepOfAConsultation(t *testing.T) {
 		for call := range r.State().Calls() {
 			q.First = &fsmpb.Conn{Call: call.Id, Device: "1900"}
 		}
-		r.Fault(switchsim.Fault{Kind: "answer", Services: []string{"new"}, HTTPStatus: 503, Count: 2})
+		r.Fault(switchsim.Fault{Kind: "answer", Services: []string{"new"}, HTTPStatus: 503, Reason: "Overload", Count: 2})
 		if reply := r.Reply(r.Request(q), 5*time.Second); reply.GetDone().Result != fsmpb.OutcomeResult_DONE {
 			t.Errorf("the response is %v", reply)
 		}

@@ -16,5 +16,5 @@
 // This package itself carries out the clients' requests (execute.go), and finds what events have failed to
 // report (audits.go, services.go).
 //
-// The package never chooses a link, decides what is monitored, or repeats a request that may have been carried out.
+// The package never chooses a link, decides what is monitored, or repeats a step that could take effect twice.
 package xsilink

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/xsiviews"
 	"github.com/holdline/holdline/transport/xsi"
 )
@@ -20,7 +21,7 @@ func (r *request) atQueue() act {
 	case fsmpb.Service_CLEAR_CALL:
 		device = r.queueOf(r.First.GetCall())
 	case fsmpb.Service_CLEAR_CONNECTION:
-		if device != "" && r.users.DN(device) == "" { // an external caller
+		if r.isExternalCaller(device) {
 			device = r.queueOf(r.First.Call)
 		}
 	case fsmpb.Service_DEFLECT_CALL, fsmpb.Service_SINGLE_STEP_TRANSFER:
@@ -47,6 +48,17 @@ func (r *request) atQueue() act {
 			return r.conn.Client.ACD(user).BlindTransfer(ctx, id, r.Request.Destination)
 		}
 	}
+}
+
+// isExternalCaller reports whether a device of the request's call is no DN, and is not the phone to which a queue
+// offers that call.
+func (r *request) isExternalCaller(device string) bool {
+	if device == "" || r.users.DN(device) != "" {
+		return false
+	}
+	return !slices.ContainsFunc(r.liveCall(r.First.Call).Parties, func(p driver.Party) bool {
+		return p.Device == device && p.State == fsmpb.ConnectionState_ALERTING
+	})
 }
 
 // queueOf is the queue or route point at which a call's only talking party waits; empty if there is none.

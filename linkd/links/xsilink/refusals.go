@@ -27,6 +27,12 @@ func (e *rejection) Error() string { return fmt.Sprint("not sent: ", e.outcome.G
 
 func reject(category, value string) error { return &rejection{outcome: refuse(category, value)} }
 
+// hadNoEffect reports whether a step that has failed surely changed nothing at the switch.
+func hadNoEffect(err error) bool {
+	_, isRejection := errors.AsType[*rejection](err)
+	return isRejection || xsi.NotObeyed(err)
+}
+
 // refusal translates the server's refusal into a CSTAErrorCode (ECMA-323).
 func (r *request) refusal(err error) (category, value string) {
 	status, _ := errors.AsType[*xsi.StatusError](err)

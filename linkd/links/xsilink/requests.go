@@ -3,6 +3,7 @@ package xsilink
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -33,8 +34,8 @@ type request struct {
 	user   xsi.User
 	// first and second are the halves of the order's connections.
 	first, second xsiviews.Half
-	// inConference is true if first is in a conference that the device controls.
-	inConference bool
+	// inConference is true if first is in a conference that the device controls, and secondInConference if second is.
+	inConference, secondInConference bool
 }
 
 // act carries out a request, and completes its result.
@@ -43,8 +44,8 @@ type act func(*request, context.Context) error
 // onCall are the requests about one call, onCalls those about an active call and a held one.
 var (
 	onCall = map[fsmpb.Service]act{
-		fsmpb.Service_ANSWER_CALL:            func(r *request, ctx context.Context) error { return r.user.Talk(ctx, r.first.ID) },
-		fsmpb.Service_RETRIEVE_CALL:          (*request).talk,
+		fsmpb.Service_ANSWER_CALL:            (*request).answer,
+		fsmpb.Service_RETRIEVE_CALL:          (*request).retrieve,
 		fsmpb.Service_HOLD_CALL:              (*request).hold,
 		fsmpb.Service_CLEAR_CONNECTION:       (*request).clear,
 		fsmpb.Service_CLEAR_CALL:             (*request).clear,
@@ -62,7 +63,7 @@ var (
 	}
 	onCalls = map[fsmpb.Service]act{
 		fsmpb.Service_ALTERNATE_CALL: func(r *request, ctx context.Context) error { return r.aside(ctx, (*request).talkToSecond) },
-		fsmpb.Service_RECONNECT_CALL: func(r *request, ctx context.Context) error { return r.user.Reconnect(ctx, r.second.ID) },
+		fsmpb.Service_RECONNECT_CALL: (*request).reconnect,
 		fsmpb.Service_TRANSFER_CALL: func(r *request, ctx context.Context) error {
 			return r.user.ConsultTransfer(ctx, r.second.ID, r.first.ID)
 		},
@@ -104,7 +105,10 @@ func (r *request) callControl(ctx context.Context) (act, *fsmpb.Outcome) {
 	case err != nil:
 		return nil, refuse("operation", "invalidConnectionID")
 	}
-	r.conn.InTurn(func() { r.inConference = r.views.InConference(r.device, r.first) })
+	r.conn.InTurn(func() {
+		r.inConference = r.views.InConference(r.device, r.first)
+		r.secondInConference = r.views.InConference(r.device, r.second)
+	})
 	a := onCall[r.Request.Service]
 	if a == nil && r.Second != nil {
 		a = onCalls[r.Request.Service]
@@ -123,7 +127,7 @@ func (r *request) chooseConnection() {
 	case service == fsmpb.Service_CLEAR_CALL && r.First.Device == "":
 		r.First = &fsmpb.SwitchConn{Call: r.First.Call, Device: r.views.Owner(r.First.Call)}
 	case service == fsmpb.Service_CLEAR_CONNECTION:
-		if controller, leg, ok := r.views.ConferenceLeg(r.First.Device); ok {
+		if controller, leg, ok := r.views.ConferenceLeg(r.First); ok {
 			r.First = &fsmpb.SwitchConn{Call: leg.Tracking, Device: controller}
 			r.first = leg // the controller's halves can share a tracking ID
 		}
@@ -147,19 +151,28 @@ func (r *request) by(device string) { r.device, r.user = device, r.userAt(device
 // find returns the half of a connection. It queries the server if the view lacks it.
 func (r *request) find(ctx context.Context, x *fsmpb.SwitchConn) (h xsiviews.Half, err error) {
 	var known bool
-	r.conn.InTurn(func() { h, known = r.views.Find(x) })
+	var ids []string
+	r.conn.InTurn(func() {
+		h, known = r.views.Find(x)
+		ids = r.views.TrackingIDs(x.Call)
+	})
 	if known {
 		return h, nil
 	}
 	r.looked = true
-	calls, err := r.callsOf(ctx, x.Device)
+	return r.queryHalf(ctx, x.Device, ids...)
+}
+
+// queryHalf queries a station's half with one of some tracking IDs, and prefers the earlier ones.
+func (r *request) queryHalf(ctx context.Context, station string, ids ...string) (xsiviews.Half, error) {
+	calls, err := r.callsOf(ctx, station)
 	if err != nil {
-		return h, err
+		return xsiviews.Half{}, err
 	}
-	for _, call := range calls {
-		if call.ExtTrackingID == x.Call || len(calls) == 1 {
-			return xsiviews.HalfOf(call), nil
+	for _, id := range ids {
+		if i := slices.IndexFunc(calls, func(c *xsi.Call) bool { return c.ExtTrackingID == id }); i >= 0 {
+			return xsiviews.HalfOf(calls[i]), nil
 		}
 	}
-	return h, xsi.ErrNotFound
+	return xsiviews.Half{}, xsi.ErrNotFound
 }

@@ -6,9 +6,8 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// A 503 or 429 is taken to show that the XSP has not carried out the request. That is an inference: a proxy could send
-// a 503 after forwarding it. All nodes share one login, and thus any limit on its rate, so such a step of a client's
-// request is sent again within the client's deadline. No other failure permits that.
+// All nodes share one login, and thus any limit on its rate. So a step that meets an overload is sent again within the
+// client's deadline, unless it could then be carried out twice (xsi.WithResend). No other failure permits that.
 
 const (
 	// minResendPause applies if the back-off has already ended.

@@ -105,9 +105,9 @@ func TestHalfDoneRequestIsUndoneAndCountsAsWritten(t *testing.T) {
 		refusals  map[string][]int
 		interrupt func(*actionRig)
 	}{
-		"the link ends":           {map[string][]int{"new": {503}}, func(r *actionRig) { r.c.End(driver.ErrSilent) }},
-		"the request expires":     {map[string][]int{"new": {503}}, expire},
-		"the undo is refused too": {map[string][]int{"new": {503}, "Talk": {503}}, expire},
+		"the link ends":           {map[string][]int{"new": {429}}, func(r *actionRig) { r.c.End(driver.ErrSilent) }},
+		"the request expires":     {map[string][]int{"new": {429}}, expire},
+		"the undo is refused too": {map[string][]int{"new": {429}, "Talk": {429}}, expire},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withActions(t, c.refusals, func(r *actionRig) {
@@ -138,7 +138,7 @@ func TestRejectedStepKeepsItsErrorOnlyIfTheRestIsUndone(t *testing.T) {
 }
 
 func TestResendsKeepTheOrderOfADevicesRequests(t *testing.T) {
-	withActions(t, map[string][]int{"TransmitDTMF1": {503, 503}}, func(r *actionRig) {
+	withActions(t, map[string][]int{"TransmitDTMF1": {429, 429}}, func(r *actionRig) {
 		var results []<-chan error
 		for _, digit := range "12345" {
 			results = append(results, r.execute(fsmpb.Service_GENERATE_DIGITS, string(digit)))

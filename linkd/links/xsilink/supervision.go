@@ -8,7 +8,6 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/xsiviews"
 	"github.com/holdline/holdline/linkd/links/internal/xsp"
-	"github.com/holdline/holdline/transport/xsi"
 )
 
 // Requests to record and to listen in.
@@ -30,8 +29,11 @@ func (r *request) listen(ctx context.Context) error {
 	r.conn.InTurn(func() {
 		r.views.ExpectSupervisor(r.device, cmp.Or(r.users.DN(r.Request.Destination), r.Request.Destination))
 	})
-	_, err := begin(ctx, r.users.AgentID(r.device))
-	if xsi.NotObeyed(err) {
+	err := r.sendIf(ctx, r.isStillActive, func(ctx context.Context) error {
+		_, err := begin(ctx, r.users.AgentID(r.device))
+		return err
+	})
+	if hadNoEffect(err) {
 		r.conn.InTurn(func() { r.views.ExpectSupervisor(r.device, "") })
 	}
 	return err

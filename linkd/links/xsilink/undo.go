@@ -2,6 +2,7 @@ package xsilink
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/holdline/holdline/linkd/links/internal/xsp"
@@ -34,7 +35,9 @@ func (r *request) undo(ctx context.Context, steps act) error {
 }
 
 // isHalfDone reports whether a request that has failed with err must count as written. That is so once a step has
-// succeeded, unless the server has rejected a later one for good and the undo has succeeded too.
+// succeeded, unless a later one was rejected for good and the undo has succeeded too.
 func (r *request) isHalfDone(err error) bool {
-	return r.changed.Load() && (!r.undone || !xsp.Refused(err))
+	no, isRejection := errors.AsType[*rejection](err)
+	isFinal := xsp.Refused(err) || isRejection && no.outcome != nil
+	return r.changed.Load() && (!r.undone || !isFinal)
 }

@@ -64,6 +64,10 @@ func forbidden(summary string) error  { return &refusal{http.StatusForbidden, co
 func notFound(summary string) error   { return &refusal{http.StatusNotFound, codeOther, summary} }
 func badRequest(summary string) error { return &refusal{http.StatusBadRequest, codeOther, summary} }
 
+func unavailable(summary string) *refusal {
+	return &refusal{http.StatusServiceUnavailable, codeOther, summary}
+}
+
 var (
 	errNoSet          = &refusal{http.StatusForbidden, codeSetGone, "Channel set not found."}
 	errNoSubscription = &refusal{http.StatusForbidden, codeSubscriptionGone, "Subscription not found."}
@@ -97,7 +101,7 @@ func (x *xsp) answer(r *http.Request, body []byte) reply {
 	}
 	if q.m.Now.Before(x.detached) && q.service != "heartbeat" {
 		f.counts.Injected++
-		return reply{status: http.StatusServiceUnavailable}
+		return unavailable("No application server is available.").reply()
 	}
 	if !f.lets(r) {
 		f.counts.Unauthorized++
@@ -110,7 +114,9 @@ func (x *xsp) answer(r *http.Request, body []byte) reply {
 	free := q.service == "heartbeat" || q.service == "eventresponse" // too many for limits and the log
 	if !free && !f.budget.spend(f.opt.Rate, q.m.Now) {
 		f.counts.Overloaded++
-		return reply{status: http.StatusServiceUnavailable, header: map[string]string{"Retry-After": "1"}}
+		a := unavailable("The server is overloaded.").reply()
+		a.header = map[string]string{"Retry-After": "1"}
+		return a
 	}
 	f.s.Record(q.log, !free)
 	err := serve(q)
@@ -126,9 +132,13 @@ func (x *xsp) answer(r *http.Request, body []byte) reply {
 	return q.reply
 }
 
-// ruled is the answer that a fault gives.
+// ruled is the response that a fault gives. It has no body, as a proxy's, unless the fault has a reason.
 func ruled(rule *host.Rule, r *http.Request) reply {
-	a := reply{status: rule.HTTPStatus, header: map[string]string{}}
+	a := reply{status: rule.HTTPStatus}
+	if rule.Reason != "" {
+		a = (&refusal{rule.HTTPStatus, codeOther, rule.Reason}).reply()
+	}
+	a.header = make(map[string]string)
 	if rule.RetryAfter > 0 {
 		a.header["Retry-After"] = strconv.Itoa(rule.RetryAfter)
 	}

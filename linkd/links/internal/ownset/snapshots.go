@@ -148,12 +148,12 @@ func (s *Set) refresh(ctx context.Context, class driver.Class, sub *subscription
 }
 
 // mayHaveSucceeded reports whether the server may have carried out a request that failed: the response
-// was lost, is late, or is a gateway's.
+// was lost, is late, or is a gateway's. Any overload counts as a refusal, or each would bar its user's fences.
 func mayHaveSucceeded(err error) bool {
 	_, wasAttempted := errors.AsType[*xsi.RequestError](err)
 	_, hasStatus := errors.AsType[*xsi.StatusError](err)
 	if wasAttempted || hasStatus {
-		return !xsi.NotObeyed(err)
+		return !xsi.NotObeyed(err) && !errors.Is(err, xsi.ErrOverload)
 	}
 	return errors.Is(err, xsp.ErrNoResponse)
 }

@@ -82,29 +82,31 @@ func (vs *Views) Agent(device string) (signedIn, known bool) {
 	return v.agent != nil, v.agentKnown
 }
 
-// Find returns the half of a connection. A party of a conference may have it under another tracking ID.
+// TrackingIDs returns a tracking ID, and the others that the state's call with that ID has or had.
+func (vs *Views) TrackingIDs(tracking string) []string {
+	return append([]string{tracking}, vs.liveCall(tracking).Tracking...)
+}
+
+// Find returns the half of a connection. After a transfer, in a conference and at a supervisor, that may have another
+// of the call's tracking IDs. It never returns the half of another call.
 func (vs *Views) Find(x *fsmpb.SwitchConn) (Half, bool) {
-	v := vs.peek(x.Device)
-	if list := v.of(x.Call); len(list) > 0 {
-		return list[0].copy(), true
-	}
-	if h := v.known(v.conference); h != nil {
-		return h.copy(), true
-	}
-	live := v.live()
-	if i := slices.IndexFunc(live, func(h *half) bool { return h.goesBy(x.Call) }); i >= 0 {
-		return live[i].copy(), true
-	}
-	if len(live) == 1 && !v.hasLeft(x.Call) && vs.mayBe(live[0], x.Call) {
-		return live[0].copy(), true
+	v, ids := vs.peek(x.Device), vs.TrackingIDs(x.Call)
+	for _, matches := range []func(*half) bool{
+		func(h *half) bool { return h.tracking == x.Call },
+		func(h *half) bool { return v.conference.has(h.id) && h.isIn(ids) },
+		func(h *half) bool { return h.isIn(ids) },
+	} {
+		live := v.live()
+		if i := slices.IndexFunc(live, matches); i >= 0 {
+			return live[i].copy(), true
+		}
 	}
 	return Half{}, false
 }
 
-// mayBe reports whether a half can belong to a call: the state does not know it as another one.
-func (vs *Views) mayBe(h *half, tracking string) bool {
-	known := vs.liveCall(h.tracking).Tracking
-	return len(known) == 0 || slices.Contains(known, tracking)
+// isIn reports whether a half belongs to the call with some tracking IDs, as a party or as its supervisor.
+func (h *half) isIn(ids []string) bool {
+	return h.goesBy(ids...) || h.supervises != "" && slices.Contains(ids, h.supervises)
 }
 
 // InConference reports whether a half is in a conference that its device controls.
@@ -145,15 +147,16 @@ func (vs *Views) Owner(tracking string) (owner string) {
 	return owner
 }
 
-// ConferenceLeg returns the controller's half that connects a party to a conference, if that party has no live
-// half of its own.
-func (vs *Views) ConferenceLeg(party string) (controller string, leg Half, found bool) {
-	if len(vs.peek(party).live()) > 0 {
+// ConferenceLeg returns the controller's half for a connection in a conference, if that connection's party has no
+// live half of its own. The same number can be a party of several conferences.
+func (vs *Views) ConferenceLeg(x *fsmpb.SwitchConn) (controller string, leg Half, found bool) {
+	if len(vs.peek(x.Device).live()) > 0 {
 		return "", Half{}, false
 	}
+	ids := vs.TrackingIDs(x.Call)
 	for device, v := range vs.byDevice {
 		for _, h := range v.live() {
-			if h.far == party && v.conference.has(h.id) {
+			if h.far == x.Device && v.conference.has(h.id) && h.isIn(ids) {
 				return device, h.copy(), true
 			}
 		}
