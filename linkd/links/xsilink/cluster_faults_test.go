@@ -183,7 +183,7 @@ func TestBroadWorksLastEventLost(t *testing.T) {
 			d, _ := v.Device("sw", "6000")
 			return len(d.Calls) > 0
 		}
-		time.Sleep(5 * time.Second)
+		time.Sleep(time.Second)
 		if !stuck(r.State()) {
 			t.Fatal("the event by which the call left the route point wasn't lost")
 		}

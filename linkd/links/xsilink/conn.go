@@ -64,10 +64,13 @@ func (c *Conn) Watch(device string, done func(answered bool)) {
 // subscribe is xsisubs.Table.Subscribe, and also finds the settings of a device that was not monitored.
 func (c *Conn) subscribe(ctx context.Context, device string) *fsmpb.Fact {
 	l := c.link
-	wasWatched := c.Watches(device)
+	wasWatched, hadEvents := c.Watches(device), l.state.Last(device).Subscription != ""
 	fact := l.subs.Subscribe(ctx, device)
 	if wasWatched {
 		return fact
+	}
+	if fact.GetMonitor().GetIncomplete() && hadEvents {
+		c.InTurn(func() { c.intake.NoteLoss(device) })
 	}
 	// No snapshot shows that the last events of a package with its own subscription were lost.
 	if fact.GetMonitor().GetIncomplete() || !l.subs.IsCombined(device) {

@@ -123,17 +123,23 @@ func TestPickupNeedsNoSnapshotInAnyOrder(t *testing.T) {
 	for name, script := range pickupScripts {
 		for _, caller := range []string{"+555", "1000"} {
 			t.Run(name+" from "+caller, func(t *testing.T) {
-				for seed := range uint64(20) {
+				for seed := range uint64(40) {
 					events := interleave(pickupEvents(caller, script), rand.New(rand.NewPCG(seed, 0)))
-					synctest.Test(t, func(t *testing.T) { checkPickup(t, caller, events, time.Duration(seed%2)*time.Second) })
+					// Only level 18 has no gap if users are further apart than the wait for a certain cause.
+					level, interval := uint32(fsm.MaxLevel), time.Duration(seed%2)*xsiintake.CertainWait/8
+					if seed%4 == 3 {
+						level, interval = 18, time.Second
+					}
+					synctest.Test(t, func(t *testing.T) { checkPickup(t, caller, events, level, interval) })
 				}
 			})
 		}
 	}
 }
 
-func checkPickup(t *testing.T, caller string, events []userEvent, interval time.Duration) {
+func checkPickup(t *testing.T, caller string, events []userEvent, level uint32, interval time.Duration) {
 	r := newPickupRig(t)
+	r.state.FeatureLevel = level
 	r.play(pickupEvents(caller, ringingCall), 0)
 	received := r.play(events, interval)
 	r.want(r.describe(), "[["+caller+":CONNECTED 1002:CONNECTED]] doubts 0")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/ownset"
+	"github.com/holdline/holdline/linkd/links/internal/xsiintake"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -69,7 +70,7 @@ func TestEarlySnapshotOfTheOwnSetSpansNewerCalls(t *testing.T) {
 		mark, arrival := new(ownset.Mark), r.Last()
 		r.feed(ownset.Item{Kind: ownset.Early, Device: "1000", Mark: mark})
 		r.feed(item("1001", told(xsi.CallReceived, call("b1", "t1", xsi.Terminator, xsi.CallAlerting, "1000")), nil))
-		synctest.Sleep(time.Second)
+		synctest.Sleep(xsiintake.CertainWait)
 		r.feed(item("1000", &xsi.CallSnapshot{Type: xsi.CallSubscriptionResync}, mark))
 		i := slices.IndexFunc(r.Facts, func(f *fsmpb.Fact) bool { return f.GetDeviceSnapshot() != nil })
 		if i < 1 || r.Facts[i].GetDeviceSnapshot().Began != arrival {

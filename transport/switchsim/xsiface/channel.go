@@ -14,7 +14,8 @@ import (
 type set struct {
 	id, owner, application string
 	channels               []*channel
-	pending                []*message // that no channel takes now, oldest first
+	pending                []*message              // that no channel takes now, oldest first
+	lags                   map[*user]time.Duration // with Options.Spread
 }
 
 // A channel is an open event channel: one streamed response of one XSP.
@@ -58,7 +59,7 @@ func (x *channels) add(c *channel, setID, application string) error {
 		}
 	}
 	if s == nil {
-		s = &set{id: setID, owner: opt.User, application: application}
+		s = &set{id: setID, owner: opt.User, application: application, lags: make(map[*user]time.Duration)}
 		x.sets[setID] = s
 	}
 	c.id, c.set, c.beaten, c.out = x.f.uuid(), s, now, make(chan string, x.f.s.QueueFrames)

@@ -11,6 +11,20 @@ import (
 // maxDelay bounds the delay of a subscription's events with Options.LeastHelpful.
 const maxDelay = 20 * time.Millisecond
 
+// drawDelay returns the delay of a new subscription. A user's subscriptions in one set share their part of Options.Spread.
+func (x *subscriptions) drawDelay(s *subscription) time.Duration {
+	opt, rng := &x.f.opt, x.f.rng
+	delay, isDrawn := s.set.lags[s.user]
+	if opt.Spread > 0 && !isDrawn {
+		delay = time.Duration(rng.Int64N(int64(opt.Spread)))
+		s.set.lags[s.user] = delay
+	}
+	if opt.LeastHelpful {
+		delay += time.Duration(rng.Int64N(int64(maxDelay)))
+	}
+	return delay
+}
+
 // delay sends an event after its subscription's delay. The subscription's events keep their order.
 func (x *messages) delay(m *message) {
 	s := m.sub

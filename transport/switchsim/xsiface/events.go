@@ -15,6 +15,15 @@ type book struct {
 	tell     func(u *user, kind string, body func(w *writer))
 	sessions sessions
 	hit      func(fault string) bool
+	// listsRedirections is true if a diverted call names the user that it comes from. diversion is the latest one.
+	listsRedirections bool
+	diversion         diversion
+}
+
+// diversion is a call's redirection from one user to another device.
+type diversion struct {
+	call             model.CallID
+	from, to, reason string
 }
 
 // sessions are the IDs that BroadWorks gives.
@@ -135,6 +144,9 @@ func (b *book) delivered(ev *model.Event) {
 	u.notice()
 	h := b.begin(u, ev, terminator, b.farOf(ev, ev.Device))
 	h.state = alerting
+	if d := b.diversion; b.listsRedirections && d.call == ev.Conn.Call && d.to == ev.Device {
+		h.diversion = &d
+	}
 	q := b.queueOf(ev.Conn.Call)
 	if q == nil || !ev.ACD {
 		b.tellCall(u, "CallReceivedEvent", h)

@@ -40,7 +40,7 @@ func New(s *host.Switch, opt Options) *Face {
 	f.messages = messages{f: f, waiting: map[string]*message{}, answered: model.NewRing[string](answeredLimit), isAnswered: map[string]bool{}}
 	f.controllers = controllers{states: map[string]string{}, tell: f.tellRoutePoints}
 	f.book = book{
-		users: &users, tell: f.subscriptions.tell, sessions: sessions{
+		listsRedirections: f.opt.Spread > 0, users: &users, tell: f.subscriptions.tell, sessions: sessions{
 			tracking: map[model.CallID]string{}, began: model.NewRing[SessionTruth](model.EndedLimit),
 		},
 		hit: f.hit,

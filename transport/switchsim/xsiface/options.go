@@ -60,6 +60,9 @@ type Options struct {
 	//   - A new or refreshed subscription repeats the events of do not disturb and forwarding.
 	//   - A list of packages replaces the login's earlier list for that user, even one of another application.
 	LeastHelpful bool
+	// Spread delays each user's events by a time of its own, up to this one. Each channel set has other delays. BroadWorks
+	// promises no order between users. A diverted call then lists its redirection, which alone shows that order. Default 0.
+	Spread time.Duration
 	// ListsLeading has a set's list name only the channels of the first priority. What BroadWorks lists isn't known.
 	ListsLeading bool
 	// Release is the major release. Before 23 a subscription has one event package. Default 24.
@@ -81,6 +84,7 @@ func (o *Options) SetDefaults() error {
 		model.BadIf(o.Release < 0, "xsi release is %d, want a major release such as 22", o.Release),
 		model.BadIf(o.MaxSubscriptions < 0, "xsi limit on subscriptions is %d, want 1 or more", o.MaxSubscriptions),
 		model.BadIf(o.Rate < 0, "xsi rate is %g, want 0 or more requests per second", o.Rate),
+		model.BadIf(o.Spread < 0, "xsi spread is %v, want 0 or more", o.Spread),
 		model.BadIf(!o.Cut.Valid(), "cut is %q, want whole or anywhere", o.Cut),
 	)
 }

@@ -52,9 +52,10 @@ func (b *book) diverted(u *user, ev *model.Event) {
 		}
 		return
 	}
+	b.diversion = diversion{c, ev.Device, ev.NewDestination, cmp.Or(redirectReasons[ev.Cause], "deflection")}
 	halves := u.in(c)
 	for _, h := range halves {
-		h.detach(ev.At, ev.NewDestination, cmp.Or(redirectReasons[ev.Cause], "deflection"))
+		h.detach(ev.At, ev.NewDestination, b.diversion.reason)
 	}
 	b.tellRedirected(u, halves)
 	for other := range b.others(ev, ev.Device) {

@@ -24,7 +24,7 @@ type subscription struct {
 	expiry                 *model.Timer
 	first                  *message      // not yet answered; with OneByOne
 	behind                 []*message    // that wait until it is
-	delay                  time.Duration // of each event; with LeastHelpful
+	delay                  time.Duration // of each event; with LeastHelpful or Spread
 	delayed                []*message
 	lostLast               bool // its last event has vanished, which no later number has shown
 }
@@ -107,9 +107,7 @@ func (x *subscriptions) add(s *subscription) error {
 		return forbidden("Too many subscriptions.")
 	}
 	s.id, s.owner = x.f.uuid(), x.f.opt.User
-	if x.f.opt.LeastHelpful {
-		s.delay = time.Duration(x.f.rng.Int64N(int64(maxDelay)))
-	}
+	s.delay = x.drawDelay(s)
 	x.byID[s.id] = s
 	x.about[s.user] = append(x.about[s.user], s)
 	x.f.counts.Subscribed++

@@ -63,6 +63,7 @@ type half struct {
 	releasedBy   string
 	releaseCause string
 	redirectTo   string
+	diversion    *diversion // that has brought the call; nil: none is listed
 	redirectWhy  string
 	recording    model.Recording
 	recorded     bool // now or earlier

@@ -128,6 +128,14 @@ func (x *users) call(w *writer, u *user, h *half) {
 	}
 	w.text("releasingParty", h.releasedBy)
 	x.party(w, "remoteParty", h.far)
+	if d := h.diversion; d != nil {
+		w.within("redirections", func() {
+			w.within("redirection", func() {
+				x.party(w, "party", d.from)
+				w.text("reason", d.reason)
+			})
+		})
+	}
 	if h.redirectWhy != "" {
 		redirect(w, h.redirectTo, h.redirectWhy, h.detached)
 	}

@@ -196,6 +196,7 @@ func (s *sequencer) dropOutsider(c *count, a *arrival) {
 // reportDropped reports the loss of events outside the count.
 func (s *sequencer) reportDropped(c *count) {
 	s.requestSnapshot(driver.MissedFact(c.stream.Device, "events arrived too late"))
+	s.intake.NoteLoss(c.stream.Device)
 }
 
 // requestSnapshot proposes the fact of dropped events, which requests a snapshot. No request is sent while another

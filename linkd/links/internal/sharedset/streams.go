@@ -75,6 +75,7 @@ func (s *sequencer) countOf(a *arrival) *count {
 	isFirst := old == nil || old.inherited
 	if isFirst && s.hasUnreportedGap(a) {
 		s.conn.Tell(driver.MissedFact(a.Device, "the subscription of device "+a.Device+" was replaced"))
+		s.intake.NoteLoss(a.Device)
 	}
 	c := newCount(a.Stream, xsiviews.Position{Subscription: a.Subscription, Last: s.startOf(a)})
 	s.counts[a.Stream] = c

@@ -14,6 +14,7 @@ func (in *Intake) mapEvent(e *Event) {
 	e.phase = finished
 	failover := in.observe(e)
 	in.prepareViews(e)
+	expected := in.takeOverdue(e)
 	facts := in.views.Map(e.Device, e.Data)
 	var snapshot *fsmpb.DeviceSnapshot
 	if len(facts) > 0 {
@@ -25,6 +26,7 @@ func (in *Intake) mapEvent(e *Event) {
 	in.views.SetPosition(e.Stream, e.Position)
 	in.propose(e, facts)
 	in.requestSnapshots(e, failover)
+	in.reportCauses(e, expected)
 	if snapshot != nil {
 		in.o.Subs.SnapshotMapped(e.Device)
 	}

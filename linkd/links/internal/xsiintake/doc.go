@@ -7,6 +7,8 @@
 //	signs.go       It may show that an Application Server has failed over.
 //	commit.go      Package xsiviews maps it, and its facts go to the Raft log with the changed notes.
 //
+// If a cause arrives after its effect, or is lost in another device's gap, clients receive a report (latecauses.go).
+//
 // While a source adds a backlog, waits are measured by the events' times of arrival (replay.go).
 //
 // Every method must be called in the connection's turn (driver.Facts.InTurn).

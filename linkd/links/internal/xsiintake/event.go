@@ -44,6 +44,12 @@ type Event struct {
 	phase phase
 	// blockedAt is where the wait for its cause began; nil: it has not waited.
 	blockedAt *commitMark
+	// queuedAt is where it was added; nil: it was mapped at once, or the server does not wait for commits.
+	queuedAt *commitMark
+	// causes are those that were missing when it was last examined.
+	causes []xsiviews.Cause
+	// lostCauseAt is a device whose gap may hide one of its causes, or "".
+	lostCauseAt string
 	// recheckAt is when a timer next checks that wait.
 	recheckAt time.Time
 }

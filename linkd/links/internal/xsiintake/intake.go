@@ -34,8 +34,13 @@ type Intake struct {
 
 	// claimedAt is when the connection became the active link; zero: it never has.
 	claimedAt time.Time
-	// blocked has the streams whose next events wait for their causes.
+	// blocked has the streams whose next events wait for their causes, and queues has the same by stream.
 	blocked []*queue
+	queues  map[xsiviews.Stream]*queue
+	// overdue has the causes that effects no longer wait for, by the device that owes them.
+	overdue map[string][]overdueCause
+	// losses has the time at which each device's last gap began or ended.
+	losses map[string]time.Time
 	// lastCommits follows each device's last mapped event, if the server waits for its commit.
 	lastCommits map[string]*commitMark
 	// replayAt is the arrival of the event that is being replayed; zero: there is no replay.
@@ -46,7 +51,10 @@ type Intake struct {
 
 // New returns an Intake that awaits Claim.
 func New(o Options) *Intake {
-	return &Intake{o: o, conn: o.Conn, views: o.Views, lastCommits: make(map[string]*commitMark)}
+	return &Intake{
+		o: o, conn: o.Conn, views: o.Views, queues: make(map[xsiviews.Stream]*queue), lastCommits: make(map[string]*commitMark),
+		overdue: make(map[string][]overdueCause), losses: make(map[string]time.Time),
+	}
 }
 
 // Claim restores the views from the state's notes. It must precede the first item.
@@ -79,6 +87,11 @@ func (in *Intake) Add(events ...*Event) {
 		in.enqueue(e)
 	}
 	in.Unblock()
+	for _, e := range events {
+		if e.phase == waiting && e.Settled != nil && in.conn.Sink != nil {
+			e.queuedAt = in.markCommit()
+		}
+	}
 }
 
 // Force maps a stream's next event at once, after its waiting ones.
@@ -107,6 +120,7 @@ func (in *Intake) Gap(s xsiviews.Stream) {
 
 func (in *Intake) noteGap(device string) {
 	in.views.NoteGap(device)
+	in.NoteLoss(device)
 	in.o.QueryServices(device)
 }
 
@@ -119,6 +133,7 @@ func (in *Intake) NewCount(device string) {
 func (in *Intake) End(device, subscription string) {
 	if in.o.Subs.Is(device, subscription) {
 		in.o.Subs.Ended(device)
+		in.NoteLoss(device)
 	}
 }
 

@@ -38,9 +38,11 @@ func (in *Intake) endWaitsBefore(limit time.Time) {
 	for !in.replayAt.IsZero() && in.conn.Err() == nil {
 		next := limit
 		for _, q := range in.blocked {
-			end := q.events[0].At.Add(CauseWait)
-			if end.After(in.replayAt) && end.Before(next) {
-				next = end
+			for _, wait := range [...]time.Duration{CauseWait, CertainWait, CauseLimit} {
+				end := q.events[0].At.Add(wait)
+				if end.After(in.replayAt) && end.Before(next) {
+					next = end
+				}
 			}
 		}
 		if next.Equal(limit) {

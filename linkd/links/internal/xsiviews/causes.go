@@ -6,151 +6,247 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// BroadWorks orders events only per user, and a failover delays some of them by hundreds of
-// milliseconds. Most changes of a call produce two events: the cause, for the user who acted, and
-// an effect, for the user at the other end. An effect waits until its cause has been mapped, and the
-// user's later events wait behind it. The facts of a call then do not depend on how the users'
-// events were interleaved. This file finds the missing cause, and package xsiintake waits for it.
+// BroadWorks orders events only per user, and can deliver one user's later than another's. Most changes of a call
+// produce two events: the cause, for the user who acted, and an effect, for the user at the other end. An effect waits
+// until its cause has been mapped, and the user's later events wait behind it. The facts of a call then do not depend
+// on how the users' events were interleaved. This file finds the missing causes, and package xsiintake waits for them.
 
-// MissingCause returns the device whose event must precede this one and is still to come, or "".
-func (vs *Views) MissingCause(device string, data xsi.EventData) string {
-	switch e := data.(type) {
+// Certainty is the evidence that a cause is still to come.
+type Certainty uint8
+
+// The values of Certainty, in ascending order.
+const (
+	// NotMissing means that the cause has been mapped, or that there is none.
+	NotMissing Certainty = iota
+	// Unknown means that the device's view is incomplete.
+	Unknown
+	// Possible means that an ordinary call can lack the cause, as when two phones ring together.
+	Possible
+	// Probable means that the device may be no party of the call, as when only its number matches.
+	Probable
+	// Certain means that the device has a half in the call, or that the server names its user by ID.
+	Certain
+)
+
+// Cause is another device's event that must precede an event.
+type Cause struct {
+	Device string
+	// Certainty follows the views, also after the effect has been mapped. It counts as a method of Views.
+	Certainty func() Certainty
+}
+
+// MissingCauses returns the causes of an event that have not been mapped.
+func (vs *Views) MissingCauses(device string, data xsi.EventData) []Cause {
+	e := &effect{Views: vs, device: device}
+	switch d := data.(type) {
 	case *xsi.CallEvent:
-		return vs.missingCauseOfCall(device, e)
+		e.ofCall(d)
 	case *xsi.CallsRedirected: // a consultation rings before it is transferred
-		for _, c := range e.Calls {
-			if far := vs.users.DeviceOf(c.RemoteParty); vs.userHasYetToJoin(far, c.ExtTrackingID) {
-				return far
-			}
+		for _, c := range d.Calls {
+			e.awaitCallee(c.RemoteParty, c.ExtTrackingID)
 		}
 	case *xsi.QueueEvent:
-		return vs.missingCauseOfEntry(device, e.Type, e.Entry.ExtTrackingID, e.Entry.RemoteParty, e.Entry.AnsweringUser)
+		e.ofEntry(d.Type, arrival{tracking: d.Entry.ExtTrackingID, caller: d.Entry.RemoteParty, at: d.Entry.AddTime}, d.Entry.AnsweringUser)
 	case *xsi.RoutePointEvent:
-		return vs.missingCauseOfEntry(device, e.Type, e.Entry.ExtTrackingID, e.Entry.RemoteParty, e.Entry.AnsweringUser)
+		e.ofEntry(d.Type, arrival{tracking: d.Entry.ExtTrackingID, caller: d.Entry.RemoteParty, at: d.Entry.AddTime}, d.Entry.AnsweringUser)
 	}
-	return ""
+	if !vs.gradesCauses() {
+		return level18Causes(e.causes)
+	}
+	return e.causes
 }
 
-// deviceIf returns the device if its event is missing, and otherwise "".
-func deviceIf(device string, missing bool) string {
-	if missing {
-		return device
-	}
-	return ""
+// effect is the search for one event's causes.
+type effect struct {
+	*Views
+	device string
+	causes []Cause
 }
 
-func (vs *Views) missingCauseOfCall(device string, e *xsi.CallEvent) string {
-	call, was := &e.Call, new(half)
-	if v := vs.byDevice[device]; v != nil && v.half(call.CallID) != nil {
-		was = v.half(call.CallID)
+// await adds a cause, if it is missing.
+func (e *effect) await(device string, certainty func() Certainty) {
+	if certainty() != NotMissing {
+		e.causes = append(e.causes, Cause{device, certainty})
 	}
-	tracking, far := call.ExtTrackingID, vs.users.DeviceOf(call.RemoteParty)
-	if ringing := vs.missingCauseOfPickup(was, tracking, far); ringing != "" {
-		return ringing
+}
+
+// awaitChange awaits a change of a user's half in a call. grade returns NotMissing for a half that needs none. A queue
+// keeps a call that rings at an agent, so only a user counts.
+func (e *effect) awaitChange(user, tracking string, grade func(*half) Certainty) {
+	if user != "" && e.users.IsPerson(user) {
+		e.await(user, func() Certainty { return e.gradeHalves(user, tracking, grade) })
 	}
-	toward := func(state ...xsi.CallState) func(*half) bool {
-		return func(h *half) bool { return h.far == device && (len(state) == 0 || slices.Contains(state, h.state)) }
+}
+
+// gradeHalves returns the highest grade among a subscribed device's live halves in a call.
+func (vs *Views) gradeHalves(device, tracking string, grade func(*half) Certainty) (highest Certainty) {
+	for _, h := range vs.peek(device).halves {
+		if h.isLive() && h.goesBy(tracking) {
+			highest = max(highest, grade(h))
+		}
 	}
-	switch e.Type {
+	if highest != NotMissing && !vs.o.Subscribed(device) {
+		return NotMissing
+	}
+	return highest
+}
+
+// certainIf returns Certain or NotMissing.
+func certainIf(isMissing bool) Certainty {
+	if isMissing {
+		return Certain
+	}
+	return NotMissing
+}
+
+func (e *effect) ofCall(event *xsi.CallEvent) {
+	call, was := &event.Call, e.peek(e.device).half(event.Call.CallID)
+	if was == nil {
+		was = new(half)
+	}
+	tracking, far := call.ExtTrackingID, e.users.DeviceOf(call.RemoteParty)
+	if e.awaitPickup(was, tracking, far); len(e.causes) > 0 {
+		return
+	}
+	switch event.Type {
 	case xsi.CallReceived:
-		if call.Personality != xsi.Terminator {
-			return ""
+		if call.Personality == xsi.Terminator {
+			e.ofRinging(call)
 		}
-		offeredBy := ""
-		if call.ACD != nil {
-			offeredBy = vs.users.Device(call.ACD.UserID)
-		}
-		if vs.hasYetToJoin(offeredBy, tracking) {
-			return offeredBy
-		}
-		return vs.missingCauseOfArrival(tracking, far, device, offeredBy)
 	case xsi.CallAnswered:
-		return deviceIf(far, (call.Personality != xsi.Terminator || was.answered) && vs.hasYetToAnswer(far, tracking))
+		if call.Personality != xsi.Terminator || was.answered {
+			e.awaitAnswer(call.RemoteParty, tracking)
+		}
 	case xsi.CallWasHeld:
-		return deviceIf(far, call.State == xsi.CallRemoteHeld && vs.stillHas(far, tracking, toward(xsi.CallActive)))
+		if call.State == xsi.CallRemoteHeld {
+			e.awaitHolder(far, tracking, xsi.CallActive)
+		}
 	case xsi.CallRetrieved:
-		return deviceIf(far, was.state == xsi.CallRemoteHeld && vs.stillHas(far, tracking, toward(xsi.CallHeld)))
+		if was.state == xsi.CallRemoteHeld {
+			e.awaitHolder(far, tracking, xsi.CallHeld)
+		}
 	case xsi.CallTransferred, xsi.CallForwarded:
-		return deviceIf(was.far, was.far != far && vs.stillHas(was.far, was.tracking, toward()))
+		if was.far != far {
+			e.awaitChange(was.far, was.tracking, func(h *half) Certainty { return certainIf(h.far == e.device) })
+		}
 	case xsi.CallWasReleased:
 		if call.ReleasedBy == xsi.RemoteRelease {
-			return deviceIf(far, vs.stillHas(far, tracking, toward()))
+			e.awaitHangUp(far, tracking, was)
+		} else if was.state == xsi.CallAlerting && was.personality == xsi.Originator { // the user has cancelled its call
+			e.awaitCallee(call.RemoteParty, tracking)
 		}
-		cancelled := was.state == xsi.CallAlerting && was.personality == xsi.Originator
-		return deviceIf(far, cancelled && vs.userHasYetToJoin(far, tracking))
 	}
-	return ""
 }
 
-func (vs *Views) missingCauseOfEntry(queue string, typ xsi.EventType, tracking string, caller xsi.Party, agent string) string {
-	far := vs.users.DeviceOf(caller)
+// ofEntry takes an event of a queue or route point. agent is the ID of the user that has answered.
+func (e *effect) ofEntry(typ xsi.EventType, entry arrival, agent string) {
 	switch typ {
 	case xsi.ACDCallAdded, xsi.RoutePointCallAdded:
-		return vs.missingCauseOfArrival(tracking, far, queue)
+		e.ofArrival(entry)
 	case xsi.ACDCallAnsweredByAgent, xsi.RoutePointCallAnsweredByAgent:
-		answering := vs.users.Device(agent)
-		return deviceIf(answering, vs.hasYetToAnswer(answering, tracking))
+		answering := e.users.Device(agent)
+		e.awaitUser(answering, entry.tracking, Certain)
+		e.awaitChange(answering, entry.tracking, unanswered)
 	case xsi.ACDCallAbandoned, xsi.RoutePointCallAbandoned:
-		return deviceIf(far, vs.stillHas(far, tracking, func(*half) bool { return true }))
+		e.awaitChange(e.users.DeviceOf(entry.caller), entry.tracking, func(*half) Certainty { return Certain })
 	}
-	return ""
 }
 
-// missingCauseOfArrival returns the caller if it has not dialled yet, or else the user or queue that
-// the call has not left yet. stay lists the devices that need not leave.
-func (vs *Views) missingCauseOfArrival(tracking, caller string, stay ...string) string {
-	if vs.userHasYetToJoin(caller, tracking) {
-		return caller
+func (e *effect) awaitAnswer(callee xsi.Party, tracking string) {
+	e.awaitCallee(callee, tracking)
+	e.awaitChange(e.users.DeviceOf(callee), tracking, unanswered)
+}
+
+// unanswered grades the evidence that a half's answer is still to come.
+func unanswered(h *half) Certainty {
+	switch {
+	case h.personality != xsi.Terminator || h.answered:
+		return NotMissing
+	case h.state != xsi.CallAlerting:
+		return Possible
 	}
-	for _, p := range vs.liveCall(tracking).Parties {
-		if !slices.Contains(stay, p.Device) && vs.hasYetToLeave(p.Device, tracking, caller) {
-			return p.Device
+	return Certain
+}
+
+// awaitHolder awaits the hold or retrieval that ends a state of the far end's half.
+func (e *effect) awaitHolder(far, tracking string, before xsi.CallState) {
+	e.awaitChange(far, tracking, func(h *half) Certainty {
+		switch {
+		case h.far != e.device:
+			return NotMissing
+		case h.state == xsi.CallAlerting && e.gradesCauses(): // its events have not even reached the answer
+			return Certain
+		case h.state != before:
+			return NotMissing
+		case e.history.of(far, h).unechoed > 0: // the far end is ahead, and has returned to that state
+			return Possible
+		case e.peek(far).conference.has(h.id): // its events can be about the conference instead
+			return Possible
+		}
+		return Certain
+	})
+}
+
+// awaitHangUp awaits the far end's release. was is the half that it has ended.
+func (e *effect) awaitHangUp(far, tracking string, was *half) {
+	e.awaitChange(far, tracking, func(h *half) Certainty {
+		switch {
+		case h.far != e.device:
+			return NotMissing
+		case was.detached, was.rings() && h.state != xsi.CallAlerting: // the caller goes on with another phone
+			return Possible
+		}
+		return Certain
+	})
+}
+
+// awaitCallee awaits a called party's first event.
+func (e *effect) awaitCallee(callee xsi.Party, tracking string) {
+	certainty := certaintyOf(callee)
+	switch {
+	case slices.ContainsFunc(e.peek(e.device).halves, func(h *half) bool { return h.supervises != "" }):
+		certainty = Possible // the far end of a supervisor's leg keeps the half that it has
+	case !slices.Contains(e.users.PersonPackages(), xsi.PackageAdvancedCall):
+		certainty = Probable // no other package reports a call that a service forwards or rejects at once (§4.7.1.1.3)
+	}
+	e.awaitUser(e.users.DeviceOf(callee), tracking, certainty)
+}
+
+// certaintyOf grades the evidence that a party is the user whose device it matches.
+func certaintyOf(p xsi.Party) Certainty {
+	if p.UserID != "" {
+		return Certain
+	}
+	return Probable
+}
+
+// awaitUser is awaitJoin for a far end, which may also be a queue that the call never enters.
+func (e *effect) awaitUser(far, tracking string, certainty Certainty) {
+	if far != "" && e.users.IsPerson(far) {
+		e.awaitJoin(far, tracking, certainty)
+	}
+}
+
+// awaitJoin awaits the first event that shows a device in a call.
+func (e *effect) awaitJoin(device, tracking string, certainty Certainty) {
+	parties := e.parties.of(tracking)
+	if slices.Contains(parties, device) {
+		// A user that was transferred into the call has a half with the transferring party, under another tracking ID
+		// until its own event. Any other device has left, and its view may have forgotten that.
+		certainty = Possible
+		if slices.ContainsFunc(e.peek(device).live(), func(h *half) bool { return slices.Contains(parties, h.far) }) {
+			certainty = Certain
 		}
 	}
-	for _, device := range vs.parties.of(tracking) {
-		if slices.Contains(stay, device) {
-			continue
+	e.await(device, func() Certainty {
+		v := e.peek(device)
+		isInCall := func(h *half) bool { return h.goesBy(tracking) }
+		switch {
+		case slices.ContainsFunc(v.halves, isInCall), v.hasLeft(tracking), !e.o.Subscribed(device):
+			return NotMissing
+		case !v.whole:
+			return Unknown
 		}
-		// A user who was transferred into the call has another tracking ID until its own event.
-		if vs.hasYetToLeave(device, tracking, caller) || vs.userHasYetToJoin(device, tracking) {
-			return device
-		}
-	}
-	return ""
-}
-
-// hasYetToLeave reports whether a device is still connected with a caller who has moved on, or is still
-// in the consultation whose transfer brings that caller.
-func (vs *Views) hasYetToLeave(device, tracking, caller string) bool {
-	withCaller := func(h *half) bool { return h.far == caller }
-	withUser := func(h *half) bool { return vs.o.Subscribed(h.far) && vs.users.IsPerson(h.far) }
-	return vs.hasHalf(device, tracking, withCaller) || device != caller && vs.stillHas(device, tracking, withUser)
-}
-
-// hasYetToJoin reports whether it is known that no event has shown a device in a call.
-func (vs *Views) hasYetToJoin(device, tracking string) bool {
-	there, known := vs.hasPart(device, tracking)
-	detached := func(h *half) bool { return h.goesBy(tracking) }
-	return known && !there && !vs.byDevice[device].hasLeft(tracking) && !slices.ContainsFunc(vs.byDevice[device].halves, detached)
-}
-
-// userHasYetToJoin is hasYetToJoin for a far end, which may also be a queue that the call never enters.
-func (vs *Views) userHasYetToJoin(far, tracking string) bool {
-	return vs.hasYetToJoin(far, tracking) && vs.users.IsPerson(far)
-}
-
-func (vs *Views) hasYetToAnswer(user, tracking string) bool {
-	rings := func(h *half) bool { return h.personality == xsi.Terminator && !h.answered }
-	return vs.userHasYetToJoin(user, tracking) || vs.stillHas(user, tracking, rings)
-}
-
-// hasHalf reports whether a subscribed device has a live half in a call that meets a condition.
-func (vs *Views) hasHalf(device, tracking string, is func(*half) bool) bool {
-	v := vs.byDevice[device]
-	return v != nil && vs.o.Subscribed(device) && slices.ContainsFunc(v.live(), func(h *half) bool { return h.goesBy(tracking) && is(h) })
-}
-
-// stillHas is hasHalf for a far end. A queue keeps a call that rings at an agent, so only a user counts.
-func (vs *Views) stillHas(far, tracking string, is func(*half) bool) bool {
-	return vs.hasHalf(far, tracking, is) && vs.users.IsPerson(far)
+		return certainty
+	})
 }

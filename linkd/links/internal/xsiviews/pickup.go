@@ -238,17 +238,16 @@ func (m *mapping) addToPickup(p *pickup, typ fsmpb.EventType, device string, loc
 	return e
 }
 
-// missingCauseOfPickup returns the user at whom a caller still rings, if a call to a feature access code
-// now has that caller as its far end.
-func (vs *Views) missingCauseOfPickup(was *half, tracking, far string) string {
-	if !isFeatureCode(was.far) || far == was.far || tracking != was.tracking || !vs.mapsPickups() {
-		return ""
+// awaitPickup awaits the user at whom a caller still rings, if a call to a feature access code now has that caller as
+// its far end.
+func (e *effect) awaitPickup(was *half, tracking, far string) {
+	if !isFeatureCode(was.far) || far == was.far || tracking != was.tracking || !e.mapsPickups() {
+		return
 	}
 	ringsFromFar := func(h *half) bool { return h.rings() && h.far == far }
-	for device, v := range vs.byDevice {
-		if slices.ContainsFunc(v.live(), ringsFromFar) && vs.users.IsPerson(device) {
-			return device
+	for device := range e.byDevice {
+		if e.users.IsPerson(device) {
+			e.await(device, func() Certainty { return certainIf(slices.ContainsFunc(e.peek(device).live(), ringsFromFar)) })
 		}
 	}
-	return ""
 }

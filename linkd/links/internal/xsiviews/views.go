@@ -45,6 +45,7 @@ type Views struct {
 	barged  map[string]barge
 	parties newParties
 	pickups pickups
+	history histories
 
 	// positions has that of each stream's last mapped event.
 	positions map[Stream]Position
@@ -69,6 +70,7 @@ func New(o Options) *Views {
 		barged:    make(map[string]barge),
 		parties:   makeNewParties(),
 		pickups:   newPickups(),
+		history:   makeHistories(),
 		positions: make(map[Stream]Position),
 		written:   make(map[string]*deviceNotes),
 		changed:   make(map[string]bool),
@@ -80,6 +82,7 @@ func New(o Options) *Views {
 // Map updates a device's view with an event, and returns the event's facts in their order. The fact of a
 // snapshot comes first, and the caller must set its Began.
 func (vs *Views) Map(device string, data xsi.EventData) []*fsmpb.Fact {
+	vs.noteHistory(device, data)
 	facts := vs.facts(device, data)
 	for _, f := range facts {
 		vs.parties.note(f.GetCall())
