@@ -67,6 +67,13 @@ var defaultPackages = []xsi.Package{
 	xsi.PackageCallForwardingAlways, xsi.PackageCallForwardingBusy, xsi.PackageCallForwardingNoAnswer,
 }
 
+func (s *Settings) personPackages() []xsi.Package {
+	if len(s.Packages) == 0 {
+		return defaultPackages
+	}
+	return s.Packages
+}
+
 // Check implements driver.Checked.
 func (s *Settings) Check() (field any, err error) {
 	if len(s.Packages) > 0 && !strings.HasSuffix(string(s.Packages[0]), " Call") {
@@ -113,9 +120,7 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 		o.Throttle = kept.(*xsi.Throttle)
 	}
 	o.Domain = strings.TrimPrefix(o.Domain, "@")
-	if len(o.Packages) == 0 {
-		o.Packages = defaultPackages
-	}
+	o.Packages = o.personPackages()
 	if o.TLSConfig, err = l.TLS(o.TLS, ""); err != nil {
 		return nil, err
 	}

@@ -6,20 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/xsilink"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
 // XSP tests the login at one link of a BroadWorks with a single request, which opens no channel and changes
 // nothing. secret is the password or the token. A rejection is a driver.ErrDenied.
 func XSP(ctx context.Context, o Options, l config.Link, secret string) error {
-	options, err := xspOptions(o, l, secret)
-	if err != nil {
-		return err
-	}
-	client, err := xsi.NewClient(options)
+	client, err := xspClient(o, l, secret)
 	if err != nil {
 		return err
 	}
@@ -37,9 +35,36 @@ func XSP(ctx context.Context, o Options, l config.Link, secret string) error {
 	return err
 }
 
-func xspOptions(o Options, l config.Link, secret string) (xsi.Options, error) {
+// StandbyTrial describes the subscriptions that some nodes need for hot standby on a BroadWorks without route points.
+func StandbyTrial(sw *config.Switch, nodes []string) xsilink.StandbyTrial {
+	t := xsilink.StandbyTrial{Settings: sw.BroadWorks(), Application: sw.Application, Nodes: nodes}
+	for _, dn := range sw.InOrder() {
+		user := dn.Number + "@" + strings.TrimPrefix(t.Settings.Domain, "@")
+		if dn.Kind == "acd" {
+			t.Queues = append(t.Queues, user)
+		} else {
+			t.Stations = append(t.Stations, user)
+		}
+	}
+	return t
+}
+
+// HotStandby runs a trial at one link.
+func HotStandby(ctx context.Context, o Options, l config.Link, secret string, t xsilink.StandbyTrial) error {
+	client, err := xspClient(o, l, secret)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return t.Run(ctx, client)
+}
+
+func xspClient(o Options, l config.Link, secret string) (*xsi.Client, error) {
 	own := o.Switch.BroadWorks()
 	secure, err := o.Switch.SharedTLS(l)
+	if err != nil {
+		return nil, err
+	}
 	options := xsi.Options{
 		URL: "http://" + l.Address, TLS: secure, Credentials: xsi.Basic(own.User, secret), ProtocolVersion: own.Version,
 		Dial: func(ctx context.Context, _, address string) (net.Conn, error) { return o.Dial(ctx, address) },
@@ -50,5 +75,5 @@ func xspOptions(o Options, l config.Link, secret string) (xsi.Options, error) {
 	if own.TokenFile != "" {
 		options.Credentials = func(context.Context) (string, error) { return "Bearer " + secret, nil }
 	}
-	return options, err
+	return xsi.NewClient(options)
 }

@@ -46,17 +46,21 @@ func (p *path) rivals(ctx context.Context, of subject) (rivals []xsi.Subscriptio
 	return rivals, err
 }
 
+// SecondCallPackage returns a package of calls that is not the first of a person's packages.
+func SecondCallPackage(packages []xsi.Package) xsi.Package {
+	if packages[0] == xsi.PackageBasicCall {
+		return xsi.PackageStandardCall
+	}
+	return xsi.PackageBasicCall
+}
+
 // testRoom subscribes a person to a second package of calls, and deletes that subscription again.
 func (s server) testRoom(ctx context.Context, user string) error {
 	ch, err := s.channel(ctx)
 	if err != nil {
 		return err
 	}
-	second := xsi.PackageBasicCall
-	if ch.path.o.Users.PersonPackages()[0] == second {
-		second = xsi.PackageStandardCall
-	}
-	made, err := s.Subscribe(ctx, user, second)
+	made, err := s.Subscribe(ctx, user, SecondCallPackage(ch.path.o.Users.PersonPackages()))
 	if err == nil {
 		_ = s.Unsubscribe(ctx, made.SubscriptionID) // otherwise an audit deletes it
 	}
