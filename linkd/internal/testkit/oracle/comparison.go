@@ -16,6 +16,8 @@ import (
 type Comparison struct {
 	tested, control *Transcript
 	accepted        progress
+	// spread is how much later the switch may deliver an event to the control node.
+	spread time.Duration
 }
 
 // progress is what a Comparison has accepted.
@@ -36,7 +38,13 @@ type Outcome struct {
 
 // NewComparison compares the messages that two Transcripts receive from now on.
 func NewComparison(tested, control *Transcript) *Comparison {
-	return &Comparison{tested, control, progress{controlID: map[string]string{}, testedID: map[string]string{}, known: map[Stream][]receipt{}}}
+	return &Comparison{tested: tested, control: control, accepted: progress{controlID: map[string]string{}, testedID: map[string]string{}, known: map[Stream][]receipt{}}}
+}
+
+// WithSpread returns the Comparison for a switch that delivers each node's events up to some time apart.
+func (c *Comparison) WithSpread(spread time.Duration) *Comparison {
+	c.spread = spread
+	return c
 }
 
 // Accept makes an outcome the start of the next comparison. The caller clears both Transcripts.
@@ -174,7 +182,7 @@ func (r *round) compareStream(s Stream) {
 		}
 	}
 	if isUnpaired { // a call that began in a gap needs no counterpart, and nor does its replay
-		inThisGap := r.endsEarly && !received[0].at.Before(r.until)
+		inThisGap := r.endsEarly && !received[0].at.Add(r.spread).Before(r.until)
 		for all := range readings {
 			if inThisGap || len(all) == len(known) {
 				r.next.known[s] = all
@@ -232,41 +240,20 @@ func (r *round) describePairs(s Stream) string {
 // agreesInAnyOrder compares how many messages of each kind both sides have. If the comparison ends early, that
 // may be between two messages that have changed places, so it also tries each later end.
 func (r *round) agreesInAnyOrder(got, want, fresh []receipt, counterpart Stream) bool {
-	if r.haveSameKinds(got, want) {
+	if haveSameKinds(got, want) {
 		return true
 	}
 	all := r.want.streams[counterpart]
 	for n := len(r.expected(counterpart)) + 1; n <= min(len(fresh), len(all)); n++ {
-		if r.haveSameKinds(fresh[:n], all[:n]) {
+		if haveSameKinds(fresh[:n], all[:n]) {
 			return true
 		}
 	}
 	return false
 }
 
-// haveSameKinds compares the number of messages of each kind. An exception can allow one further event for each
-// single-step transfer: if the target's Delivered precedes the transfer, each device receives the other's event too.
-func (r *round) haveSameKinds(a, b []receipt) bool {
-	onlyA, onlyB := difference(sortedKinds(a), sortedKinds(b))
-	surplus := slices.Concat(onlyA, onlyB)
-	if len(surplus) == 0 {
-		return true
-	}
-	isOtherKind := func(kind string) bool { return kind != "<DeliveredEvent>" && kind != "<TransferedEvent>" }
-	if slices.ContainsFunc(surplus, isOtherKind) || len(surplus) > max(singleStepTransfers(a), singleStepTransfers(b)) {
-		return false
-	}
-	return r.terms.Waives(promise.SameBlindTransfers)
-}
-
-func singleStepTransfers(messages []receipt) (n int) {
-	for _, m := range messages {
-		if m.name == "<TransferedEvent>" && strings.Contains(m.text, "singleStepTransfer") {
-			n++
-		}
-	}
-	return n
-}
+// haveSameKinds compares the number of messages of each kind.
+func haveSameKinds(a, b []receipt) bool { return slices.Equal(sortedKinds(a), sortedKinds(b)) }
 
 // sortedKinds omits exits, because a party that leaves first receives none of the others'.
 func sortedKinds(messages []receipt) (kinds []string) {

@@ -181,21 +181,3 @@ func TestAgentLacksReadyOnlyAfterACall(t *testing.T) {
 		}
 	}
 }
-
-func TestBlindTransferHasAFurtherEventOnlyByItsException(t *testing.T) {
-	const transferred = "<TransferedEvent><cause>singleStepTransfer</cause></TransferedEvent>"
-	order := promise.Allowance{Check: promise.SameOrder}
-	for _, equal := range []bool{false, true} {
-		terms := promise.NewTerms(promise.Needs{}, order)
-		if equal {
-			terms = promise.NewTerms(promise.Needs{}, order, promise.Allowance{Check: promise.SameBlindTransfers})
-		}
-		var a, b Transcript
-		a.Add(1, CSTAMessage("1000", []byte("<DeliveredEvent></DeliveredEvent>")))
-		a.Add(1, CSTAMessage("1000", []byte(transferred)))
-		b.Add(1, CSTAMessage("1000", []byte(transferred)))
-		if o := NewComparison(&a, &b).Compare(terms); (o.Difference == "") != equal {
-			t.Errorf("difference %q, want equality to be %t", o.Difference, equal)
-		}
-	}
-}

@@ -82,7 +82,6 @@ const (
 
 	SameSwitchStates   Check = "same switch states"   // an application's reports that the switch is down or up
 	SamePassingStates  Check = "same passing states"  // an agent's state, if the next one follows at once
-	SameBlindTransfers Check = "same blind transfers" // the Delivered and Transferred of a single-step transfer
 	SameAgentHistory   Check = "same agent history"   // with separate servers, an agent's states before its last
 	SameUnobservedEnds Check = "same unobserved ends" // the end of a call that has left all DNs
 	SameCiscoNames     Check = "same Cisco names"     // the fields by which a Cisco event names its call

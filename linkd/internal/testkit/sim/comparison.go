@@ -134,7 +134,7 @@ func (c *control) restart() {
 			_, _ = m.Do(model.Move{Action: "clearcall", Call: call.ID.String()}) // it may have ended with another
 		}
 	})
-	time.Sleep(w.lag + 2*step)
+	time.Sleep(w.lag + w.o.userSpread() + 2*step)
 	// The control node may have lost an event, and holds the user's later ones back.
 	if w.o.has(LeastHelpful) || w.o.Protocol == BroadWorks && w.o.has(Restarts) {
 		time.Sleep(missingEventWait)

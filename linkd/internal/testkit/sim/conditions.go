@@ -146,18 +146,9 @@ func (s *situation) losesPathToBroadWorks() bool {
 	return s.o.sharesChannels() && (struckLink || s.leaderStayed && s.cutsPathToSwitch())
 }
 
-// delaysSomeUsers reports whether BroadWorks may have delivered several steps of a call with its users
-// in another order. That changes which events the call has: a hold can precede the answer.
-func (s *situation) delaysSomeUsers() bool {
-	if s.o.Protocol == BroadWorks && s.e.has(Bandwidth) { // a narrow line stretches the delays of its subscriptions
-		return true
-	}
-	return s.losesPathToBroadWorks() || s.o.sharesChannels() && (!s.keepsQuorum() || s.stallsElections())
-}
-
 // maySwapUsers reports whether BroadWorks may have interleaved its subscriptions differently for the control node.
 func (s *situation) maySwapUsers() bool {
-	return s.o.has(LeastHelpful) || s.o.Protocol == BroadWorks && len(s.e.without(Nothing, Reconnect)) > 0
+	return s.o.has(LeastHelpful, LaggingUsers) || s.o.Protocol == BroadWorks && len(s.e.without(Nothing, Reconnect)) > 0
 }
 
 // maySeparateEvents reports whether the leader may receive one of BroadWorks' events long before another of the
@@ -284,7 +275,7 @@ func (s *situation) commitDelay() time.Duration {
 
 // receiptDelay is how much later than the control node the cluster may have received an event.
 func (s *situation) receiptDelay() time.Duration {
-	delay := s.e.heldFor() + s.e.lengthOf(Bandwidth, ProcessStall) + s.e.slowResponses() + 2*s.e.lengthOf(Blip)
+	delay := s.o.userSpread() + s.e.heldFor() + s.e.lengthOf(Bandwidth, ProcessStall) + s.e.slowResponses() + 2*s.e.lengthOf(Blip)
 	if s.leaderStayed { // its path was cut too briefly for a failover
 		delay += s.e.lengthOf(SwitchCut, Isolation, Cut, TornWrite)
 	}
@@ -308,7 +299,9 @@ func (s *situation) withdrawsRequests() bool {
 // Reaches.
 
 // earliestLoss is the time of the oldest event that may still have been on its way at the first fault.
-func (s *situation) earliestLoss() time.Time { return s.firstFault().Add(-inFlight - s.lag) }
+func (s *situation) earliestLoss() time.Time {
+	return s.firstFault().Add(-inFlight - s.lag - s.o.userSpread())
+}
 
 func fromFirstFault(s *situation, a *promise.Allowance) { a.From = s.earliestLoss() }
 

@@ -89,7 +89,7 @@ func (c *control) observe(o *observed, kind string, add func(*streams.Transcript
 		c.settings.WriteString(settings)
 		c.clients = append(c.clients, run)
 	}
-	o.comparison = streams.NewComparison(&o.Transcript, c.counterparts[kind])
+	o.comparison = streams.NewComparison(&o.Transcript, c.counterparts[kind]).WithSpread(c.w.o.userSpread())
 	c.observed = append(c.observed, o)
 }
 

@@ -106,7 +106,7 @@ func (k *desk) awaitTraffic(ctx context.Context) {
 // pause waits until the next step is due.
 func (k *desk) pause(ctx context.Context) {
 	if !k.w.o.Stepwise {
-		clock.Sleep(ctx, step+time.Duration(k.rnd.Int64N(int64(3*time.Second))))
+		clock.Sleep(ctx, step+k.w.o.userSpread()+time.Duration(k.rnd.Int64N(int64(3*time.Second))))
 	}
 	for now := k.w.settled.Load(); k.w.o.Stepwise && ctx.Err() == nil && (now == nil || now == k.stepped); now = k.w.settled.Load() {
 		clock.Sleep(ctx, step)

@@ -42,7 +42,7 @@ func DrawLayout(seed uint64, protocol Protocol) Options {
 		s = oneOf(rnd, switches)
 	}
 	o := Options{Seed: seed, Protocol: s.protocol, Nodes: 3, Hurried: !oneIn(4), Brief: oneIn(2)}
-	o.Traits = slices.Concat(s.protocol.Supported(DrawTraits(seed)), s.traits)
+	o.Traits = slices.Concat(s.protocol.Supported(DrawTraits(seed)), s.traits, o.drawLaggingUsers())
 	o.Delay = oneOf(rnd, []time.Duration{0, 0, 0, 5 * time.Millisecond, 15 * time.Millisecond})
 	o.Clients = make([]Client, oneOf(rnd, []int{0, 0, 1, 2}))
 	o.With = oneOf(rnd, clientSets)

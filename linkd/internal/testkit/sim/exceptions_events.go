@@ -104,19 +104,9 @@ var comparisons = []exception{
 		reason: limit("The fault strikes the control node too, which has no hot standby."),
 	},
 	{
-		name: "broadworks-steps-overtake", check: promise.SameMessages, reach: fromFirstFault,
-		when:   (*situation).delaysSomeUsers,
-		reason: knownFault("If one user's events fall behind another's"),
-	},
-	{
 		name: "broadworks-swaps-users", check: promise.SameOrder,
 		when:   (*situation).maySwapUsers,
 		reason: withheld("guarantees.md", "a failover can swap two users' events"),
-	},
-	{
-		name: "broadworks-late-transfer", check: promise.SameBlindTransfers,
-		when:   (*situation).maySeparateEvents,
-		reason: knownFault("a monitor can receive both Delivered and Transferred"),
 	},
 	{
 		name: "late-receipt", check: promise.SameTimes,

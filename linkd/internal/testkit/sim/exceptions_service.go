@@ -54,7 +54,7 @@ var pauses = []exception{
 	},
 	{
 		name: "late-monitors", check: promise.ShortPause,
-		when: always, by: func(s *situation) time.Duration { return s.lag },
+		when: always, by: func(s *situation) time.Duration { return s.lag + s.o.userSpread() },
 		reason: limit("The pause is measured from the switch's change, and not from its late copy."),
 	},
 	{

@@ -76,7 +76,11 @@ func (p plan) outlastsQuorumLoss() bool {
 	if p.e.only(SlowStorage, StalledStorage) {
 		return true
 	}
-	return p.e.only(QuorumLoss) && p.o.hot() && !p.o.sharesChannels() && (p.e[0].Node == 0 || p.e[0].Variant%2 == 0)
+	if !p.e.only(QuorumLoss) || !p.o.hot() || p.o.sharesChannels() {
+		return false
+	}
+	// Odd variants restart the other nodes. With lagging users, their rounds outlast the switchover from the old leader.
+	return p.e[0].Variant%2 == 0 || p.e[0].Node == 0 && !p.o.has(LaggingUsers)
 }
 
 // strikes reports whether a fault takes a link, or its events, from all nodes.

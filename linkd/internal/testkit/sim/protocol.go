@@ -63,7 +63,7 @@ var protocols = map[Protocol]*protocol{
 		setUp: setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, requestService: "Originate", restart: restartAsterisk,
 	},
 	BroadWorks: {
-		traits: []Trait{Cold, TwoLinks, Restarts, SlowHeartbeat, OwnSubscriptions, LeastHelpful, HotDesking},
+		traits: []Trait{Cold, TwoLinks, Restarts, SlowHeartbeat, OwnSubscriptions, LeastHelpful, LaggingUsers, HotDesking},
 		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, requestService: "CallForwardingBusy", restart: failApplicationServer,
 	},
 	FreeSWITCH: {
@@ -155,6 +155,7 @@ func setUpBroadWorks(d *domain, o switchsim.Options, ports []net.Listener) error
 	}
 	settings = strings.Replace(settings, "broadworks {", "broadworks {"+d.o.broadWorksSettings(), 1)
 	o.Xsi.LeastHelpful = d.o.has(LeastHelpful)
+	d.o.spreadUsers(&o)
 	o.Xsi.RepeatsServices = d.o.has(OwnSubscriptions) // as specified; a standby finds its lost events that way
 	// A switch that awaits each user's acknowledgement interleaves the users differently for the control node.
 	oneByOne := d.o.Seed%2 == 0 && !d.o.Control

@@ -76,12 +76,12 @@ func (r *router) lacks() string {
 
 func (r *router) choose(caller string) tserver.Route {
 	if !strings.HasPrefix(caller, callerPrefix) {
-		return tserver.Route{To: queue}
+		return tserver.Route{To: queue, After: r.w.o.userSpread()}
 	}
 	draw := crc32.ChecksumIEEE([]byte(caller))
 	route := tserver.Route{To: routeTarget, After: time.Duration(draw%30) * maxThinking / 30}
-	if r.w.o.has(LeastHelpful) { // the guarantees assume that two actions are further apart than a subscription's delay
-		route.After = max(route.After, step)
+	if r.w.o.has(LeastHelpful, LaggingUsers) { // the guarantees assume that two actions are further apart than a subscription's delay
+		route.After = max(route.After, step+r.w.o.userSpread())
 	}
 	if !r.w.protocol.csta {
 		route.Message = []string{"", "", "music", "ringback"}[draw/30%4]

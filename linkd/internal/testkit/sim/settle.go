@@ -51,6 +51,10 @@ func (w *world) settle(ep *episodeRun) {
 		}
 		isLate := time.Since(s.whole) > standbyTime+repairLimit+w.lag && time.Since(s.routing) > noticeGap+w.lag
 		differs := s.disagreement()
+		if isLate && differs != "" && w.o.has(LaggingUsers) { // a repeated request may just have changed a call
+			time.Sleep(w.o.userSpread() + 2*step)
+			differs = s.disagreement()
+		}
 		if !isLate && (differs != "" || slices.ContainsFunc(w.domains, (*domain).awaitsNotice)) {
 			continue
 		}
@@ -105,7 +109,7 @@ func (s *settling) isStill() bool {
 	if w.router.hasCallers() { // they move although the traffic is paused
 		s.routing = time.Now()
 	}
-	isDelivered := func(since time.Time) bool { return time.Since(since) >= w.lag+2*step }
+	isDelivered := func(since time.Time) bool { return time.Since(since) >= w.lag+w.o.userSpread()+2*step }
 	return isDelivered(s.paused) && isDelivered(s.routing) && time.Since(s.quiet) >= 2*step
 }
 

@@ -35,6 +35,7 @@ const (
 
 	OwnSubscriptions Trait = "own-subscriptions" // BroadWorks' hot_standby: see ownsubscriptions.go
 	LeastHelpful     Trait = "least-helpful"     // with it, a server that never sends an event again
+	LaggingUsers     Trait = "lagging-users"     // BroadWorks delivers its users' events up to 1 s apart
 	HotDesking       Trait = "hot-desking"       // a BroadWorks agent logs on at another user's phone: see hotdesk.go
 )
 
