@@ -17,7 +17,7 @@ const (
 	Crash   Kind = "crash"   // a majority found that the leader's process had ended
 	Planned Kind = "planned" // the leader handed over
 	Silence Kind = "silence" // the leader was not heard of for its time
-	Start   Kind = "start"   // nobody led before, as far as this node knows
+	Start   Kind = "start"   // there was no leader before, or none for longer than fresh
 )
 
 // Step is what was reached.
@@ -60,6 +60,16 @@ type Trace struct {
 	Succeeded time.Time // when this node learned of the next leader; zero: it has not
 }
 
+// ElectedAt returns when the node was elected. It is the first mark's time if the beginning is unknown.
+func (t Trace) ElectedAt() time.Time {
+	for _, m := range t.Marks {
+		if m.Step == Elected {
+			return m.At
+		}
+	}
+	return time.Time{}
+}
+
 // Gap is the number of devices that a claim of a switch left with a gap in their events.
 type Gap struct {
 	Switch  string
@@ -93,6 +103,7 @@ type Recorder struct {
 	last  Trace
 	seen  map[[2]string]bool // steps of last, by step and switch
 
+	contact contact
 	earlier []Trace // oldest first
 	leader  string  // the last other leader since this node's election; empty: none
 }
@@ -161,8 +172,11 @@ func (r *Recorder) Elected(term uint64) {
 		}
 	}
 	slices.SortStableFunc(t.Marks, func(a, b Mark) int { return a.At.Compare(b.At) })
+	if t.Kind != Planned || len(t.Marks) == 0 {
+		t.Marks = r.contact.backdate(t.Marks, now)
+	}
 	switch {
-	case len(t.Marks) == 0:
+	case len(t.Marks) == 0 || now.Sub(t.Marks[0].At) > fresh:
 		t.Kind = Start
 	case t.Kind == "":
 		t.Kind = Silence
@@ -174,6 +188,7 @@ func (r *Recorder) Elected(term uint64) {
 		r.earlier = slices.Delete(r.earlier, 0, 1)
 	}
 	r.signs, r.kind, r.leader = nil, "", ""
+	r.contact = contact{term: term, last: now, steady: now}
 	r.last, r.seen = t, make(map[[2]string]bool)
 	r.open.Store(true)
 	for _, m := range t.Marks {

@@ -142,6 +142,7 @@ func (g *Group) Start(ctx context.Context, t raft.Transport) error {
 	g.running.Go(func() { g.proposer.Run(proposing) })
 	g.running.Go(func() { g.watchLeader(ctx) })
 	g.running.Go(func() { g.lead(ctx) })
+	g.running.Go(func() { g.sampleContact(ctx) })
 	snapshot := func() { g.snapshot(ctx) }
 	g.running.Go(func() { takeSnapshots(ctx, g.replica, snapshot) })
 	return nil

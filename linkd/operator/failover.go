@@ -6,7 +6,6 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/internal/cluster/failoverlog"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
@@ -67,11 +66,8 @@ func (s *Service) electedMS(term uint64) int64 {
 	if s.o.Failover == nil {
 		return 0
 	}
-	t, _ := s.o.Failover()
-	for _, m := range t.Marks {
-		if t.Term == term && m.Step == failover.Elected {
-			return m.At.UnixMilli()
-		}
+	if t, ok := s.o.Failover(); ok && t.Term == term {
+		return t.ElectedAt().UnixMilli()
 	}
 	return 0
 }

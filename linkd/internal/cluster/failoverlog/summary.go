@@ -7,7 +7,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// Span is how long a failover is measured. A switch that is claimed later had an outage of its own.
+// Span is how long a failover is measured after the election. A switch that is claimed later had an outage of its own.
 const Span = time.Minute
 
 // formingTerm is the Raft term of a new cluster's first election.
@@ -31,12 +31,12 @@ func summary(node string, t failover.Trace) *apipb.PastFailover {
 		f.Gaps = append(f.Gaps, &apipb.FailoverGap{Switch: g.Switch, Devices: uint64(g.Devices)})
 		pause = max(pause, pauseOf(t, g))
 	}
-	switch led := t.Succeeded.Sub(began); {
-	case t.Kind == failover.Start: // the trace does not show since when there was no leader
+	switch {
+	case t.Marks[0].Step == failover.Elected: // the trace does not show since when there was no leader
 	case len(t.Gaps) > 0:
 		f.PauseUs = pause.Microseconds()
-	case !t.Succeeded.IsZero() && led <= Span:
-		f.PassedOnUs = led.Microseconds()
+	case !t.Succeeded.IsZero() && t.Succeeded.Sub(t.ElectedAt()) <= Span:
+		f.PassedOnUs = t.Succeeded.Sub(began).Microseconds()
 	}
 	return f
 }
@@ -45,11 +45,12 @@ func summary(node string, t failover.Trace) *apipb.PastFailover {
 // events of a link that was read until the claim have only waited for the new leader's Raft log.
 func pauseOf(t failover.Trace, g failover.Gap) (pause time.Duration) {
 	var applied time.Duration
+	end := t.ElectedAt().Add(Span)
 	for _, m := range t.Marks {
 		switch after := m.At.Sub(t.Marks[0].At); {
 		case m.Step == failover.Applied:
 			applied = after
-		case m.Switch != g.Switch || after > Span:
+		case m.Switch != g.Switch || m.At.After(end):
 		case m.Step == failover.Overlapped && pause == 0:
 			return applied
 		case m.Step == failover.Claimed, m.Step == failover.Normal && g.Devices > 0:
