@@ -10,14 +10,16 @@ export function el(tag, classes, ...children) {
   return e;
 }
 
-/** fill replaces only the children that differ, so that a selection and the scroll position stay. */
+/** fill replaces only the nodes that differ, so that a selection, a click and the scroll position outlast it. */
 export function fill(parent, children) {
   children.forEach((child, i) => {
-    const old = parent.children[i];
+    const old = parent.childNodes[i];
     if (!old) parent.append(child);
-    else if (!old.isEqualNode(child)) old.replaceWith(child);
+    else if (old.isEqualNode(child)) return;
+    else if (old.cloneNode().isEqualNode(child.cloneNode())) fill(old, [...child.childNodes]);
+    else old.replaceWith(child);
   });
-  while (parent.children.length > children.length) parent.lastElementChild.remove();
+  while (parent.childNodes.length > children.length) parent.lastChild.remove();
 }
 
 export function setText(e, text) {

@@ -38,9 +38,21 @@ function setStatus(level, text) {
   setText($("status"), text);
 }
 
+const invalidToken = "the token is invalid or incomplete. Create one with linkctl client add --token --may monitor NAME";
+
+/**
+ * causeOf words an error for a viewer. The API's advice on headers and nodes is meant for programmers.
+ * @param {Error | null} error
+ */
+function causeOf(error) {
+  if (!(error instanceof Problem)) return "no node responds";
+  if (error.status == 401 && error.message.includes("Authorization")) return invalidToken;
+  return error.message.replace(/: try another node$/, "");
+}
+
 /** statusOf returns the level and the text of the status line. error is the last one. */
 function statusOf(board, client, error) {
-  const cause = error instanceof Problem ? error.message : "no node responds";
+  const cause = causeOf(error);
   if (!board.loaded()) return error ? ["stale", "Not connected: " + cause] : ["starting", "Connecting"];
   if (board.stale()) return ["stale", `Data is stale for ${duration(board.now() - board.updated)}: ${cause}`];
   if (!board.figures.switch_up) return ["down", "The switch is disconnected: calls and agents may be out of date"];
@@ -116,6 +128,7 @@ try {
   const options = readOptions(), token = readToken();
   $("login").hidden = /^[!-~]+$/.test(token || "");
   if ($("login").hidden) start(token, options);
+  else if (token) setStatus("stale", "Not connected: " + invalidToken);
   else setStatus("starting", "");
 } catch (error) {
   setStatus("stale", error.message);
