@@ -24,7 +24,7 @@ var named = regexp.MustCompile(`(?:src|href|from) ?= ?"([^"]*)"|from "([^"]*)"`)
 func TestPagesLoadTheirOwnFiles(t *testing.T) {
 	found := 0
 	err := fs.WalkDir(embedded, "files", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || strings.HasPrefix(d.Name(), "uplot.") {
+		if err != nil || d.IsDir() || strings.HasPrefix(d.Name(), "uplot.") || strings.HasPrefix(d.Name(), "idiomorph.") {
 			return err
 		}
 		text, err := fs.ReadFile(embedded, name)

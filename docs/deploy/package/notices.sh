@@ -20,7 +20,7 @@ section() {
 cat <<END
 Third-party notices
 
-Holdline's programs contain Go's standard library, uPlot and the modules below, unchanged.
+Holdline's programs contain Go's standard library, uPlot, Idiomorph and the modules below, unchanged.
 Each module's source code, including that under the Mozilla Public License 2.0, is
 available under its licence at https://MODULE, or with "go mod download MODULE@VERSION".
 
@@ -29,6 +29,7 @@ END
 # Some distributions move Go's licence. golang.org/x/sys has the same text.
 section "Go $(go env GOVERSION)" "$(go list -m -f '{{.Dir}}' golang.org/x/sys)/LICENSE"
 section "uPlot, in the web UI" linkd/page/files/uplot.LICENSE
+section "Idiomorph, in the web UI" linkd/page/files/idiomorph.LICENSE
 cd "$work/saved"
 find . -type f | grep -iE '/((un)?licen[cs]e|copying|notice)[^/]*$' | sort | while read -r file; do
 	section "${file#./}" "$file"

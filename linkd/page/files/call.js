@@ -1,28 +1,57 @@
 // One call's life: what the switch said, what each client was told and asked for, in order.
-import {ask, hear} from "./api.js";
-import {clock, el, number, time} from "./page.js";
+import {ask, find, stream} from "./api.js";
+import {clock, el, isCallID, number, time} from "./page.js";
 
 const row = 36, top = 44;
 
-export async function showCall(id) {
-  const messages = [], nodes = [];
-  const [about, {sessions = []}, {failover}, events] = await Promise.all([
-    ask("Calls", {id}).then(said => summary(said.calls[0]), () => ask("CallHistory", {id}).then(said => endedSummary(said.calls[0]), e => e.message + ".")),
-    ask("Sessions"), ask("Failover"), inFeed(id),
-    (async () => {
-      for await (const said of hear("Trace", {call: id, most: 1000, fields: true}, 40000)) { // it may have to wait for others
-        messages.push(...said.messages ?? []);
-        nodes.push(...said.nodes ?? []);
-      }
-    })(),
-  ]);
+/**
+ * showCall traces a call again only when it has changed, because a trace queries every node.
+ * @param {import("./cluster.js").Query} query
+ */
+export async function showCall({subject: id, cache}) {
+  if (!isCallID(id)) return [el("p", {class: "none"}, `"${id}" is not a call ID. `, el("a", {href: "#calls"}, "List the active calls"))];
+  const active = cache.ending ? undefined : (await find("Calls", {id}))?.calls[0];
+  if (!active) cache.ending ??= await ending(id);
+  const version = active ? number(active.version) : "ended";
+  if (cache.version !== version) {
+    cache.sequence = await sequence(active?.id ?? id);
+    cache.version = version;
+  }
+  return [el("section", {}, el("h1", {}, `Call ${id}`), el("p", {}, active ? summary(active) : cache.ending)), ...cache.sequence];
+}
+
+/**
+ * ending describes a call that is not active, or says why the history lacks it.
+ * @param {string} id
+ */
+async function ending(id) {
+  try {
+    return endedSummary((await ask("CallHistory", {id})).calls[0]);
+  } catch (e) {
+    if (e.code != "not_found") throw e;
+    return e.message[0].toUpperCase() + e.message.slice(1) + ".";
+  }
+}
+
+/** @param {string} id */
+async function sequence(id) {
+  const [{sessions = []}, {failover}, events, {messages, nodes}] = await Promise.all([ask("Sessions"), ask("Failover"), inFeed(id), traced(id)]);
   const all = once([...messages.filter(m => !/^Snapshot/.test(m.name)), ...remembered(events, messages, nodes, sessions)]);
   const clients = [...new Set(all.map(m => m.client).filter(Boolean))].sort();
   return [
-    el("section", {}, el("h1", {}, `Call ${id}`), el("p", {}, about)),
     all.length ? el("div", {class: "diagram", tabindex: 0}, diagram(all, clients, failover)) : el("p", {}, "No trace messages are available for this call."),
     all.some(m => m.remembered) && el("p", {class: "more"}, "Dashed lines are reconstructed from the feed: the node that delivered them has restarted or is unreachable."),
   ];
+}
+
+/** @param {string} call */
+async function traced(call) {
+  const messages = [], nodes = [];
+  for await (const part of stream("Trace", {call, most: 1000, fields: true}, {idleMs: 40000})) { // it may have to wait for other traces
+    messages.push(...part.messages ?? []);
+    nodes.push(...part.nodes ?? []);
+  }
+  return {messages, nodes};
 }
 
 function summary(c) {
@@ -40,7 +69,7 @@ function endedSummary(c) {
 
 async function inFeed(call) {
   const events = [];
-  for await (const e of hear("Watch", {call, fromStart: true}, 800)) if (e.kind == "call") events.push(e);
+  for await (const e of stream("Watch", {call, fromStart: true}, {idleMs: 800, endless: true})) if (e.kind == "call") events.push(e);
   return events;
 }
 

@@ -1,7 +1,16 @@
 // The page of `linkd dev`. It shows what GET /demo/look says, four times a second; the timers
 // of calls run here, and are only set right.
-import {$, clock, el, every} from "./page.js";
+import {Reading, showFreshness} from "./freshness.js";
+import {track} from "./outcome.js";
+import {$, clock, el, setText, sleep, time} from "./page.js";
+import {render} from "./render.js";
 import {topology} from "./topology.js";
+
+const pollMs = 250, maxAgeMs = 4000, timerMs = 100;
+const requestTimeoutMs = 40000; // a transfer is retried for 30 s
+
+/** @type {Reading<object>} */
+const reading = new Reading(maxAgeMs);
 
 let names = new Map(); // of the shown agents, by DN
 
@@ -36,30 +45,28 @@ function showAgents(agents) {
   agents.forEach((agent, i) => {
     const row = rows[i] ?? $("agents").appendChild(el("li", {}, el("b"), el("span", {"data-timer": true}), el("small")));
     row.className = agent.stuck ? "stuck" : !agent.call ? "idle" : agent.with?.startsWith("+1900") ? "yours" : "";
-    row.children[0].textContent = agent.name || agent.dn;
+    setText(row.children[0], agent.name || agent.dn);
     row.children[1].began = timer(agent);
-    row.children[2].textContent = doing(agent);
+    setText(row.children[2], doing(agent));
   });
 }
 
 function showYou(you) {
   const talks = you.state == "connected";
   $("you").querySelector("[data-timer]").began = timer(you);
-  $("you").querySelector(".state").textContent = !you.call ? "Waiting for the next call." :
-    `${talks ? "Connected to" : "Incoming call from"} ${who(you.with)}.`;
-  $("transfer").disabled = !talks || transferring;
+  setText($("you").querySelector(".state"), !you.call ? "Waiting for the next call." : `${talks ? "Connected to" : "Incoming call from"} ${who(you.with)}.`);
 }
 
-const nodeStates = {leads: "leader", ready: "follower", dead: "down", lost: "lost", frozen: "frozen", starting: "restarting"};
+const nodeStates = {leads: "leader", ready: "follower", dead: "down", lost: "lost", frozen: "frozen", starting: "restarting", silent: "no response", isolated: "no leader"};
 
 /** clientName tells a visitor which kind of client a session is. */
 const clientName = ({name = ""}) => (name.startsWith("application") ? "Cisco app" : name.replace("tserver", "T-Server ") || "client");
 
-function showCluster({nodes, links, sessions = []}) {
-  const members = nodes.map(n => ({...n, state: nodeStates[n.state], error: !["leads", "ready"].includes(n.state)}));
+function showCluster({nodes, links, sessions = []}, leaderless) {
+  const members = nodes.map(n => ({...n, state: nodeStates[n.state], error: !["leads", "ready", "isolated"].includes(n.state)}));
   const clients = sessions.filter(s => s.attached || s.node_unreachable).map(s => ({name: clientName(s), node: s.node, lost: !s.attached}));
-  const cluster = {members, switches: [{name: "pbx"}], links, clients};
-  $("drawing").replaceChildren(topology(cluster, $("drawing").clientWidth));
+  const cluster = {members, switches: [{name: "pbx"}], links, clients, leaderless};
+  render($("drawing"), [topology(cluster, $("drawing").clientWidth)]);
 }
 
 const fullBarSeconds = 150;
@@ -68,7 +75,7 @@ const fullBarSeconds = 150;
 function showPause({what, cisco_seconds: pause}) {
   const fault = {kill: "crash", freeze: "freeze", link: "lost link", site: "lost site"}[what];
   if (!fault) return;
-  $("ours").textContent = pause ? `${seconds(pause)} (${fault})` : "no event yet";
+  setText($("ours"), pause ? `${seconds(pause)} (${fault})` : "no event yet");
   $("bar").style.width = pause ? `max(1px, ${100 * pause / fullBarSeconds}%)` : "0";
 }
 
@@ -89,60 +96,110 @@ function story({what, object, seconds, reconnects}, leader) {
 function seconds(s) { return `${s.toFixed(s < 0.1 ? 2 : 1)} s`; }
 
 /** headline is how it went on, and whether a call was harmed: both are measured. */
-function headline({calls, lost, stuck, last}) {
+function headline({calls, lost, stuck, last, whole}) {
   const counts = `${calls} calls, ${lost} lost, ${stuck} stuck`;
   if (last.seconds) return [last.what == "forget" ? `Cleared after ${seconds(last.seconds)};` : `Next event after ${seconds(last.seconds)};`, counts];
   if (last.what == "forget") return [`The PBX dropped ${last.object} calls;`, counts];
-  return last.what ? [`No event for ${seconds(last.waiting)};`, `${calls} calls`] : ["Healthy:", counts];
+  return last.what ? [`No event for ${seconds(last.waiting)};`, `${calls} calls`] : [whole ? "Healthy:" : "Degraded:", counts];
 }
 
-function show(look) {
-  const {last} = look;
-  const leader = look.nodes.find(n => n.state == "leads")?.id ?? "another node";
-  headline(look).forEach((line, i) => { $("said").children[i].textContent = line + " "; });
-  $("why").textContent = story(last, leader);
-  showPause(last);
-  for (const b of document.querySelectorAll("[data-break]")) b.disabled = !look.whole;
-  showCluster(look);
+/** @returns {import("./freshness.js").Freshness} */
+function freshness() {
+  if (reading.isLate) {
+    const notice = ["No response from linkd dev. This page reconnects when it runs again.", ...reading.describeAge()];
+    return {level: "unknown", condition: "No response", notice};
+  }
+  const look = reading.value;
+  if (!look) return {level: "unknown"};
+  if (!look.stale_since_ms) return {level: "current"};
+  return {level: "stale", condition: "No leader", notice: [`No leader: showing the calls and agents of ${time(look.stale_since_ms)}.`]};
+}
+
+const quorumLoss = "A majority of the nodes is lost or partitioned, so clients receive no events. The cluster resumes when two nodes reach each other.";
+
+/** summary returns the headline's two lines, and the sentence below it. */
+function summary(look, level) {
+  if (level == "unknown") return ["Status unknown", "", ""];
+  if (level == "stale") return ["No leader:", "events have stopped", quorumLoss];
+  return [...headline(look), story(look.last, look.nodes.find(n => n.state == "leads")?.id ?? "another node")];
+}
+
+/** A fault is pending from its button's click until a look that was requested after its response. */
+let faultPendingUntil = -Infinity, lookRequestedAt = 0;
+let transferring = false;
+
+function update() {
+  const current = freshness(), {level} = current, look = reading.value;
+  showFreshness(current);
+  if (!look) return;
+  const isFaultPending = lookRequestedAt <= faultPendingUntil;
+  const [first, second, sentence] = summary(look, level);
+  setText($("said").children[0], first + " ");
+  setText($("said").children[1], second + " ");
+  setText($("why"), sentence);
+  for (const b of document.querySelectorAll("[data-break]")) b.disabled = level != "current" || !look.whole || isFaultPending;
+  $("transfer").disabled = level != "current" || look.you.state != "connected" || transferring;
+  if (level == "unknown") return;
+  showPause(look.last);
+  showCluster(look, level == "stale");
   showYou(look.you);
   showAgents(look.agents);
 }
 
-let pressed = 0; // changes when a button is pressed, and when that is answered: what was read before is old
-
-async function press(what) {
-  pressed++;
-  for (const b of document.querySelectorAll("[data-break]")) b.disabled = true;
-  await fetch("/demo/" + what, {method: "POST"});
-  pressed++;
+/** @param {string} path */
+async function post(path) {
+  const response = await fetch(path, {method: "POST", signal: AbortSignal.timeout(requestTimeoutMs)}).catch(() => {
+    throw new Error("no response from linkd dev");
+  });
+  if (!response.ok) throw new Error((await response.text()).trim());
 }
 
-let transferring = false;
+/**
+ * press injects a button's fault. The headline reports its effect, so only a failure is shown here.
+ * @param {HTMLButtonElement} button
+ */
+async function press(button) {
+  faultPendingUntil = Infinity;
+  update();
+  try {
+    await post("/demo/" + button.dataset.break);
+  } catch (e) {
+    track(button.closest(".sites") ? `Lose site ${button.textContent}` : button.textContent, () => Promise.reject(e));
+  }
+  faultPendingUntil = performance.now();
+}
 
 async function transfer() {
-  transferring = $("transfer").disabled = true;
+  transferring = true;
+  update();
   $("note").textContent = "";
-  const answer = await fetch("/demo/transfer", {method: "POST"});
-  $("note").textContent = answer.ok ? "Transferred. The call timer continues." : await answer.text();
+  const failure = await post("/demo/transfer").catch(e => e);
+  $("note").textContent = failure ? `Transfer failed: ${failure.message}` : "Transferred. The call timer continues.";
+  $("note").classList.toggle("bad", failure !== undefined);
   transferring = false;
 }
 
-function tick() {
-  for (const e of document.querySelectorAll("[data-timer]")) {
-    const text = e.began ? clock(performance.now() - e.began) : "";
-    if (e.textContent != text) e.textContent = text;
-  }
-  requestAnimationFrame(tick);
+/** showTimers leaves out the timers of old calls, which may have ended. */
+function showTimers() {
+  const isCurrent = document.body.dataset.freshness == "current";
+  for (const e of document.querySelectorAll("[data-timer]")) setText(e, isCurrent && e.began ? clock(performance.now() - e.began) : "");
 }
 
-for (const b of document.querySelectorAll("[data-break]")) b.addEventListener("click", () => press(b.dataset.break));
-$("transfer").addEventListener("click", transfer);
-tick();
-every(250, async () => {
-  try {
-    const before = pressed, look = await (await fetch("/demo/look")).json();
-    if (look.nodes && before == pressed && pressed % 2 == 0) show(look);
-  } catch {
-    $("why").textContent = "linkd dev is not running. This page reconnects when it is started again.";
+async function poll() {
+  for (;; await sleep(pollMs)) {
+    const requestedAt = performance.now();
+    try {
+      const look = await (await fetch("/demo/look", {signal: AbortSignal.timeout(maxAgeMs)})).json();
+      if (look.nodes) reading.set(look);
+      lookRequestedAt = requestedAt;
+    } catch (e) {
+      reading.failure = e;
+    }
+    update();
   }
-});
+}
+
+for (const b of document.querySelectorAll("[data-break]")) b.addEventListener("click", () => press(b));
+$("transfer").addEventListener("click", transfer);
+setInterval(showTimers, timerMs);
+poll();

@@ -2,20 +2,22 @@
 import {ask} from "./api.js";
 import {evidenceSection} from "./evidence.js";
 import {ago, count, el, nodeLink, number, table, time} from "./page.js";
+import {latestStatus} from "./status.js";
 
 export const causes = {crash: "leader exit", planned: "planned switchover", silence: "leader silence", start: "start or quorum loss"};
 
-/** span writes a short duration. */
-export const span = ms => (ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`);
+/** span writes a duration, with more precision if it is short. */
+export function span(ms) {
+  if (ms < 1000) return `${Math.round(ms)} ms`;
+  return ms < 120000 ? `${(ms / 1000).toFixed(1)} s` : ago(ms);
+}
 
 export async function history() {
-  const [{history: failovers = [], gapHistory}, {alarms = []}, {links = []}] = await Promise.all([
-    ask("Failover", {history: true}), ask("Alarms"), ask("Status"),
-  ]);
+  const [{history: failovers = [], gapHistory}, {alarms = []}] = await Promise.all([ask("Failover", {history: true}), ask("Alarms")]);
   return [
     gapHistory && gapSection(gapHistory),
     el("section", {}, el("h2", {}, "Failovers"), failoverTable(failovers)),
-    evidenceSection(links),
+    evidenceSection(latestStatus().links ?? []),
     el("section", {}, el("h2", {}, "Alarms"), alarmTable(alarms)),
   ];
 }
@@ -35,7 +37,7 @@ function gapSection({gaps = [], clientLosses = [], partial}) {
 
 function gapLength({fromMs, toMs}) {
   if (!toMs) return el("span", {class: "bad"}, "ongoing");
-  return toMs - fromMs < 120000 ? span(toMs - fromMs) : ago(toMs - fromMs);
+  return span(toMs - fromMs);
 }
 
 function failoverTable(failovers) {

@@ -1,23 +1,36 @@
 // The overview: health, a drawing of the cluster, findings, nodes, switches and the last failover.
-import {ask, hear, know, mayAct, seldom} from "./api.js";
+import {actionButton} from "./actions.js";
+import {ask, mayAct} from "./api.js";
 import {causes, span} from "./history.js";
 import {$, ago, count, el, nodeLink, number, table, time} from "./page.js";
+import {plot} from "./plot.js";
+import {latestStatus} from "./status.js";
 import {maxSwitches, topology} from "./topology.js";
 import {headline, isLeaderless, notes, problems} from "./verdict.js";
 
-export async function overview() {
-  const [status, {failover}, rates, sites] = await Promise.all([ask("Status"), seldom("Failover"), seldom("Rates"), seldom("Sites")]);
-  const may = mayAct() && !isLeaderless(status);
-  know(status.members.map(m => m.apiAddress));
+const detailsMs = 9000; // rates, sites and the last failover change slowly
+
+/** The last failover arrives in the background, because its request waits for every silent node. */
+let failover;
+
+/** @param {import("./cluster.js").Query} query */
+export async function overview({cache}) {
+  if (!cache.details || performance.now() - cache.detailsAt > detailsMs) {
+    ask("Failover").then(response => failover = response.failover, () => failover = undefined);
+    cache.details = await Promise.all([ask("Rates"), ask("Sites")]);
+    cache.detailsAt = performance.now();
+  }
+  const [rates, sites] = cache.details, status = latestStatus(), may = mayAct();
+  const drawing = topology({...status, clients: drawnClients(status), leaderless: isLeaderless(status)}, $("view").clientWidth);
   return [
     headline(status),
     problems(status),
-    el("section", {}, topology({...status, clients: drawnClients(status), leaderless: isLeaderless(status)}, $("view").clientWidth)),
+    el("section", {id: "drawing", "data-live": true}, drawing),
     notes(status),
-    el("section", {}, el("h2", {}, "Nodes"), nodes(status, may)),
+    el("section", {id: "nodes", "data-live": true}, el("h2", {}, "Nodes"), nodes(status, may)),
     (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),
     sites.sites?.length > 1 && sites.sites.some(s => s.dns) && siteList(sites, isLeaderless(status)),
-    failover && failover.kind != "start" && lastFailover(failover),
+    failover && failover.steps[0].step != "elected" && lastFailover(failover),
     el("p", {class: "more"}, el("a", {href: "#history"}, "All failovers and alarms")),
   ];
 }
@@ -30,23 +43,31 @@ function drawnClients({clients = []}) {
 function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {
   const r = switches.find(r => r.switch == s.name) ?? {};
   const links = Object.groupBy((status.links ?? []).filter(l => l.switch == s.name), l => l.name);
-  const over = {last: number(lastMs) || number(status.applied.nowMs), every: number(everyMs) || 10000};
-  return el("section", {class: "switch"},
+  const over = {lastMs: number(lastMs) || number(status.applied.nowMs), everyMs: number(everyMs) || 10000};
+  return el("section", {id: "switch/" + s.name, class: "switch"},
     el("h2", {}, `Switch ${s.name}: ${s.status}${s.reason ? ", " + s.reason : ""}`),
     el("p", {class: "summary"}, isLeaderless(status) && "Old count: ", `${number(s.monitored)} of ${count(s.devices, "DN")} monitored.`,
       !s.monitored && " The switch reports no calls until a CTI client starts a monitor, or monitor_all = true is set for its provisioned DNs."),
     el("div", {class: "plots"}, plot("calls/s", r.calls, over), plot("events/s", r.events, over), plot("ms round trip to the switch", r.roundTrip, over)),
     s.servers ? servers(s, links, status) : undrawnLinks(s, links, status),
     may && linkButtons(s, links, status),
-    may && act("Resync", `Resync all calls with switch ${s.name}?`,
-      "Holdline requests a snapshot of every monitored device. Calls that the switch no longer has are cleared, and clients receive the events.", "Resync", {switch: s.name}));
+    may && resyncButton(s));
+}
+
+function resyncButton({name}) {
+  return actionButton({
+    label: "Resync", name: `Resync switch ${name}`, question: `Resync all calls with switch ${name}?`, method: "Resync", request: {switch: name},
+    effect: "Holdline requests a snapshot of every monitored device. Calls that the switch no longer has are cleared, and clients receive the events.",
+  });
 }
 
 function linkButtons(s, links, status) {
   if (s.servers) return [];
   const standbys = Object.keys(links).filter(name => linkState(s, links[name], status) == "standby");
-  return standbys.map(name => act(`Make link ${name} active`, `Make ${name} the active link of switch ${s.name}?`,
-    "Holdline switches over now. Clients stay connected and calls are not affected.", "ChangeLink", {link: name, action: "SWITCH"}));
+  return standbys.map(name => actionButton({
+    label: `Make link ${name} active`, name: `Make link ${name} active`, question: `Make ${name} the active link of switch ${s.name}?`,
+    effect: "Holdline switches over now. Clients stay connected and calls are not affected.", method: "ChangeLink", request: {link: name, action: "SWITCH"},
+  }));
 }
 
 /** undrawnLinks lists the links for which the drawing is not enough: those in trouble, and those of further switches. */
@@ -88,7 +109,7 @@ function serverState({state, sameAs, sinceMs}, now) {
 /** siteList counts the calls and DNs of the sites that have DNs. */
 function siteList({sites, dnsWithoutSite, callsWithoutSite}, isOld) {
   const filter = (view, s, text) => el("a", {href: `#${view}/@${encodeURIComponent(s.name)}`}, text);
-  return el("section", {}, el("h2", {}, "Calls and DNs by site", isOld && " (old counts)"),
+  return el("section", {id: "sites"}, el("h2", {}, "Calls and DNs by site", isOld && " (old counts)"),
     table([], sites.filter(s => s.dns).map(s => [
       s.name, filter("calls", s, count(s.calls, "call")), filter("dns", s, count(s.dns, "DN")),
       s.outOfService && el("span", {class: "bad"}, `${s.outOfService} out of service`),
@@ -118,17 +139,19 @@ function lag({lagMs, behind}) {
   return span(number(lagMs)) + (number(behind) > 1 ? `, ${behind} entries` : "");
 }
 
-function switchoverButton(m) {
-  return m.voter && m.state == "follower" && act("Make leader", `Make ${m.id} the leader?`,
-    "Holdline makes a planned switchover, unless the node's standby is still starting. Leader placement may move leadership again.",
-    "TransferLeader", {to: m.id, progressMs: 3000});
+function switchoverButton({id, voter, state}) {
+  return voter && state == "follower" && actionButton({
+    label: "Make leader", name: `Make ${id} the leader`, question: `Make ${id} the leader?`, method: "TransferLeader", request: {to: id, progressMs: 3000},
+    effect: "Holdline makes a planned switchover, unless the node's standby is still starting. Leader placement may move leadership again.",
+  });
 }
 
-function drainButton(m) {
-  if (m.state == "drained") return act("Undrain", `Undrain ${m.id}?`, "The node can become leader and accept clients again.", "DrainMember", {id: m.id, back: true});
-  const effect = m.edge ? "The edge reports disabled to its clients until it is undrained." :
+function drainButton({id, edge, state}) {
+  const button = (label, effect, request) => actionButton({label, name: `${label} ${id}`, question: `${label} ${id}?`, effect, method: "DrainMember", request});
+  if (state == "drained") return button("Undrain", "The node can become leader and accept clients again.", {id, back: true});
+  const effect = edge ? "The edge reports disabled to its clients until it is undrained." :
     "The node transfers leadership and disconnects its clients, which resume their sessions on other nodes. It stays drained until it is undrained.";
-  return act("Drain", `Drain ${m.id}?`, effect, "DrainMember", {id: m.id});
+  return button("Drain", effect, {id});
 }
 
 const steps = {
@@ -139,60 +162,7 @@ const steps = {
 function lastFailover(f) {
   const seen = new Map();
   for (const s of f.steps) if (steps[s.step] && !seen.has(steps[s.step])) seen.set(steps[s.step], number(s.afterUs) / 1000);
-  return el("section", {}, el("h2", {}, "Last failover"),
+  return el("section", {id: "failover"}, el("h2", {}, "Last failover"),
     el("p", {class: "summary"}, `${time(f.beganMs, true)}, ${causes[f.kind]}; new leader ${f.node}`),
     el("ol", {class: "steps"}, [...seen].map(([step, ms]) => el("li", {}, step, el("small", {}, span(ms))))));
-}
-
-/** plot draws up to an hour of values, which are every ms apart and end at last, and states the newest. */
-function plot(what, values = [], {last, every}) {
-  const now = values.at(-1) ?? "–", box = el("figure", {}, el("figcaption", {}, el("b", {}, now < 10 ? now.toFixed(1) : Math.round(now) || now), " " + what));
-  const all = [...Array(Math.max(0, 60 - values.length)).fill(null), ...values]; // ten minutes at least
-  const dark = matchMedia("(prefers-color-scheme: dark)").matches, room = $("view").clientWidth;
-  const line = {stroke: dark ? "#2c3036" : "#e5e2dd", width: 1};
-  const axis = {stroke: dark ? "#9a9fa8" : "#686d75", font: "11px system-ui, sans-serif", grid: line, ticks: {...line, size: 4}};
-  const minute = s => new Date(s * 1000).toLocaleTimeString([], {hourCycle: "h23", hour: "2-digit", minute: "2-digit"});
-  new uPlot({
-    width: room < 760 ? room : Math.floor((room - 2 * 24) / 3), height: 130, padding: [8, 16, 0, 0], legend: {show: false}, cursor: {show: false},
-    axes: [{...axis, size: 26, space: 60, values: (_, ticks) => ticks.map(minute)}, {...axis, size: 46, space: 26}],
-    scales: {y: {range: (_, low, high) => [0, Math.max(1, high * 1.1)]}},
-    series: [{}, {stroke: dark ? "#4cc7a2" : "#0b7a5e", width: 1.5, points: {show: false}}],
-  }, [all.map((_, i) => (last - (all.length - 1 - i) * every) / 1000), all], box);
-  return box;
-}
-
-/** say tells what came of a button; it stays until the next one, or another view. */
-function say(text) {
-  $("outcome").hidden = false;
-  $("outcome").textContent = text;
-}
-
-function compared(p) {
-  const calls = `${count(p.cleared, "stuck connection")} cleared, ${count(p.found, "missing connection")} added`;
-  return p.finished ? `Resync of switch ${p.switch} complete: ${calls}.` : `Resync of switch ${p.switch}: ${p.done ?? 0} of ${p.total ?? 0} devices; ${calls}.`;
-}
-
-/** act is a button for something that is done once it was said what it does. */
-function act(label, question, happens, method, request) {
-  return el("button", {class: "act", onclick: () => {
-    const sure = $("sure");
-    sure.querySelector("h1").textContent = question;
-    sure.querySelector("p").textContent = happens;
-    sure.querySelector(".does").textContent = label;
-    sure.returnValue = "no";
-    sure.addEventListener("close", async () => {
-      if (sure.returnValue != "yes") return;
-      say(`${label}: in progress…`);
-      try {
-        if (method == "Resync") for await (const p of hear(method, request)) say(compared(p));
-        else {
-          await ask(method, request);
-          say(`${label}: done.`);
-        }
-      } catch (e) {
-        say(`${label} failed: ${e.message}`);
-      }
-    }, {once: true});
-    sure.showModal();
-  }}, label);
 }

@@ -16,12 +16,16 @@ export const $ = id => document.getElementById(id);
 /** number reads one of the API's: large ones are texts, and 0 is left out. */
 export const number = n => Number(n ?? 0);
 
-/** every does something again and again, with a pause between the end and the next beginning. */
-export async function every(ms, does) {
-  for (;;) {
-    await does();
-    await new Promise(done => setTimeout(done, ms));
-  }
+/** @param {number} ms */
+export const sleep = ms => new Promise(done => setTimeout(done, ms));
+
+/**
+ * setText leaves an equal text alone, and so its selection.
+ * @param {Element} e
+ * @param {string} text
+ */
+export function setText(e, text) {
+  if (e.textContent != text) e.textContent = text;
 }
 
 /** clock writes a time in ms as people read it: 0:07, 12:30, 1:02:03. */
@@ -59,6 +63,9 @@ export function properties(all) {
 
 /** count writes a number with its noun: 1 call, 2 calls. */
 export const count = (n, noun) => `${number(n)} ${noun}${number(n) == 1 ? "" : "s"}`;
+
+/** @param {string} text */
+export const isCallID = text => /^[1-9]\d{0,18}$/.test(text);
 
 export const callLink = id => el("a", {href: "#call/" + id}, id);
 export const nodeLink = id => el("a", {href: "#node/" + encodeURIComponent(id)}, id);

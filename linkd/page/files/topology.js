@@ -113,7 +113,7 @@ function drawReplication(edge, y, from, to) {
 
 /**
  * topology draws the operator API's members, switches and links, into so many px if they fit. Each client
- * has a name and a node, and is lost if it receives no events. A leaderless cluster replicates nothing.
+ * has a name and a node, and is lost if it receives no events. A leaderless cluster replicates and delivers nothing.
  */
 export function topology({members, switches = [], links = [], clients = [], leaderless = false}, room) {
   const switchBoxes = switches.slice(0, maxSwitches).map(s => ({name: s.name, classes: "", lines: ["switch " + s.name]}));
@@ -158,7 +158,7 @@ export function topology({members, switches = [], links = [], clients = [], lead
     edges.filter(e => !leaderless && !e.down && up.length).map(e => drawReplication(e, nodesY + up[0].height / 2, up[0].x, up.at(-1).x)),
     linkBoxes.map(link => drawLine(switchBox(link.sw), link, link.kind)),
     connections,
-    serving.map(n => drawLine(n, n.clients, n.down ? "down" : "active")),
+    serving.map(n => drawLine(n, n.clients, n.down ? "down" : leaderless ? "idle" : "active")),
     [...switchBoxes, ...linkBoxes, ...nodes, ...edges, ...serving.map(n => n.clients), ...absent].map(drawBox));
   return el("figure", {class: "topology"}, drawing, el("figcaption", {},
     el("span", {class: "active"}, "events"), el("span", {class: "standby"}, "standby connection"), el("span", {class: "raft"}, "Raft replication"),

@@ -17,7 +17,7 @@ export const isLeaderless = status => ["no_leader", "leader_lost"].includes(verd
 
 export function headline(status) {
   const verdict = verdictOf(status), sentence = verdict.cause ?? status.survival?.text;
-  return el("section", {class: "verdict " + verdict.condition},
+  return el("section", {id: "verdict", class: "verdict " + verdict.condition, "data-live": true},
     el("h1", {}, verdict.headline),
     sentence && el("p", {class: "survival"}, sentence),
     el("p", {}, isLeaderless(status) && oldCounts(status.applied),
@@ -25,16 +25,10 @@ export function headline(status) {
       verdict.recentGaps > 0 && [", ", el("a", {href: "#history"}, `${count(verdict.recentGaps, "gap")} in the last 24 hours`)]));
 }
 
-const withoutState = node => `${node} has not loaded the cluster's state`;
+export const withoutState = node => `${node} has not loaded the cluster's state`;
 
 function oldCounts({node, timeMs}) {
   return timeMs ? `Old counts, from ${time(timeMs, true)}: ` : `Old counts, because ${withoutState(node)}: `;
-}
-
-/** staleWarning says that there is no leader, so a view shows one node's last state, if it has one. */
-export function staleWarning({leader, applied: {node, timeMs}}) {
-  const shown = timeMs ? `showing the state of ${node} at ${time(timeMs, true)}` : withoutState(node);
-  return !leader && el("p", {class: "bad"}, `No leader: ${shown}.`);
 }
 
 export const problems = status => verdictOf(status).problems.map(problem);
@@ -57,5 +51,5 @@ function problem({finding, consequences}) {
 const note = finding => section("ok", finding);
 
 function section(style, {text, todo}, effects) {
-  return el("section", {class: "finding " + style}, el("b", {}, text), todo && el("p", {}, todo), effects);
+  return el("section", {class: "finding " + style, "data-live": true}, el("b", {}, text), todo && el("p", {}, todo), effects);
 }
