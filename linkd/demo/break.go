@@ -35,7 +35,7 @@ func (d *Demo) destroy(ctx context.Context, what string) error {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.busy || len(d.away) > 0 || d.leader == "" {
+	if d.busy || d.hasFault() || d.leader == "" {
 		return errBusy
 	}
 	d.busy, d.last = true, outcome{What: what, began: time.Now()}

@@ -10,17 +10,23 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 )
 
-// browser is a headless Chromium with one page, driven by its DevTools protocol over a pipe:
+// browser is one tab of a headless Chromium, driven by its DevTools protocol over a pipe:
 // a library for that would be the project's largest dependency.
 type browser struct {
 	t    *testing.T
-	to   io.Writer
 	page string // the session's ID
+	*devTools
+}
+
+// devTools is the connection that a browser's tabs share.
+type devTools struct {
+	to io.Writer
 
 	mu      sync.Mutex
 	last    int
@@ -36,7 +42,7 @@ type said struct {
 	Error  *struct{ Message string }
 }
 
-// chromium finds the browser, or skips the test.
+// chromium finds the browser. It skips the test unless browser tests are enabled.
 func chromium(t *testing.T) string {
 	t.Helper()
 	if os.Getenv("HOLDLINE_PAGE") == "" {
@@ -47,16 +53,25 @@ func chromium(t *testing.T) string {
 			return path
 		}
 	}
-	t.Skip("no Chromium on PATH, nor named by CHROMIUM")
+	t.Fatal("no Chromium on PATH, nor named by CHROMIUM")
 	return ""
 }
 
+// openBrowser starts a browser that trusts every certificate.
 func openBrowser(t *testing.T) *browser {
+	t.Helper()
+	return startBrowser(t, "--ignore-certificate-errors")
+}
+
+func startBrowser(t *testing.T, flags ...string) *browser {
 	t.Helper()
 	args := []string{
 		"--headless", "--remote-debugging-pipe", "--user-data-dir=" + t.TempDir(), "--disable-gpu", "--hide-scrollbars", "--disable-quic", "--no-first-run",
-		"--disable-background-networking", "--disable-component-update", "--disable-sync", "--ignore-certificate-errors",
+		"--disable-background-networking", "--disable-component-update", "--disable-sync",
+		// All tabs but one are hidden, and must keep running.
+		"--disable-background-timer-throttling", "--disable-renderer-backgrounding", "--disable-features=InfiniteTabsFreezing,FreezingOnBatterySaver",
 	}
+	args = append(args, flags...)
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox") // it doesn't start as root otherwise
 	}
@@ -75,7 +90,7 @@ func openBrowser(t *testing.T) *browser {
 	}
 	hears.Close()
 	says.Close()
-	b := &browser{t: t, to: to, answers: make(map[int]chan said)}
+	b := &browser{t: t, devTools: &devTools{to: to, answers: make(map[int]chan said)}}
 	over := make(chan struct{})
 	go func() { defer close(over); b.read(from) }()
 	t.Cleanup(func() {
@@ -86,17 +101,23 @@ func openBrowser(t *testing.T) *browser {
 		from.Close()
 		<-over
 	})
-	var target struct{ TargetID, SessionID string }
-	b.call("Target.createTarget", map[string]any{"url": "about:blank"}, &target)
-	b.call("Target.attachToTarget", map[string]any{"targetId": target.TargetID, "flatten": true}, &target)
-	b.page = target.SessionID
-	for _, domain := range []string{"Page", "Runtime", "Log"} {
-		b.call(domain+".enable", nil, nil)
-	}
-	return b
+	return b.newTab()
 }
 
-func (b *browser) read(from io.Reader) {
+// newTab opens another tab of the same browser.
+func (b *browser) newTab() *browser {
+	tab := &browser{t: b.t, devTools: b.devTools}
+	var target struct{ TargetID, SessionID string }
+	tab.call("Target.createTarget", map[string]any{"url": "about:blank"}, &target)
+	tab.call("Target.attachToTarget", map[string]any{"targetId": target.TargetID, "flatten": true}, &target)
+	tab.page = target.SessionID
+	for _, domain := range []string{"Page", "Runtime", "Log"} {
+		tab.call(domain+".enable", nil, nil)
+	}
+	return tab
+}
+
+func (b *devTools) read(from io.Reader) {
 	in := bufio.NewReader(from)
 	for {
 		text, err := in.ReadBytes(0)
@@ -117,7 +138,7 @@ func (b *browser) read(from io.Reader) {
 			Entry struct{ Level, Text, URL string }
 		}
 		_ = json.Unmarshal(s.Params, &p)
-		if s.Method == "Runtime.exceptionThrown" || s.Method == "Runtime.consoleAPICalled" && p.Type == "error" || s.Method == "Log.entryAdded" && p.Entry.Level == "error" {
+		if s.Method == "Runtime.exceptionThrown" || s.Method == "Runtime.consoleAPICalled" && (p.Type == "error" || p.Type == "warning") || s.Method == "Log.entryAdded" && p.Entry.Level == "error" {
 			b.errors = append(b.errors, string(s.Params))
 		}
 		b.mu.Unlock()
@@ -154,7 +175,7 @@ func (b *browser) try(method string, params any, into any) error {
 		}
 		return nil
 	case <-time.After(30 * time.Second):
-		return fmt.Errorf("%s isn't answered", method)
+		return fmt.Errorf("%s: %w", method, os.ErrDeadlineExceeded)
 	}
 }
 
@@ -174,21 +195,64 @@ func (b *browser) eval(expression string) string {
 		Result           struct{ Value any }
 		ExceptionDetails *struct{ Exception struct{ Description string } }
 	}
-	b.call("Runtime.evaluate", map[string]any{"expression": "(async () => String(await (" + expression + ")))()", "awaitPromise": true, "returnByValue": true}, &r)
-	if r.ExceptionDetails != nil {
-		return "" // what it is about isn't there yet
+	err := b.try("Runtime.evaluate", map[string]any{"expression": "(async () => String(await (" + expression + ")))()", "awaitPromise": true, "returnByValue": true}, &r)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		b.t.Fatal(err)
+	}
+	if err != nil || r.ExceptionDetails != nil {
+		return "" // the page is navigating, or does not have the element yet
 	}
 	return fmt.Sprint(r.Result.Value)
 }
 
+const pageText = `location.href + "\n" + document.body.innerText`
+
 // until waits until an expression is true on the page.
 func (b *browser) until(expression string) {
 	b.t.Helper()
-	for deadline := time.Now().Add(time.Minute); b.eval(expression) != "true"; {
-		if time.Now().After(deadline) {
-			b.t.Fatalf("never came true: %s; the page says:\n%s", expression, b.eval("document.body.innerText"))
+	began := time.Now()
+	for pause := 20 * time.Millisecond; b.eval(expression) != "true"; pause = min(2*pause, 250*time.Millisecond) {
+		if time.Since(began) > 2*time.Minute {
+			b.t.Fatalf("never came true: %s; the page says:\n%.2000s", expression, b.eval(pageText))
 		}
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(pause)
+	}
+	if took := time.Since(began); took > 15*time.Second {
+		b.t.Logf("waited %s at %s until %.200s", took.Round(time.Second), b.eval("location.href"), expression)
+	}
+}
+
+// expect checks that an expression is true now.
+func (b *browser) expect(expression string) {
+	b.t.Helper()
+	if b.eval(expression) != "true" {
+		b.t.Errorf("not true: %s; the page says:\n%.2000s", expression, b.eval(pageText))
+	}
+}
+
+// mouse presses or releases the left button over the element of an expression.
+func (b *browser) mouse(event, element string) {
+	b.t.Helper()
+	var at struct{ X, Y float64 }
+	centre := b.eval(`(r => JSON.stringify({x: r.x + r.width / 2, y: r.y + r.height / 2}))(` + element + `.getBoundingClientRect())`)
+	if err := json.Unmarshal([]byte(centre), &at); err != nil {
+		b.t.Fatalf("the page lacks %s", element)
+	}
+	b.call("Input.dispatchMouseEvent", map[string]any{"type": event, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1}, nil)
+}
+
+// inWindow is an expression that is true if an element is wholly visible without scrolling.
+func inWindow(element string) string {
+	return `(r => r.height > 0 && r.top >= 0 && r.left >= 0 && r.bottom <= innerHeight && r.right <= innerWidth)(` + element + `.getBoundingClientRect())`
+}
+
+// expectNoScriptErrors ignores failed requests, which the browser logs too.
+func (b *browser) expectNoScriptErrors() {
+	b.t.Helper()
+	for _, complaint := range b.complaints() {
+		if !strings.Contains(complaint, `"source":"network"`) {
+			b.t.Errorf("the console has an error: %s", complaint)
+		}
 	}
 }
 

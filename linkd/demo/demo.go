@@ -25,12 +25,14 @@ type Demo struct {
 
 	wallboardToken string
 
-	mu     sync.Mutex
-	away   map[string]string // nodes that don't answer, and why
-	leader string
-	last   outcome // of what was broken last
-	busy   bool    // something is broken, and not whole again
-	seen   scenery
+	mu         sync.Mutex
+	away       map[string]string    // nodes that don't answer, and why
+	conditions map[string]condition // of each node's last probe
+	leader     string
+	last       outcome // of what was broken last
+	busy       bool    // something is broken, and not whole again
+	seen       scenery
+	confirmed  time.Time // when seen was last read from a node with a leader
 }
 
 // outcome is what came of breaking something.
@@ -52,7 +54,7 @@ func Calm(o *drill.SceneOptions) {
 
 // Show serves the page on a listener, and keeps the scene alive, until ctx ends.
 func Show(ctx context.Context, s *drill.Scene, l net.Listener, out io.Writer) error {
-	d := &Demo{scene: s, out: out, away: map[string]string{}}
+	d := &Demo{scene: s, out: out, away: map[string]string{}, conditions: map[string]condition{}}
 	token, err := d.createWallboardToken(ctx)
 	if err == nil {
 		err = d.nameAgents(ctx)
@@ -68,6 +70,7 @@ func Show(ctx context.Context, s *drill.Scene, l net.Listener, out io.Writer) er
 	defer cancel()
 	for _, n := range s.Cluster.Members() {
 		d.work.Go(func() { d.keep(ctx, n) })
+		d.work.Go(func() { d.probe(ctx, n.ID) })
 	}
 	d.work.Go(func() { d.look(ctx) })
 	d.work.Go(func() { d.phone(ctx) })

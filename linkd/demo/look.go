@@ -3,7 +3,6 @@ package demo
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -19,6 +18,9 @@ const (
 	tallyEvery  = 2  // looks
 	agentsShown = 24 // those of the first stations
 	you         = "1900"
+
+	// staleAfter is longer than a failover, which the page reports in its headline.
+	staleAfter = 5 * time.Second
 )
 
 // scenery is what the page shows.
@@ -33,13 +35,16 @@ type scenery struct {
 	Agents []agent `json:"agents"`
 	Last   outcome `json:"last"`
 	Whole  bool    `json:"whole"` // something may be broken
+
+	// StaleSinceMS is when a leader last confirmed the calls and agents, in Unix time; 0: they are current.
+	StaleSinceMS int64 `json:"stale_since_ms,omitempty"`
 }
 
 type node struct {
 	ID    string `json:"id"`
 	Site  string `json:"site"`
 	Edge  bool   `json:"edge,omitempty"`
-	State string `json:"state"` // leads, ready, dead, lost, frozen or starting
+	State string `json:"state"` // leads, ready, dead, lost, frozen, starting, isolated or silent
 }
 
 // agent is a person with a phone, as T-Servers know them.
@@ -58,19 +63,21 @@ func shown(device string) bool {
 	return err == nil && n >= 1000 && n < 1000+agentsShown
 }
 
-// answering are the operators' APIs of the nodes that can answer, the leader's first.
+// answering returns the operator APIs of the nodes that respond, the leader's first.
 func (d *Demo) answering() (nodes []apipbconnect.OperatorClient) {
-	all := d.scene.Cluster.Operators()
+	operators, responding := d.scene.Cluster.Operators(), d.responding(d.scene.Cluster.Members())
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for id := range d.away {
-		delete(all, id)
+	for _, n := range responding {
+		switch node := operators[n.ID]; {
+		case node == nil: // it has just exited
+		case n.ID == d.leader && d.conditions[n.ID] == hasLeader:
+			nodes = slices.Insert(nodes, 0, node)
+		default:
+			nodes = append(nodes, node)
+		}
 	}
-	if first, ok := all[d.leader]; ok {
-		nodes = append(nodes, first)
-		delete(all, d.leader)
-	}
-	return append(nodes, slices.Collect(maps.Values(all))...)
+	return nodes
 }
 
 // look keeps what the page shows up to date.
@@ -92,6 +99,7 @@ func (d *Demo) look(ctx context.Context) {
 			return
 		}
 		for _, node := range d.answering() {
+			read := time.Now()
 			s, held, err := ask(ctx, node)
 			if err != nil {
 				continue
@@ -112,22 +120,40 @@ func (d *Demo) look(ctx context.Context) {
 				s.Agents[i].Stuck = tally.Stuck[s.Agents[i].Call]
 			}
 			s.topology = d.readTopology(ctx)
-			d.show(s)
+			d.show(s, read)
 			break
 		}
 	}
 }
 
-func (d *Demo) show(s scenery) {
+func (d *Demo) show(s scenery, read time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for i, n := range s.Nodes {
-		s.Nodes[i].State = cmp.Or(d.away[n.ID], n.State)
-		if s.Nodes[i].State == "leads" {
-			d.leader = n.ID
+	for _, n := range s.Nodes {
+		if n.State == "leads" && d.away[n.ID] == "" && d.conditions[n.ID] != silent {
+			d.leader, d.confirmed = n.ID, read
 		}
 	}
 	d.seen = s
+}
+
+// current adds to the last look what the demo knows now. It needs no response from a node.
+func (d *Demo) current() scenery {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	s := d.seen
+	s.Nodes = slices.Clone(s.Nodes)
+	for i, n := range s.Nodes {
+		s.Nodes[i].State = cmp.Or(d.away[n.ID], states[d.conditions[n.ID]], n.State)
+	}
+	s.Last, s.Whole = d.last, !d.busy && !d.hasFault()
+	if s.Last.What != "" && s.Last.Seconds == 0 {
+		s.Last.Waiting = time.Since(s.Last.began).Seconds()
+	}
+	if !d.confirmed.IsZero() && time.Since(d.confirmed) > staleAfter {
+		s.StaleSinceMS, s.Whole = d.confirmed.UnixMilli(), false
+	}
+	return s
 }
 
 // ask reads what a node holds.

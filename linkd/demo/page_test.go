@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -18,8 +19,16 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// program builds linkd.
+// program returns linkd for a test that is not in the short set.
 func program(t *testing.T) string {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("not in the short set of browser tests")
+	}
+	return buildLinkd(t)
+}
+
+func buildLinkd(t *testing.T) string {
 	t.Helper()
 	chromium(t)
 	if dir := os.Getenv("HOLDLINE_BIN"); dir != "" {
@@ -35,21 +44,28 @@ func program(t *testing.T) string {
 // show runs the demo, and gives its page's address.
 func show(t *testing.T, linkd string) (s *drill.Scene, url string) {
 	t.Helper()
+	return showScene(t, drill.SceneOptions{Linkd: linkd})
+}
+
+func showScene(t *testing.T, o drill.SceneOptions) (s *drill.Scene, url string) {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s = stage(t, linkd, func(ctx context.Context, s *drill.Scene) error { return Show(ctx, s, l, t.Output()) })
+	s = stage(t, o, func(ctx context.Context, s *drill.Scene) error { return Show(ctx, s, l, t.Output()) })
 	return s, "http://" + l.Addr().String()
 }
 
 // stage runs what stands behind the demo, and then does on it what do does until the test ends.
-func stage(t *testing.T, linkd string, do func(context.Context, *drill.Scene) error) (s *drill.Scene) {
+func stage(t *testing.T, options drill.SceneOptions, do func(context.Context, *drill.Scene) error) (s *drill.Scene) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	scene, over := make(chan *drill.Scene, 1), make(chan error, 1)
-	o := drill.DevOptions{Out: t.Output(), SceneOptions: drill.SceneOptions{Linkd: linkd, Protocol: drill.CSTA}}
+	options.Protocol = drill.CSTA
+	o := drill.DevOptions{Out: t.Output(), SceneOptions: options}
 	Calm(&o.SceneOptions)
+	o.Rate, o.Agents = cmp.Or(options.Rate, o.Rate), cmp.Or(options.Agents, o.Agents)
 	o.Show = func(ctx context.Context, s *drill.Scene) error {
 		scene <- s
 		return do(ctx, s)
@@ -67,7 +83,23 @@ func stage(t *testing.T, linkd string, do func(context.Context, *drill.Scene) er
 		over <- nil
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { logErrors(t, s) })
 	return s
+}
+
+// logErrors shows the errors in the nodes' logs if a test has failed.
+func logErrors(t *testing.T, s *drill.Scene) {
+	if !t.Failed() {
+		return
+	}
+	for _, n := range s.Cluster.Members() {
+		text, _ := os.ReadFile(n.Log) // a node that has not started has none
+		for line := range strings.Lines(string(text)) {
+			if strings.Contains(strings.ToLower(line), "error]") {
+				t.Log(n.ID, strings.TrimSpace(line))
+			}
+		}
+	}
 }
 
 // idleMachine reports whether to check the budgets that other work on the machine can break.
@@ -169,7 +201,7 @@ func TestPage_OfANode(t *testing.T) {
 	if text := b.eval("document.body.innerText + view.innerHTML"); strings.Contains(text, "+1") {
 		t.Errorf("without a token the page shows %s", text)
 	}
-	b.eval(`(document.querySelector("#who input").value = "` + r.Msg.Token + `", document.querySelector("#who button").click())`)
+	b.signIn(r.Msg.Token)
 	b.until(`view.innerText.includes("+1900")`)
 	b.eval(`location.hash = "dns/%3Cimg"`)
 	b.until(`view.innerText.includes("<img src=x onerror=")`)

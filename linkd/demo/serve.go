@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
-	"time"
 
 	"github.com/holdline/holdline/linkd/page"
 	"github.com/holdline/holdline/transport/api"
@@ -24,16 +23,9 @@ func (d *Demo) handler(ctx context.Context) http.Handler {
 	mux.Handle("/holdline.api.v1.Clients/ListClients", operators)
 	mux.Handle("/switch/", http.StripPrefix("/switch", d.scene.Switch.Handler()))
 	mux.HandleFunc("GET /demo/look", func(w http.ResponseWriter, _ *http.Request) {
-		d.mu.Lock()
-		s := d.seen
-		s.Last, s.Whole = d.last, !d.busy && len(d.away) == 0
-		if s.Last.What != "" && s.Last.Seconds == 0 {
-			s.Last.Waiting = time.Since(s.Last.began).Seconds()
-		}
-		d.mu.Unlock()
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
-		_ = json.NewEncoder(w).Encode(s) // fails only if the reader is gone
+		_ = json.NewEncoder(w).Encode(d.current()) // fails only if the reader is gone
 	})
 	mux.HandleFunc("POST /demo/{what}", func(w http.ResponseWriter, r *http.Request) {
 		does := d.destroy
@@ -52,14 +44,8 @@ func (d *Demo) handler(ctx context.Context) http.Handler {
 func (d *Demo) operators() http.Handler {
 	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		err := net.ErrClosed
-		for _, n := range d.scene.Cluster.Nodes {
-			d.mu.Lock()
-			away := d.away[n.ID] != ""
-			d.mu.Unlock()
+		for _, n := range d.responding(d.scene.Cluster.Nodes) {
 			var c net.Conn
-			if away {
-				continue
-			}
 			if c, err = new(net.Dialer).DialContext(ctx, "unix", n.Socket); err == nil {
 				return c, nil
 			}

@@ -39,7 +39,7 @@ func TestPage_LostSitePrecedesItsConsequences(t *testing.T) {
 }
 
 func drawsAbsentClientsInTheirSites(t *testing.T, b *browser) {
-	b.eval(`location.hash = "call/1"`) // this view is not refreshed
+	b.eval(`location.hash = "history"`)
 	b.until(`!view.querySelector(".topology")`)
 	b.eval(`import("/page/topology.js").then(({topology}) => document.body.append(topology({
 		members: [

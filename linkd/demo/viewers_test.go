@@ -25,8 +25,8 @@ import (
 // than a tenth of a core and less than 50 MB.
 func TestPage_ManyViewers(t *testing.T) {
 	const viewers, calls = 200, 10_000
-	t.Setenv("GOGC", "150")                                                     // a node with memory to spare lets garbage lie, which would count as theirs
-	s := stage(t, program(t), func(ctx context.Context, _ *drill.Scene) error { // without the page, which counts all calls
+	t.Setenv("GOGC", "150")                                                                                // a node with memory to spare lets garbage lie, which would count as theirs
+	s := stage(t, drill.SceneOptions{Linkd: program(t)}, func(ctx context.Context, _ *drill.Scene) error { // without the page, which counts all calls
 		<-ctx.Done()
 		return nil
 	})
@@ -105,20 +105,14 @@ func view(ctx context.Context, t *testing.T, address, token string, i int, conne
 		if n == 2 {
 			connected()
 		}
-		if i%2 == 1 {
-			ask("Calls", `{"device":"","pageSize":100}`)
-			if n%3 == 0 {
-				ask("Status", "{}")
-			}
-			_ = sleep(ctx, time.Second)
-			continue
-		}
 		ask("Status", "{}")
-		if n%5 == 0 {
+		switch {
+		case i%2 == 1 && n%3 != 0:
+			ask("Calls", `{"device":"","pageSize":100}`)
+		case i%2 == 0 && n%5 == 0:
 			ask("Rates", "{}")
 			ask("Failover", "{}")
 			ask("Sites", "{}")
-			ask("Sessions", "{}")
 		}
 	}
 }

@@ -33,13 +33,10 @@ func (d *Demo) createWallboardToken(ctx context.Context) (string, error) {
 
 // openWallboard redirects to the wallboard of a running node, with its token.
 func (d *Demo) openWallboard(w http.ResponseWriter, r *http.Request) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, n := range d.scene.Cluster.Nodes {
-		if d.away[n.ID] == "" {
-			http.Redirect(w, r, "http://"+n.App+wallboard.Path+wallboardOptions+"#token="+url.QueryEscape(d.wallboardToken), http.StatusSeeOther)
-			return
-		}
+	nodes := d.responding(d.scene.Cluster.Nodes)
+	if len(nodes) == 0 {
+		http.Error(w, "no node is running: try again", http.StatusServiceUnavailable)
+		return
 	}
-	http.Error(w, "no node is running: try again", http.StatusServiceUnavailable)
+	http.Redirect(w, r, "http://"+nodes[0].App+wallboard.Path+wallboardOptions+"#token="+url.QueryEscape(d.wallboardToken), http.StatusSeeOther)
 }

@@ -63,12 +63,9 @@ func TestPage_Wallboard(t *testing.T) {
 	run("names", showsDisplayNamesAsText)
 	run("sizes", fitsATVAndAPhone)
 	run("token", asksForAToken)
+	run("title", keepsItsStatusBesideALongTitle)
 	run("options", namesAWrongOption)
-	for _, complaint := range b.complaints() {
-		if !strings.Contains(complaint, `"source":"network"`) {
-			t.Errorf("the console has an error: %s", complaint)
-		}
-	}
+	b.expectNoScriptErrors()
 }
 
 func listsCallersUntilCalledBack(t *testing.T, s *drill.Scene, b *browser) {
@@ -251,9 +248,19 @@ func asksForAToken(t *testing.T, _ *drill.Scene, b *browser) {
 	}
 	b.eval(`document.getElementById("logout").click()`)
 	enter("holdline_wrong")
-	b.until(statusText + `.includes("linkctl token create")`)
+	b.until(statusText + `.includes("the token is invalid or incomplete")`)
 	enter(token)
 	b.until(isLive + " && " + totalOffered + " > 0")
+}
+
+func keepsItsStatusBesideALongTitle(t *testing.T, _ *drill.Scene, b *browser) {
+	b.eval(fmt.Sprintf("location.search = %q", "title="+strings.Repeat("Customer+service+", 12)))
+	b.until(isLive + ` && document.getElementById("title").textContent.startsWith("Customer")`)
+	for _, size := range [][2]int{{360, 780}, {1920, 1080}} {
+		b.resize(size[0], size[1])
+		b.until(inWindow(`document.getElementById("status")`) + ` && document.querySelector("header").clientHeight < innerHeight / 8`)
+		b.picture(picture(t, fmt.Sprint("wallboard-long-title-", size[0])))
+	}
 }
 
 func namesAWrongOption(_ *testing.T, _ *drill.Scene, b *browser) {
