@@ -19,7 +19,14 @@ func TestPage_Details(t *testing.T) {
 	const follower = `[...view.querySelectorAll("tr")].find(r => /follower/.test(r.cells[2]?.innerText) && r.querySelector("a[href^='#node/']"))`
 	b.until(`parseInt(` + follower + `.cells[3].innerText) > 15`)
 	id := b.eval(follower + `.cells[0].innerText`)
-	b.eval(`import("/page/api.js").then(api => api.command("DrainMember", {id: "` + id + `"}))`)
+	press := func(button, result string) {
+		t.Helper()
+		b.until("(" + button + ".click(), sure.open)")
+		b.eval(`sure.querySelector(".does").click()`)
+		b.until(`outcome.querySelector(".succeeded").innerText.startsWith("` + result + `")`)
+	}
+	press(`[...view.querySelectorAll("button")].find(b => b.innerText == "Resync")`, "Resync switch pbx: done, ")
+	press(button(id, "Drain"), "Drain "+id+": done.")
 	const drained = `[...view.querySelectorAll("tr")].find(r => /drained for \d+ s/.test(r.cells[2]?.innerText))`
 	b.until(drained + " != null")
 	if b.eval(`(r => parseInt(r.cells[2].innerText.match(/\d+/)) + 10 < parseInt(r.cells[3].innerText))(`+drained+`)`) != "true" {

@@ -24,6 +24,7 @@ func warns(level, text string) string {
 func shows(text string) string { return fmt.Sprintf("view.innerText.includes(%q)", text) }
 
 func TestPage_WithoutAStateNamesTheCause(t *testing.T) {
+	t.Parallel()
 	n := startFakeNode(t, statelessStatus)
 	b := openBrowser(t)
 	b.open(n.URL)
@@ -40,6 +41,7 @@ func TestPage_WithoutAStateNamesTheCause(t *testing.T) {
 }
 
 func TestPage_LeavesANodeThatCannotServeIt(t *testing.T) {
+	t.Parallel()
 	lacksTokens := failure(http.StatusUnauthorized, "unauthenticated", access.TokensNotLoaded)
 	for name, fault := range map[string]response{"without state": lacksTokens, "frozen": {}} {
 		t.Run(name, func(t *testing.T) {
@@ -61,6 +63,7 @@ func TestPage_LeavesANodeThatCannotServeIt(t *testing.T) {
 
 // The status is the leader's, but a list comes from the page's own node.
 func TestPage_MarksAViewThatIsOlderThanTheStatus(t *testing.T) {
+	t.Parallel()
 	calls := func(index int) response {
 		return success(fmt.Sprintf(`{"applied": {"node": "n1", "index": "%d", "timeMs": "1000"}, "calls": [{"id": "7", "calling": "1001"}]}`, index))
 	}
@@ -88,6 +91,7 @@ func TestPage_MarksAViewThatIsOlderThanTheStatus(t *testing.T) {
 }
 
 func TestPage_DemoReconnectsAfterAFailedButton(t *testing.T) {
+	t.Parallel()
 	const kill = `document.querySelector("[data-break=kill]")`
 	look := func(calls int) response {
 		return success(fmt.Sprintf(`{"calls": %d, "lost": 0, "stuck": 0, "whole": true, "last": {}, "you": {}, "agents": [], "nodes": [{"id": "n1", "state": "leads"}]}`, calls))

@@ -21,6 +21,7 @@ func callList(ids ...int) response {
 }
 
 func TestPage_RefreshKeepsSelectionFocusAndClick(t *testing.T) {
+	t.Parallel()
 	n := startFakeNode(t, healthyStatus(""))
 	n.set("Calls", callList(2, 3))
 	b := openBrowser(t)
@@ -53,6 +54,7 @@ func TestPage_RefreshKeepsSelectionFocusAndClick(t *testing.T) {
 }
 
 func TestPage_ShowsAButtonsResultInTheWindow(t *testing.T) {
+	t.Parallel()
 	n := startFakeNode(t, healthyStatus(""))
 	b := openBrowser(t)
 	b.resize(360, 400)
@@ -78,6 +80,7 @@ func TestPage_ShowsAButtonsResultInTheWindow(t *testing.T) {
 }
 
 func TestPage_ExplainsAnAddressThatShowsNothing(t *testing.T) {
+	t.Parallel()
 	n := startFakeNode(t, healthyStatus(""))
 	n.setRole("reader")
 	for _, method := range []string{"Calls", "CallHistory", "Devices"} {
@@ -101,6 +104,7 @@ func TestPage_ExplainsAnAddressThatShowsNothing(t *testing.T) {
 }
 
 func TestPage_PromptsAgainForARejectedToken(t *testing.T) {
+	t.Parallel()
 	n := startFakeNode(t, healthyStatus(""))
 	n.set("*", failure(http.StatusUnauthorized, "unauthenticated", "unknown token"))
 	b := openBrowser(t)
