@@ -66,7 +66,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist dist-stage dist-pack test-deb test-packages test test-long test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate replay simulate-twice simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
+.PHONY: help docs docs-examples build cross dist dist-stage dist-pack test-deb test-packages test test-long test-quick test-repeat test-programs test-page test-page-short race lint fmt generate fuzz check-identity simulate replay simulate-twice simulate-failovers simulate-impairments simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-archive test-asterisk test-freeswitch soak bench bench-softswitch bench-failover bench-scale test-sites bench-profile pgo test-bench vet-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -136,6 +136,9 @@ test-programs:
 
 test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
 	HOLDLINE_PAGE=1 ROUNDS=$(ROUNDS) go test ./linkd/demo ./linkd/internal/apps/appserver -p 1 -run TestPage -count 1 -timeout 60m -v
+
+test-page-short: test-programs ## every view of the web UI in a quorum loss, and its refresh, in a headless Chromium: 2 minutes
+	$(PROGRAMS) HOLDLINE_PAGE=1 go test -vet=off ./linkd/demo -short -run TestPage -count 1 -timeout 30m
 
 # All of the simulator's tests would take hours under the race detector.
 race: simulate-race ## the tests of what runs concurrently, under the race detector
