@@ -57,7 +57,7 @@ func (src *Source) noteGapOfPeer(e *fsmpb.CallEvent) {
 	c := src.Calls.At(src.CallFor(src.Link.Name, e.Subject.GetCall()))
 	hasGap := func(device string) bool {
 		d, _ := src.Device(src.Switch, device)
-		return d.GetEventsLost()
+		return d.GetEventsLost() && d.RefusedEpoch == 0 // A user that cannot be monitored never sends events.
 	}
 	isPartyInGap := slices.ContainsFunc(c.GetConnections(), func(x *fsmpb.Connection) bool { return hasGap(x.Device) })
 	if isPartyInGap || hasGap(c.GetCalled().GetId()) {

@@ -99,6 +99,14 @@ func TestGapIsReportedToTheOtherPartiesOfItsCalls(t *testing.T) {
 			wantReports(r, "A", "B")
 		})
 	}
+	t.Run("callee that cannot be monitored", func(t *testing.T) {
+		r := monitoredRig(t, state.LevelPartyGaps, "broadworks")
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "B", Category: "operation", Value: "invalidDeviceID"}}})
+		r.Change("B", func(d *fsmpb.Device) { d.EventsLost = true }) // as after any gap of the whole switch
+		r.Seen()
+		sequenced(r, "A: Originated x/A calling=A called=B", "A: ConnectionCleared x/A")
+		wantReports(r)
+	})
 	t.Run("call within the gap", func(t *testing.T) {
 		r := monitoredRig(t, state.LevelPartyGaps, "broadworks")
 		lose(r, "B")

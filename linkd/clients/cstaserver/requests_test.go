@@ -272,7 +272,9 @@ func TestSnapshotOfAnUnverifiedDevice(t *testing.T) {
 		c.send("0042", "<SnapshotDevice><snapshotObject>1000</snapshotObject></SnapshotDevice>")
 		synctest.Wait()
 		c.quiet()
-		cl.Snapshot("1000", &fsmpb.SnapshotCall{Call: "78", State: fsmpb.ConnectionState_CONNECTED, Far: party("2001")})
+		for range 2 { // The first snapshot reveals a gap, and the second repairs it.
+			cl.Snapshot("1000", &fsmpb.SnapshotCall{Call: "78", State: fsmpb.ConnectionState_CONNECTED, Far: party("2001")})
+		}
 		cleared := c.next() // call 1 was stuck
 		if got := tell(cleared); got != "ConnectionClearedEvent xref 1 call 1 device 1000" || !strings.Contains(cleared.xml, "switchingFunctionTerminated") {
 			t.Fatal(cleared)
@@ -354,8 +356,11 @@ func TestLongSnapshot(t *testing.T) {
 			calls = append(calls, &fsmpb.SnapshotCall{Call: "q" + decimal(uint64(i)), State: fsmpb.ConnectionState_QUEUED_STATE, Far: party("2000")})
 		}
 		cl.Must(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: testSwitch, Device: "7000"}}})
-		cl.Snapshot("7000", calls...)
+		for range 2 { // The first snapshot reveals a gap, and the second repairs it.
+			cl.Snapshot("7000", calls...)
+		}
 		c.hear()
+		c.expectLost()
 		c.send("0042", "<SnapshotDevice><snapshotObject>7000</snapshotObject></SnapshotDevice>")
 		c.expect("0042 <SnapshotDeviceResponse><crossRefIDorSnapshotData><serviceCrossRefID>1</serviceCrossRefID></crossRefIDorSnapshotData></SnapshotDeviceResponse>")
 		got := 0

@@ -142,12 +142,27 @@ func (o *Omissions) commitEvent(f *fsmpb.Fact) {
 	o.accompany(now)
 	o.pass(now)
 	i := slices.IndexFunc(o.entries, func(x omission) bool { return x.device == device && evidence.Same(f, x.fact) })
-	if i < 0 {
+	if i >= 0 {
+		copied := o.entries[i]
+		o.entries = slices.Delete(o.entries, i, i+1)
+		o.accompany(copied.at)
 		return
 	}
-	copied := o.entries[i]
-	o.entries = slices.Delete(o.entries, i, i+1)
-	o.accompany(copied.at)
+	// A copy that differs shows that the active link was not silent, however late it is committed.
+	for _, x := range o.entries {
+		if x.device == device && now.Sub(x.at) < MaxLag && isSameAction(f.GetCall(), x.fact.GetCall()) {
+			o.accompany(x.at)
+		}
+	}
+}
+
+// isSameAction reports whether two links' events are about one step of one call, although their details may differ.
+func isSameAction(a, b *fsmpb.CallEvent) bool {
+	if a.GetType() != b.GetType() {
+		return false
+	}
+	sameEnds := a.GetCalling().GetId() != "" && a.Calling.Id == b.GetCalling().GetId() && a.GetCalled().GetId() == b.GetCalled().GetId()
+	return sameEnds || a.GetSubject().GetCall() == b.GetSubject().GetCall()
 }
 
 func (o *Omissions) pass(now time.Time) {

@@ -120,3 +120,20 @@ func TestOnlyAnEventThatArrivesProvesADelay(t *testing.T) {
 		})
 	}
 }
+
+func TestCopiesThatDifferAreNoLossEvenIfTheirCommitIsSlow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWitness(t)
+		events := []string{"1000 CONNECTION_CLEARED 1", "1001 CONNECTION_CLEARED 1"}
+		w.own(events...)
+		time.Sleep(150 * time.Millisecond)
+		for _, e := range events {
+			f := event(e)
+			f.GetCall().Cause = "normalClearing"
+			w.commit(f)
+		}
+		if lost := w.review(); lost || !w.omissions.LinksDiffer() {
+			t.Errorf("lost: %v; the links differ: %v; want only a difference", lost, w.omissions.LinksDiffer())
+		}
+	})
+}
