@@ -47,7 +47,7 @@ func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 	refuse := func(category, value string) state.Result { return t.reject(a, r, category, value) }
 	t.resolve(sw, r)
 	t.resolveCalls(sw, r)
-	isOvertaken := t.hasChangedSince(a.SentMS, in.First, r.First) || t.hasChangedSince(a.SentMS, in.Second, r.Second)
+	isOvertaken := t.hasJoinedSince(a.SentMS, in.First, r.First) || t.hasJoinedSince(a.SentMS, in.Second, r.Second)
 	check := t.check
 	if relayed {
 		check = t.relay.CheckRequest
@@ -334,13 +334,19 @@ func (t *Intents) resolveCalls(sw string, r *fsmpb.Request) {
 	}
 }
 
-// hasChangedSince reports whether a connection ID that named only a device has resolved to a connection whose
-// state is newer than the request. A request that has waited for a leader could otherwise act on the next call.
-func (t *Intents) hasChangedSince(sentMS int64, named, resolved *fsmpb.Conn) bool {
+// hasJoinedSince reports whether a connection ID that named only a device has resolved to a call that reached the
+// device after the request. A request that has waited for a leader could otherwise act on the next call.
+func (t *Intents) hasJoinedSince(sentMS int64, named, resolved *fsmpb.Conn) bool {
 	if t.Level < state.LevelLateResolution || sentMS == 0 || named.GetCall() != 0 {
 		return false
 	}
-	return state.ConnOf(t.Calls.At(resolved.GetCall()), resolved.GetDevice()).GetSinceMs() > sentMS
+	x := state.ConnOf(t.Calls.At(resolved.GetCall()), resolved.GetDevice())
+	if x == nil {
+		return false
+	}
+	// A connection keeps only its longest stay in each earlier state, so it has joined by this time.
+	joinedMS := x.SinceMs - x.AlertingMs - x.QueuedMs - x.ConnectedMs - x.HeldMs
+	return joinedMS > sentMS
 }
 
 // Meant returns the device's only call in one of the states, or else its only call, which the switch

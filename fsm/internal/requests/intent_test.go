@@ -92,21 +92,18 @@ func TestRequestErrors(t *testing.T) {
 func TestRequestThatNamesOnlyADeviceSparesACallThatArrivedWhileItWaited(t *testing.T) {
 	for _, c := range []struct {
 		level      uint32
-		sentFirst  bool
+		rangMS     int64 // before the call was answered, which is 2 s after the request
 		wantRefuse bool
-	}{{fsm.MaxLevel, true, true}, {fsm.MaxLevel, false, false}, {18, true, false}} {
+	}{{fsm.MaxLevel, 1000, true}, {fsm.MaxLevel, 2500, false}, {18, 1000, false}} {
 		r := fsmtest.NewStand(t)
 		fsmtest.Data(r.M).Level = c.level
 		client := r.Connect("ts1", "n")
 		r.Wait(1000)
 		sentMS := r.Now
 		r.Wait(2000)
-		ringing := fsmtest.Part("1000", fsmtest.Ringing)
-		ringing.SinceMs = r.Now
-		r.Call("A", ringing, fsmtest.Part("1001", fsmtest.Talking))
-		if !c.sentFirst {
-			sentMS = r.Now
-		}
+		answered := fsmtest.Part("1000", fsmtest.Talking)
+		answered.SinceMs, answered.AlertingMs = r.Now, c.rangMS
+		r.Call("A", answered, fsmtest.Part("1001", fsmtest.Talking))
 		r.Take()
 		hangUp := &fsmpb.Request{Service: fsmpb.Service_CLEAR_CONNECTION, First: &fsmpb.Conn{Device: "1000"}}
 		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_Client{Client: &fsmpb.ClientCommand{

@@ -15,7 +15,7 @@ const (
 	// LevelExpiredNamesakes: a client that may have taken a namesake's session after its own expired receives a report.
 	LevelExpiredNamesakes = 19
 
-	// LevelLateResolution: a request that names only a device is rejected if that connection has changed since.
+	// LevelLateResolution: a request that names only a device is rejected if its call has arrived since.
 	LevelLateResolution = 19
 )
 
