@@ -98,7 +98,7 @@ dist-pack:
 	done
 
 test-deb: ARCH = $(shell go env GOARCH)
-test-deb: test-programs dist-stage ## pack the tests' programs as make dist does, and run them from the deb; needs dpkg-deb
+test-deb: test-programs dist-stage ## pack the tests' programs as make dist does, into an emptied dist/, and run them from the deb; needs dpkg-deb
 	mkdir dist/$(ARCH) && cp bin/test/linkd bin/test/linkctl dist/$(ARCH)
 	$(MAKE) dist-pack ARCH=$(ARCH) FORMATS=deb
 	dpkg-deb --extract dist/*.deb dist/.unpacked

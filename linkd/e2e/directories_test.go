@@ -265,7 +265,7 @@ func openDirectory(t *testing.T, bed *testbed.Bed, level int) {
 		}
 		return out.String(), nil
 	}
-	time.Sleep(time.Until(n.Stopped) + time.Second)
+	time.Sleep(time.Until(n.Stopped) + time.Second) // Virtual time begins in 2000, and the tokens expire by date.
 	defer n.startNode(t, "linkd")()
 	eventually(t, "the present feature level", func() bool {
 		var status struct{ Level int }

@@ -20,11 +20,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// snapshotEntries is the length of the Raft log at which every release takes a Raft snapshot.
+// snapshotEntries is the length of the Raft log at which a node takes a Raft snapshot.
 const snapshotEntries = 8192
-
-// firstRecordedBackup is the first release whose backup is made together with its data directory.
-const firstRecordedBackup = 18
 
 // TestRecordDataDirectory adds a release's data directory and backup to testdata. RECORD_PROGRAMS is a directory
 // with the release's linkd and linkctl, and RECORD_LEVEL is its feature level. make record-release runs it.
@@ -41,10 +38,7 @@ func TestRecordDataDirectory(t *testing.T) {
 		t.Fatalf("%s exists: a release is never recorded again", directoryOf(level))
 	}
 	n := newStoredNode(new(platform.Local), t.TempDir(), level)
-	endpoint := storedAPI
-	if level >= firstWithTokens {
-		endpoint = filepath.Join(n.dir, "data", "linkd.sock")
-	}
+	endpoint := filepath.Join(n.dir, "data", "linkd.sock")
 	n.run = func(args ...string) (string, error) {
 		var errs strings.Builder
 		cmd := exec.Command(filepath.Join(programs, "linkctl"), append([]string{"--endpoints", endpoint}, args...)...)
@@ -76,11 +70,9 @@ func (n *storedNode) record(t *testing.T, program string) {
 	n.awaitHealth(t)
 	n.Contents, n.Stopped = n.read(t), time.Now()
 	if len(n.Contents.Calls) != 2 || len(n.Contents.Monitors) != 3 {
-		t.Errorf("the release reports %+v, want 2 calls and 3 monitors", n.Contents)
+		t.Fatalf("the release reports %+v, want 2 calls and 3 monitors", n.Contents)
 	}
-	if n.level >= firstRecordedBackup {
-		n.recordBackup(t)
-	}
+	n.recordBackup(t)
 }
 
 // recordBackup adds the files that TestBackupsOfEveryReleaseRestore reads.
@@ -100,15 +92,10 @@ func (n *storedNode) recordBackup(t *testing.T) {
 func (n *storedNode) addData(t *testing.T, c *client, dn, operator string, clients ...string) {
 	alias := "+4930555" + dn
 	n.command(t, "dn", "import", n.write(t, "dns.csv", "switch,id,kind,aliases\npbx,191"+dn[3:]+",station,"+alias+"\n"))
-	if n.level >= firstWithTokens {
-		n.OperatorToken = n.command(t, "token", "create", "--role", "admin", operator)
-		clients = append(clients, `client "tserver" { addresses = ["127.0.0.1"] }`)
-		if n.level >= firstWithJournal {
-			clients = append(clients, `client "crm" { tokens = ["crm"] }`)
-		}
-		n.command(t, "apply", "--yes", n.write(t, "clients.hcl", strings.Join(clients, "\n")))
-	}
-	if n.level >= firstWithJournal && n.ApplicationToken == "" {
+	n.OperatorToken = n.command(t, "token", "create", "--role", "admin", operator)
+	clients = append(clients, `client "tserver" { addresses = ["127.0.0.1"] }`, `client "crm" { tokens = ["crm"] }`)
+	n.command(t, "apply", "--yes", n.write(t, "clients.hcl", strings.Join(clients, "\n")))
+	if n.ApplicationToken == "" {
 		n.ApplicationToken = n.command(t, "token", "create", "--role", "application", "crm")
 	}
 	c.monitor(t, dn)
@@ -120,7 +107,7 @@ func (n *storedNode) addData(t *testing.T, c *client, dn, operator string, clien
 			n.do(t, switchsim.Move{Action: "clear", Device: dn})
 		}
 	}
-	time.Sleep(10 * time.Second) // Some releases end a record only after its last events can have arrived.
+	time.Sleep(10 * time.Second) // A record can end some seconds after its call.
 }
 
 // awaitSnapshot fills the Raft log with changes of do not disturb, which compress well, and waits
