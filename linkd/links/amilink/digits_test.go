@@ -90,3 +90,15 @@ func TestDigitsEndWithTheirCall(t *testing.T) {
 		k.expectOutcome("with the next customer", "invalidConnectionID")
 	})
 }
+
+func TestRequestThatWaitsBehindLongDigitsHasItsWholeTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, _ := answeredCall(t)
+		pauses := slices.Repeat([]byte{pauseKey}, int(k.conn.o.RequestTimeout/digitPause)+1)
+		k.generate(customer, "1001", string(pauses)+"1")
+		k.request(fsmpb.Service_SINGLE_STEP_TRANSFER, customer, "1001", "1004")
+		time.Sleep(k.conn.o.RequestTimeout + 2*digitPause)
+		k.expect("after the digit", "PlayDTMF "+customer+" 1 false",
+			"Setvar "+customer+" TRANSFER_CONTEXT holdline-no-transfer", "BlindTransfer "+agentChannel+" from-internal 1004 1")
+	})
+}

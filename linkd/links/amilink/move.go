@@ -32,6 +32,17 @@ func (r *request) blindTransfer() error {
 	if t, err = r.preferContext(t, byCode.name); err != nil {
 		return err
 	}
+	var transferred []*callgraph.Channel
+	r.InTurn(func() {
+		if c.InCall() {
+			transferred = r.Picture.peersOf(c)
+		}
+	})
+	for _, peer := range transferred {
+		if err := r.keepOwnContext(peer, t.context); err != nil {
+			return err
+		}
+	}
 	return r.move("BlindTransfer", c, t)
 }
 

@@ -213,11 +213,37 @@ func (r *request) planTwoCalls(plan func(t twoCalls, attXfer bool) error) (t two
 
 // reconnect ends the active call at its other side. FreeSWITCH then returns the phone to the held one.
 func (r *request) reconnect() error {
+	if err := r.resumeConsultingPhone(); err != nil {
+		return err
+	}
 	r.refusal = nil // the last channel has ended with the first
 	return r.onConnected(func(p *picture, c *callgraph.Channel) ([]esl.Command, error) {
 		_, _, err := r.Consulting(p.Graph)
 		return hangUp(c.Call.Channels, c), err
 	})
+}
+
+// resumeConsultingPhone ends a hold by the phone's own key, in which the phone would not hear its other call.
+func (r *request) resumeConsultingPhone() error {
+	var held string
+	err := r.inPicture(func(p *picture) error {
+		if _, err := r.phone(p); err != nil {
+			return err
+		}
+		c, _, err := r.Consulting(p.Graph)
+		if err == nil && c.IsHeld() {
+			held = c.ID
+		}
+		return err
+	})
+	if err != nil || held == "" {
+		return err
+	}
+	dump, err := r.dump(held)
+	if err != nil {
+		return err
+	}
+	return r.endKeyHold(dump)
 }
 
 func (r *request) alternate() error {

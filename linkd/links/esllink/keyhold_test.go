@@ -74,3 +74,18 @@ func TestRequestFromAKeyHoldNeedsThePhonesResume(t *testing.T) {
 		}
 	}
 }
+
+func TestReconnectFromAKeyHoldKeepsTheConsultationUnlessThePhoneResumes(t *testing.T) {
+	atMark(t, "consultation-by-program", "consulting", func(d *desk) {
+		order := d.order("101", &fsmpb.Request{Service: fsmpb.Service_RECONNECT_CALL})
+		phone := d.channelOf("101")
+		d.send("Event-Name: CHANNEL_HOLD\nUnique-ID: " + phone + "\nChannel-Call-State: HELD")
+		d.answers["uuid_dump "+phone] = "Unique-ID: " + phone + "\nChannel-Call-State: HELD\n"
+		d.setVariable("101", remoteSDP, "a=sendonly")
+		sent := d.start(order)
+		time.Sleep(resumeWait)
+		if sent += d.named(d.sent()); sent != "uuid_phone_event <101> talk" || d.outcome().GetValue() != "invalidConnectionState" {
+			t.Errorf("sent %q, outcome %v; want only the NOTIFY, and a refusal", sent, d.outcome())
+		}
+	})
+}

@@ -117,10 +117,10 @@ func (t *Task) Script(call string, steps func() error) func() {
 		ts.turns[call] = mine
 	}
 	return func() {
-		t.deadline = time.Now().Add(ts.timeout)
 		if earlier != nil {
 			<-earlier // it ends by its own deadline, or with the connection
 		}
+		t.Prolong() // The wait does not count, because digits can take longer than the timeout.
 		err := steps()
 		ts.line.InTurn(func() {
 			t.conclude(err)
