@@ -142,6 +142,9 @@ func (c *control) restart() {
 	if w.o.Protocol == BroadWorks { // an agent whose call was cleared may still become ready
 		time.Sleep(wrapUpWait)
 	}
+	// The wrap-up times count from the clearing. One that ended at the very instant of the restart would reach
+	// the control node's clients before it, and the cluster's after it.
+	time.Sleep(time.Microsecond)
 	c.awaitSilence(2 * step)
 	for _, o := range c.observed {
 		o.comparison.Skip()
